@@ -270,6 +270,53 @@ class MovesTest {
   }
 
   @Test
+  void aDiskOnTheServerOfAMemberThatStaysIsNoneToGoTo() {
+    TestCluster three = TestCluster.started(3, 8);
+    three.addDisk(4, "server-2");
+    drain(three, three.disk(1).id.orElseThrow(), true);
+    three.run(Duration.ofSeconds(30));
+    assertThat(codes(three)).containsExactly("NO_DISK_TO_MOVE_TO");
+    assertThat(three.chunkservers.copysets.values())
+        .noneMatch(copyset -> copyset.replicas.contains(three.disk(4).replica()));
+  }
+
+  private static void putInto(TestCluster where, int disk, String server) {
+    where.disk(disk).server = server;
+    where.restart(where.disk(disk));
+    where.run(Duration.ofSeconds(3));
+  }
+
+  @Test
+  void rule18ReplicasThatADiskInANewPlaceBringsTogetherMoveApart() {
+    putInto(cluster, 1, "server-2");
+    assertThat(codes()).containsExactly("REPLICAS_SHARE_SERVER", "REPLICAS_MOVING");
+    cluster.until(() -> codes().isEmpty());
+    for (CopysetRecord copyset : records(CopysetRecord.class)) {
+      assertThat(copyset.membership().voters().stream().map(voter -> diskOf(voter).server))
+          .containsExactlyInAnyOrder("server-2", "server-3", "server-4");
+      assertThat(copyset.epoch()).as("one move is enough").isLessThanOrEqualTo(1);
+    }
+    assertRecordsAreWhatHolds();
+  }
+
+  @Test
+  void rule18ReplicasThatCantMoveApartAreNamedAndHoldNoOtherMoveUp() {
+    TestCluster three = TestCluster.started(3, 8);
+    putInto(three, 1, "server-2");
+    assertThat(codes(three)).containsExactly("REPLICAS_SHARE_SERVER", "NO_DISK_TO_MOVE_TO");
+    assertThat(three.await(three.mds.inspection().status()).reasons().getFirst().text())
+        .contains("8 of 8 copysets", "disk-1", "disk-2", "server-2")
+        .doesNotContain("disk-3");
+    three.addDisk(4, "server-3");
+    drain(three, three.disk(3).id.orElseThrow(), true);
+    three.until(() ->
+        three.chunkservers.copysets.values().stream()
+            .noneMatch(copyset -> copyset.replicas.contains(three.disk(3).replica())));
+    putInto(three, 1, "server-1");
+    assertThat(codes(three)).isEmpty();
+  }
+
+  @Test
   void aFailedDiskIsLeftAtOnceAndServesMeanwhile() {
     ChunkserverId failed = cluster.disk(1).id.orElseThrow();
     cluster.disk(1).failure = Optional.of("two failed syncs");

@@ -72,7 +72,7 @@ final class TestCluster {
   /** A chunkserver process that registers and then beats. */
   static final class Disk {
     final StoreId store;
-    final String server;
+    String server;
     int slots = 512;
     int slotsUsed;
     long generation = 1;

@@ -64,6 +64,7 @@ final class Diagnosis {
         .forEach(this::disk);
     pool();
     copysets();
+    sharedServers();
     moves();
     silentHosts.forEach(this::host);
     fences.forEach((attachment, copyset) ->
@@ -307,6 +308,32 @@ final class Diagnosis {
                 && lately(copyset) < copyset.membership().voters().size(),
         "miss a replica: reads and writes go on",
         "start the chunkservers that are away");
+  }
+
+  private void sharedServers() {
+    List<CopysetRecord> found =
+        image.copysets().values().stream()
+            .filter(copyset -> !image.sharingAServer(copyset).isEmpty())
+            .toList();
+    if (found.isEmpty()) {
+      return;
+    }
+    String disks =
+        found.stream()
+            .flatMap(copyset -> image.sharingAServer(copyset).stream())
+            .flatMap(member -> image.chunkserver(member.chunkserver()).stream())
+            .map(Names::of)
+            .distinct()
+            .sorted()
+            .collect(Collectors.joining(", "));
+    add(
+        ReasonCode.REPLICAS_SHARE_SERVER,
+        Names.of(found.stream().map(copyset -> copyset.copyset().id()).toList()),
+        "%d of %d copysets would lose several replicas with one server: %s"
+            .formatted(found.size(), image.copysets().size(), disks),
+        "wait: they move apart; if they can't (NO_DISK_TO_MOVE_TO), add a disk on another server,"
+            + " or put the disk back where it was; if it has not moved, correct its chunkserver's"
+            + " --failure-domain");
   }
 
   private void moves() {

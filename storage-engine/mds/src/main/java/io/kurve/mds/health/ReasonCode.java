@@ -32,6 +32,8 @@ public enum ReasonCode {
   REPLICA_LAGGING(Health.DEGRADED),
   /** Replicas that are being rebuilt from their leader. */
   REPLICA_INSTALLING(Health.DEGRADED),
+  /** Copysets with several replicas in one failure domain: a disk was put into another server. */
+  REPLICAS_SHARE_SERVER(Health.DEGRADED),
   /** Replicas that are on their way from one disk to another. */
   REPLICAS_MOVING(Health.DEGRADED),
   /** Replicas that have to go and find no disk. */

@@ -9,6 +9,7 @@ import io.kurve.mds.state.Image;
 import io.kurve.mds.state.Versioned;
 import io.kurve.mds.volume.SegmentAllocator;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,8 @@ import java.util.function.ToLongFunction;
  *
  * <pre>
  *   a copyset  without a move under way, a majority of whose other members serves
- *   leaves     of its members on disks that have to be left the first, and one that is dead first
+ *   leaves     of its members on disks that have to be left the first, and one that is dead first;
+ *              when there is none, one of those that share a failure domain
  *   joins      of the disks that may take replicas, in a failure domain that no staying member uses,
  *              with room for all that is promised to the copyset: the one with the most room
  *
@@ -181,6 +183,11 @@ final class MovePlanner {
               .or(() -> view.outOfRoom(member, copyset.copyset().id()));
       why.ifPresent(text -> leaving.put(member, text));
     }
+    if (leaving.isEmpty()) {
+      // Only then: it needs one more server, and must not hold up one that needs only a disk.
+      first(copyset, image.sharingAServer(copyset))
+          .ifPresent(member -> leaving.put(member, "another replica lies on its server"));
+    }
     return leaving;
   }
 
@@ -191,7 +198,7 @@ final class MovePlanner {
   /**
    * One that serves no more before one that does: it is missed, and the others may need that one.
    */
-  private Optional<ReplicaId> first(CopysetRecord copyset, Set<ReplicaId> leaving) {
+  private Optional<ReplicaId> first(CopysetRecord copyset, Collection<ReplicaId> leaving) {
     return leaving.stream()
         .filter(member -> othersDecide(copyset, member))
         .min(

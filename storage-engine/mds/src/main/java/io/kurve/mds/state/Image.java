@@ -28,6 +28,7 @@ import io.kurve.mds.record.StoredRecord.RevisionsRecord;
 import io.kurve.mds.record.StoredRecord.SegmentRecord;
 import io.kurve.mds.record.StoredRecord.StopPermitRecord;
 import io.kurve.mds.record.StoredRecord.VolumeRecord;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
@@ -272,6 +273,26 @@ public final class Image {
 
   public Optional<ChunkserverRecord> chunkserver(ChunkserverId id) {
     return Optional.ofNullable(chunkservers.get(id));
+  }
+
+  /** Voters that are not alone in their failure domain: a disk was put into another server. */
+  public List<ReplicaId> sharingAServer(CopysetRecord copyset) {
+    List<ReplicaId> sharing = new ArrayList<>();
+    for (ReplicaId one : copyset.membership().voters()) {
+      for (ReplicaId other : copyset.membership().voters()) {
+        if (!one.equals(other) && areOnOneServer(one, other)) {
+          sharing.add(one);
+          break;
+        }
+      }
+    }
+    return sharing;
+  }
+
+  private boolean areOnOneServer(ReplicaId one, ReplicaId other) {
+    ChunkserverRecord here = chunkservers.get(one.chunkserver());
+    ChunkserverRecord there = chunkservers.get(other.chunkserver());
+    return here != null && there != null && here.failureDomain().equals(there.failureDomain());
   }
 
   public Optional<ChunkserverRecord> chunkserverOf(StoreId store) {
