@@ -333,6 +333,27 @@ class MovesTest {
   }
 
   @Test
+  void aSecondRebuildIsCountedAndEstimatedByItself() {
+    ChunkserverId first = cluster.disk(1).id.orElseThrow();
+    drain(cluster, first, true);
+    cluster.until(() -> !isMember(first));
+    cluster.run(Duration.ofMinutes(5));
+    drain(cluster, first, false);
+    drain(cluster, cluster.disk(2).id.orElseThrow(), true);
+    assertThat(progress()).endsWith("; 0 are done");
+    cluster.until(() -> progress().contains("the rest takes"));
+    assertThat(progress()).containsPattern("; 1 are done, the rest takes about [1-5]?[0-9] s");
+  }
+
+  private String progress() {
+    return cluster.await(cluster.mds.inspection().status()).reasons().stream()
+        .filter(reason -> reason.code().equals("REPLICAS_MOVING"))
+        .map(Reason::text)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  @Test
   void ofTwoThatHaveToGoTheDeadOneGoesFirst() {
     ChunkserverId dead = kill(4);
     cluster.run(GRACE.minusSeconds(20));

@@ -82,7 +82,10 @@ public final class Moves {
   private final Map<ChunkserverId, Long> deafSinceNanos = new TreeMap<>();
 
   private MovePlanner.Plan plan = new MovePlanner.Plan(List.of(), 0, Map.of());
+
+  /** Moves done since nothing had to go last. */
   private long ended;
+
   private long firstBeganNanos;
   private boolean looking;
   private long restlessNanos;
@@ -104,6 +107,7 @@ public final class Moves {
     this.policy = policy;
     this.permits = permits;
     this.restlessNanos = office.loop().nanoTime();
+    this.firstBeganNanos = restlessNanos;
   }
 
   /** Whenever the image has been read, also anew. */
@@ -124,6 +128,10 @@ public final class Moves {
         restlessNanos = office.loop().nanoTime();
       }
       plan = MovePlanner.plan(office.image(), new Heard(), free());
+      if (plan.waiting() == 0) {
+        ended = 0;
+        firstBeganNanos = office.loop().nanoTime();
+      }
       if (!plan.proposals().isEmpty()) {
         alone("plan", this::begin);
       }
