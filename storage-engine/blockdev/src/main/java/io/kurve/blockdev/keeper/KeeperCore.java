@@ -49,11 +49,18 @@ final class KeeperCore {
   /** A host that lived so long had started well. */
   private static final Duration SETTLED = Duration.ofSeconds(5);
 
-  /** After the first, second, ... short life in a row. */
+  /** All I/O waits meanwhile, and a few kills in a row are no crash loop yet. */
+  private static final Duration MOMENT = Duration.ofMillis(100);
+
+  /** By the number of short lives in a row. */
   private static final List<Duration> PAUSES =
       List.of(
           Duration.ZERO,
-          Duration.ofMillis(500),
+          MOMENT,
+          MOMENT,
+          MOMENT,
+          MOMENT,
+          MOMENT,
           Duration.ofSeconds(1),
           Duration.ofSeconds(2),
           Duration.ofSeconds(5),

@@ -85,6 +85,21 @@ class KeeperCoreTest {
   }
 
   @Test
+  void aFewKillsInARowCostNextToNoTime() {
+    serveFirst();
+    for (long pid = FIRST; pid < FIRST + 5; pid++) {
+      assertThat(core.ended(pid, 137, 0))
+          .containsExactly(new Action.StartLater(Duration.ofMillis(100)));
+      assertThat(core.startDue()).containsExactly(new Action.Start());
+      core.started(pid + 1, 0);
+      core.succeeds(pid + 1);
+      core.serving(pid + 1);
+    }
+    assertThat(core.ended(FIRST + 5, 137, 0))
+        .containsExactly(new Action.StartLater(Duration.ofSeconds(1)));
+  }
+
+  @Test
   void oneThatDiesAgainAndAgainIsStartedMoreSlowly() {
     serveFirst();
     List<Action> actions = core.ended(FIRST, 1, 1);
