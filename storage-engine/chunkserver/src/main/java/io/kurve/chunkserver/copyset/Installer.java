@@ -197,13 +197,25 @@ final class Installer {
     List<Slot> fresh = new ArrayList<>();
     for (ChunkAddress chunk : chunks) {
       try {
+        requireFree(chunks.size() - fresh.size());
         fresh.add(store.allocate(chunk, copyset));
       } catch (NoFreeSlot e) {
         fresh.forEach(store::free);
-        throw new IOException(copyset + ": no free slot to install " + chunk, e);
+        throw new IOException(copyset + ": no free slot to install it, " + e.getMessage(), e);
       }
     }
     return fresh;
+  }
+
+  /**
+   * Slots that are taken in vain, however briefly, are missing for other copysets' committed
+   * writes. Asked before each one, for others take some meanwhile.
+   */
+  private void requireFree(int needed) throws NoFreeSlot {
+    int free = store.slotCount() - store.slotsUsed();
+    if (free < needed) {
+      throw new NoFreeSlot(needed + " slots are needed and " + free + " are free");
+    }
   }
 
   /** Brings one chunk to the source's state. */

@@ -37,6 +37,7 @@ public final class FakeSlotStore implements SlotStore {
   private long nextGeneration = 1;
   private int checkpoints;
   long writes;
+  long allocations;
   long blocksRead;
   boolean cacheDistrusted;
 
@@ -141,6 +142,7 @@ public final class FakeSlotStore implements SlotStore {
         throw new AssertionError("slot " + number + " is reused while a checkpoint names it");
       }
     }
+    allocations++;
     live.put(number, new HashMap<>());
     generations.put(number, nextGeneration);
     Slot slot = new Slot(number, nextGeneration++, address, copyset);

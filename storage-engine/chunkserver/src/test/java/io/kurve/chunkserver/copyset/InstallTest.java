@@ -207,6 +207,16 @@ class InstallTest {
     assertThat(full.machine.digest()).isEqualTo(leader.machine.digest());
   }
 
+  /** Another copyset's committed write would find none in that moment. */
+  @Test
+  void rule09AnInstallForWhichTheSlotsAreTooFewTakesNone() throws Exception {
+    fallBehind();
+    Replica small = new Replica(4, peer);
+    assertThatThrownBy(() -> small.machine.install(Replica.SOURCE, leader.machine.restored()))
+        .hasMessageContaining("no free slot");
+    assertThat(small.store.allocations).isZero();
+  }
+
   private void refuseCheckpointsAfter(int durable) {
     AtomicInteger seen = new AtomicInteger();
     follower.store.beforeCheckpoint =
