@@ -321,6 +321,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
           .execute(() -> {
             Long next = followers.next().get(follower);
             if (next != null && next > log.cutAt().index()) {
+              checkpoints.loans().forgetReturned();
               var unused = checkpoint().whenComplete((_, _) -> droppingLog.set(false));
             } else {
               droppingLog.set(false);

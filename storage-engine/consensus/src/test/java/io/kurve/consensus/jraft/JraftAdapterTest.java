@@ -481,6 +481,28 @@ final class JraftAdapterTest {
   }
 
   @Test
+  void rule12WhoIsMarkedAgainRightAfterItsInstallIsInstalledAgain() throws Exception {
+    ReplicaId leader = startAll();
+    ReplicaId follower = others(leader).getFirst();
+    startInstall(leader, follower).countDown();
+    var lent = cluster.storage(leader).checkpoint();
+    Patience.await(
+        "the leader knows that it is installed",
+        DEADLINE,
+        () -> {
+          var standing = cluster.log(awaitLeader()).status().followers().get(follower);
+          return standing != null && standing.next() > lent.at().index();
+        });
+    // What is left of an install by one who led in between.
+    cluster.storage(follower).markInstalling();
+    applied("after");
+    Patience.await(
+        "it is whole again",
+        DEADLINE,
+        () -> cluster.machine(follower).commands().contains("after"));
+  }
+
+  @Test
   void rule09AReplicaWithoutRoomAcknowledgesNothingMoreAndTheProcessGoesOn() throws Exception {
     ReplicaId leader = startAll();
     assertThat(end(propose(leader, "before"))).isInstanceOf(Proposal.Applied.class);

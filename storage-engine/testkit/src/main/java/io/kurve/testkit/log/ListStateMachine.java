@@ -68,6 +68,11 @@ public final class ListStateMachine implements ReplicatedStateMachine<Integer> {
       mayVote = allowed;
     }
 
+    /** As an install that broke off leaves it. */
+    public void markInstalling() {
+      installing = true;
+    }
+
     public void failsInstalls(boolean fails) {
       failsInstalls = fails;
     }
