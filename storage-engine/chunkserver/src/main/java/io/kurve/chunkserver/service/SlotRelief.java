@@ -52,10 +52,11 @@ final class SlotRelief implements RelievingWriter.Relief {
     return !dropping(needy).isEmpty();
   }
 
+  /** One that has failed takes no checkpoint any more: its slots never come. */
   private List<CopysetReplica> dropping(CopysetKey needy) {
     return replicas.get().stream()
         .filter(replica -> !replica.copyset().equals(needy))
-        .filter(replica -> replica.machine().hasDroppedSlots())
+        .filter(replica -> replica.machine().hasDroppedSlots() && !replica.hasFailed())
         .toList();
   }
 

@@ -78,11 +78,7 @@ class SpaceReliefTest {
   /** It is tried again; a forced checkpoint could break off the install of who reads from here. */
   @Test
   void rule09AnInstallWaitsForTheSlotsThatOtherCopysetsHaveDropped() throws Exception {
-    ServiceWorld leader = new ServiceWorld().ready(10);
-    var unused = leader.write(1, 500, 0, 5);
-    leader.log.applyAll();
-    leader.log.checkpoint().toCompletableFuture().get();
-    world.peers.put(ServiceWorld.SECOND, new SynchronousReplica(leader));
+    ServiceWorld leader = leaderWithOneChunk();
     Checkpoint wanted = leader.replica.machine().restored();
     assertThatThrownBy(() -> needy.install(ServiceWorld.SECOND, wanted))
         .hasMessageContaining("no free slot");
@@ -91,6 +87,24 @@ class SpaceReliefTest {
     other.capture(ServiceWorld.MEMBERS).persist();
     var _ = needy.install(ServiceWorld.SECOND, wanted);
     assertThat(needy.digest()).isEqualTo(leader.replica.machine().digest());
+  }
+
+  @Test
+  void rule09AnInstallDoesNotWaitForTheSlotsOfAReplicaThatHasFailed() throws Exception {
+    Checkpoint wanted = leaderWithOneChunk().replica.machine().restored();
+    world.logs.log(OTHER).fail();
+    assertThatThrownBy(() -> needy.install(ServiceWorld.SECOND, wanted))
+        .hasMessageContaining("no free slot");
+    assertThat(needy.needsMove()).isPresent();
+  }
+
+  private ServiceWorld leaderWithOneChunk() throws Exception {
+    ServiceWorld leader = new ServiceWorld().ready(10);
+    var unused = leader.write(1, 500, 0, 5);
+    leader.log.applyAll();
+    leader.log.checkpoint().toCompletableFuture().get();
+    world.peers.put(ServiceWorld.SECOND, new SynchronousReplica(leader));
+    return leader;
   }
 
   /** A checkpoint of the other copyset that is not done before it is let go. */

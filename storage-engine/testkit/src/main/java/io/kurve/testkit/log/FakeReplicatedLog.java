@@ -46,6 +46,7 @@ public final class FakeReplicatedLog<R> implements ReplicatedLog<R> {
   private boolean leading;
   private boolean leaseHolds;
   private boolean unreadable;
+  private boolean failed;
   private long term;
   private long index;
   private long held;
@@ -95,6 +96,11 @@ public final class FakeReplicatedLog<R> implements ReplicatedLog<R> {
   /** Still leads for all it knows, but may not answer reads. */
   public void loseLease() {
     leaseHolds = false;
+  }
+
+  /** From now on its status says that an error has stopped it. */
+  public void fail() {
+    failed = true;
   }
 
   /** Commits and applies the oldest proposal. */
@@ -203,8 +209,9 @@ public final class FakeReplicatedLog<R> implements ReplicatedLog<R> {
 
   @Override
   public ReplicaStatus status() {
+    ReplicaStatus.Role role = leading ? ReplicaStatus.Role.LEADER : ReplicaStatus.Role.FOLLOWER;
     return new ReplicaStatus(
-        leading ? ReplicaStatus.Role.LEADER : ReplicaStatus.Role.FOLLOWER,
+        failed ? ReplicaStatus.Role.FAILED : role,
         term,
         leader,
         membership,
