@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.ClusterInspection.Reason;
+import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.SegmentMap;
+import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
@@ -250,12 +252,17 @@ class RecycleBinTest {
   void rule26AWallClockThatJumpsDestroysNothingUntilSomebodySaysThatItIsRight() {
     Volume volume = written("v", GIB);
     delete(volume);
+    cluster.create("held", GIB);
     List<Duration> jumps =
         List.of(
             Duration.ofDays(1), Duration.ofDays(-1), Duration.ofDays(3650), Duration.ofDays(-3650));
     for (Duration jump : jumps) {
       cluster.run(Duration.ofMinutes(1));
+      Opened holder = cluster.open("held", "host-1");
       cluster.wallOffset = cluster.wallOffset.plus(jump);
+      cluster.run(Duration.ofSeconds(5));
+      assertIsNotTakenOver(holder);
+      cluster.await(cluster.mds.metadata().close("host-1", holder.attachment()));
       cluster.run(Duration.ofMinutes(1));
       assertThat(state(volume)).contains(Volume.State.DELETED);
     }
@@ -271,6 +278,14 @@ class RecycleBinTest {
     cluster.run(Duration.ofMinutes(1));
     assertThat(find(volume)).isEmpty();
     assertThat(reasons()).isEmpty();
+  }
+
+  private void assertIsNotTakenOver(Opened holder) {
+    var metadata = cluster.mds.metadata();
+    String name = holder.volume().name();
+    var taken = metadata.open(name, "host-2", "r", AccessMode.EXCLUSIVE, TakeOver.FROM_THE_SILENT);
+    assertThat(cluster.refusal(taken).code()).isEqualTo(ErrorCode.ATTACHED_ELSEWHERE);
+    assertThat(cluster.await(metadata.renew("host-1", List.of(holder.attachment())))).isEmpty();
   }
 
   @Test
