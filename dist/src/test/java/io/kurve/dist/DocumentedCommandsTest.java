@@ -27,9 +27,8 @@ final class DocumentedCommandsTest {
   private static final Path PROCESS_TESTS = Path.of("src/test/java/io/kurve/dist/process");
   private static final Set<String> SERVERS = Set.of("mds", "chunkserver", "volume-host", "keeper");
 
-  /** Named as missing, or no command at all. */
-  private static final Pattern NOT_YET =
-      Pattern.compile("recover|copyset recover|[^a-z].*|.* proof 1");
+  /** Only looks like one. */
+  private static final Pattern NO_COMMAND = Pattern.compile("[^a-z].*|.* proof 1");
 
   private static final Pattern FENCED = Pattern.compile("(?ms)^```[a-z]*\\n(.*?)^```");
   private static final Pattern INLINE = Pattern.compile("`(?:\\./)?kurve ([^`]+)`");
@@ -76,7 +75,7 @@ final class DocumentedCommandsTest {
         commands.add(inline.group(1).replace('\n', ' '));
       }
     }
-    commands.removeIf(command -> NOT_YET.matcher(command).matches());
+    commands.removeIf(command -> NO_COMMAND.matcher(command).matches());
     return commands;
   }
 

@@ -114,7 +114,7 @@ public final class DiskCommand {
       name = "undrain",
       description = {
         "Lets a disk keep what it holds, and take more.",
-        "Replicas that are on their way go on; what has left does not come back."
+        "Replicas that are on their way go on; later it gets its share again."
       },
       mixinStandardHelpOptions = true)
   int undrain(
