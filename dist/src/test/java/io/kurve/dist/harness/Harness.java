@@ -1,6 +1,7 @@
 package io.kurve.dist.harness;
 
 import io.kurve.client.BlockVolume;
+import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.unit.Geometry;
 import io.kurve.testkit.history.VolumeModel;
@@ -13,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -42,6 +44,8 @@ final class Harness implements AutoCloseable {
   private final BufferedWriter journal;
   private final Cluster cluster;
   private final Users users;
+  private final Onlooker onlooker;
+  private final Set<VolumeId> lasting = new HashSet<>();
 
   /** What all rounds together came to. */
   record Tally(int rounds, long requests) {}
@@ -58,6 +62,7 @@ final class Harness implements AutoCloseable {
     this.journal = Files.newBufferedWriter(folder.resolve("journal"));
     this.cluster = new Cluster(folder, random.fork(), bug);
     this.users = new Users(cluster);
+    this.onlooker = new Onlooker(cluster, this::note);
   }
 
   /**
@@ -68,6 +73,8 @@ final class Harness implements AutoCloseable {
     cluster.start();
     VolumeModel shared = create("shared", true);
     VolumeModel exclusive = create("exclusive", false);
+    // So that in the end a checkpoint that lists their chunks is waited for: a stop may take none.
+    awaitSettled("the first entries");
     int rounds = 0;
     boolean over;
     do {
@@ -95,13 +102,14 @@ final class Harness implements AutoCloseable {
 
   private void compareReplicas() throws InterruptedException {
     awaitWhole("the last replicas");
+    awaitSettled("the last entries");
     Round stop = new Round();
     for (Server server : cluster.chunkservers()) {
       var _ = stop.start("stop of " + server.name(), server::stop);
     }
     stop.join(PATIENCE, this::requireServers);
     Replicas.requireAlike(
-        cluster.id(), cluster.chunkservers().stream().map(cluster::disk).toList());
+        cluster.id(), lasting, cluster.chunkservers().stream().map(cluster::disk).toList());
     note("all replicas are alike");
   }
 
@@ -124,6 +132,12 @@ final class Harness implements AutoCloseable {
     waiting.join(REBUILT, this::requireServers);
   }
 
+  private void awaitSettled(String what) throws InterruptedException {
+    Round waiting = new Round();
+    var _ = waiting.start(what, () -> onlooker.awaitSettled(waiting));
+    waiting.join(REBUILT, this::requireServers);
+  }
+
   private VolumeModel create(String name, boolean isShared) throws InterruptedException {
     NewVolume wanted = new NewVolume(name, VolumeModel.BYTES, BLOCK_BYTES, isShared);
     Round start = new Round();
@@ -132,7 +146,9 @@ final class Harness implements AutoCloseable {
             "creation of " + name,
             () -> {
               users.admin().create(wanted);
-              takeRoom(users.admin().share(name));
+              BlockVolume volume = users.admin().share(name);
+              lasting.add(volume.volume().id());
+              takeRoom(volume);
             });
     start.join(PATIENCE, this::requireServers);
     return new VolumeModel(name);
@@ -210,6 +226,7 @@ final class Harness implements AutoCloseable {
   @Override
   public void close() throws IOException, InterruptedException {
     users.close();
+    onlooker.close();
     cluster.close();
     journal.close();
   }

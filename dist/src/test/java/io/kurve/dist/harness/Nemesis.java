@@ -211,7 +211,7 @@ final class Nemesis {
                   disk.restore(before.get());
                   server.start();
                   if (!server.awaitEnd(TRIES)) {
-                    server.kill();
+                    server.remove(); // it may end by itself in this very moment
                   }
                 }
                 String lost = cluster.replaceDisk(server);

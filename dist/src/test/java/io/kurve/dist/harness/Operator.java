@@ -1,6 +1,7 @@
 package io.kurve.dist.harness;
 
 import io.kurve.core.metadata.ClusterInspection.Reason;
+import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
 import io.kurve.protocol.handshake.Identity;
@@ -60,6 +61,10 @@ final class Operator implements AutoCloseable {
       reasons = reasons();
     }
     return reasons.isEmpty();
+  }
+
+  List<CopysetPlacement> copysets() throws InterruptedException {
+    return Host.insist(mds.inspection()::copysets);
   }
 
   private List<Reason> reasons() throws InterruptedException {

@@ -4,13 +4,16 @@ import io.kurve.chunkserver.store.ChunkStore;
 import io.kurve.chunkserver.store.SlotStore.CopysetControl;
 import io.kurve.chunkserver.store.SlotStore.Slot;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.id.VolumeId;
 import io.kurve.core.unit.Geometry;
 import io.kurve.testkit.disk.VolatileDisk;
+import io.kurve.testkit.history.VolumeModel;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -25,13 +28,21 @@ final class Replicas {
   /**
    * The power fails before: what a server leaves when it stops is durable.
    *
+   * @param volumes those that last: a checkpoint may still list chunks of destroyed ones
    * @param disks of which the first one may have rotted: then its blocks are not what it says
    */
-  static void requireAlike(ClusterId cluster, List<VolatileDisk> disks) {
-    Map<String, int[]> first = checksums(cluster, disks.getFirst(), false);
+  static void requireAlike(ClusterId cluster, Set<VolumeId> volumes, List<VolatileDisk> disks) {
+    Map<String, int[]> first = checksums(cluster, volumes, disks.getFirst(), false);
+    if (first.size() != volumes.size() * VolumeModel.BYTES / Geometry.CHUNK_BYTES) {
+      throw new AssertionError(
+          "of %s, %s has the chunks %s"
+              .formatted(volumes, disks.getFirst().name(), first.keySet()));
+    }
     for (VolatileDisk disk : disks.subList(1, disks.size())) {
       requireAlike(
-          first, checksums(cluster, disk, true), disks.getFirst().name() + " and " + disk.name());
+          first,
+          checksums(cluster, volumes, disk, true),
+          disks.getFirst().name() + " and " + disk.name());
     }
   }
 
@@ -51,7 +62,8 @@ final class Replicas {
   }
 
   /** Of all blocks, by chunk. */
-  private static Map<String, int[]> checksums(ClusterId cluster, VolatileDisk disk, boolean reads) {
+  private static Map<String, int[]> checksums(
+      ClusterId cluster, Set<VolumeId> volumes, VolatileDisk disk, boolean reads) {
     disk.crash();
     disk.restart();
     Map<String, int[]> checksums = new TreeMap<>();
@@ -59,6 +71,9 @@ final class Replicas {
         ChunkStore.open(disk, cluster, (what, cause) -> new AssertionError(what, cause))) {
       for (CopysetControl copyset : store.controls().values()) {
         for (Slot slot : copyset.slots()) {
+          if (!volumes.contains(slot.address().volume())) {
+            continue;
+          }
           String chunk = copyset.copyset() + ", " + slot.address();
           int[] blocks = new int[Geometry.BLOCKS_PER_CHUNK];
           BitSet damaged =
