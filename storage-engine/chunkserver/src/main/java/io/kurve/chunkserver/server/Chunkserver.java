@@ -27,8 +27,10 @@ import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.observability.ObservabilityServer;
 import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +46,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Chunkserver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Chunkserver.class);
+  private static final Duration WAL_LOOK = Duration.ofSeconds(1);
 
   private final ChunkserverConfig config;
   private final FaultHandler faults;
@@ -62,6 +65,7 @@ public final class Chunkserver implements AutoCloseable {
   private final MdsClient mds;
   private final Enrolment enrolment;
   private final CountDownLatch stop = new CountDownLatch(1);
+  private final CountDownLatch closed = new CountDownLatch(1);
   private final CountDownLatch stopped = new CountDownLatch(2);
   private volatile boolean started;
   private volatile @Nullable RunningChunkserver running;
@@ -140,6 +144,22 @@ public final class Chunkserver implements AutoCloseable {
             .name("heartbeat")
             .uncaughtExceptionHandler(this::failed)
             .start(this::enrolAndBeat);
+    var _ =
+        Thread.ofPlatform()
+            .daemon()
+            .name("wal-watch")
+            .uncaughtExceptionHandler(this::failed)
+            .start(this::watchWal);
+  }
+
+  private void watchWal() {
+    try {
+      while (!closed.await(WAL_LOOK.toMillis(), TimeUnit.MILLISECONDS)) {
+        store.wal().watch(WAL_LOOK);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   private void failed(Thread thread, Throwable cause) {
@@ -241,6 +261,10 @@ public final class Chunkserver implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    store.close();
+    try {
+      store.close();
+    } finally {
+      closed.countDown();
+    }
   }
 }

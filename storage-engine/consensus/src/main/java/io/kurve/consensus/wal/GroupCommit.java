@@ -8,6 +8,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.log.ReplicatedLogs.LogSpace;
 import io.prometheus.client.Histogram;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -29,8 +30,15 @@ import java.util.concurrent.locks.ReentrantLock;
  * <p>A caller alone pays no hand-off. Under load each leader leaves when its own records are
  * durable and wakes the first one in the queue to lead. A write that fails halts the process:
  * nobody is answered.
+ *
+ * <p>Who waits is deaf to interrupts, because a caller that left would not know what became of its
+ * records. All have one deadline, {@link #watch}: a timer for each virtual thread that waits took a
+ * tenth of a chunkserver's CPU.
  */
 final class GroupCommit {
+  private static final int LONE_FRAMES = 16;
+  private static final int MOST_YIELDS = 8;
+
   private final RingWriter writer;
   private final GroupTable table;
   private final SegmentLayout layout;
@@ -59,9 +67,13 @@ final class GroupCommit {
   /** Written under the lock. */
   private volatile End end;
 
-  /** Whether the last frame had records of several callers: then more are likely to come. */
+  /** Frames in a row of a single caller. After many, nobody else is likely to come. */
   @GuardedBy("lock")
-  private boolean shared;
+  private long loneFrames;
+
+  /** For how long {@link #watch} has seen the present write under way. */
+  @GuardedBy("lock")
+  private Duration unanswered = Duration.ZERO;
 
   GroupCommit(
       RingWriter writer,
@@ -237,7 +249,7 @@ final class GroupCommit {
     lock.lock();
     try {
       while (outstandingBytes > 0 && state != State.FAILED) {
-        awaitCondition(roomInQueue);
+        roomInQueue.awaitUninterruptibly();
       }
       if (state != State.FAILED) {
         state = State.CLOSED;
@@ -298,7 +310,7 @@ final class GroupCommit {
   private void awaitRoomInQueue(long needed) {
     checkAlive();
     while (outstandingBytes > 0 && outstandingBytes + needed > bounds.maxQueuedBytes()) {
-      awaitCondition(roomInQueue);
+      roomInQueue.awaitUninterruptibly();
       checkAlive();
     }
   }
@@ -343,7 +355,8 @@ final class GroupCommit {
   @GuardedBy("lock")
   private void lead(Submission mine) {
     state = State.WRITING;
-    if (shared || queue.size() > 1) {
+    // Now and then all the same: on a single carrier nobody can queue beside a write.
+    if (loneFrames < LONE_FRAMES || loneFrames % LONE_FRAMES == 0 || queue.size() > 1) {
       letOthersCome();
     }
     while (!mine.done) {
@@ -363,11 +376,15 @@ final class GroupCommit {
   @SuppressWarnings("ThreadPriorityCheck")
   @GuardedBy("lock")
   private void letOthersCome() {
-    lock.unlock();
-    try {
-      Thread.yield();
-    } finally {
-      lock.lock();
+    int queued = 0;
+    for (int yields = 0; yields < MOST_YIELDS && queue.size() > queued; yields++) {
+      queued = queue.size();
+      lock.unlock();
+      try {
+        Thread.yield();
+      } finally {
+        lock.lock();
+      }
     }
   }
 
@@ -417,7 +434,8 @@ final class GroupCommit {
   @GuardedBy("lock")
   private void publish(List<Submission> batch) {
     end = currentEnd();
-    shared = batch.size() > 1;
+    loneFrames = batch.size() > 1 ? 0 : loneFrames + 1;
+    unanswered = Duration.ZERO;
     for (Submission submission : batch) {
       submission.done = true;
       outstandingBytes -= submission.frameBytes();
@@ -447,31 +465,25 @@ final class GroupCommit {
   @GuardedBy("lock")
   private void awaitTurn(Submission mine) {
     while (!mine.done && state == State.WRITING) {
-      awaitCondition(mine.wake);
+      mine.wake.awaitUninterruptibly();
     }
   }
 
-  /** Deaf to interrupts, because a caller that left would not know what became of its records. */
-  @GuardedBy("lock")
-  private void awaitCondition(Condition condition) {
-    long leftNanos = bounds.stallLimit().toNanos();
-    boolean interrupted = false;
-    boolean signalled = false;
-    while (!signalled) {
-      try {
-        leftNanos = condition.awaitNanos(leftNanos);
-        signalled = true;
-      } catch (InterruptedException e) {
-        interrupted = true;
+  /** See {@link SharedWal#watch}. */
+  void watch(Duration passed) {
+    lock.lock();
+    try {
+      if (state != State.WRITING) {
+        return;
       }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
-    if (leftNanos <= 0) {
-      throw faults.halt(
-          diskName + " has not answered a write of the shared WAL for " + bounds.stallLimit(),
-          new TimeoutException());
+      unanswered = unanswered.plus(passed);
+      if (unanswered.compareTo(bounds.stallLimit()) > 0) {
+        throw faults.halt(
+            diskName + " has not answered a write of the shared WAL for " + bounds.stallLimit(),
+            new TimeoutException());
+      }
+    } finally {
+      lock.unlock();
     }
   }
 

@@ -13,6 +13,7 @@ import io.kurve.core.log.Membership;
 import io.kurve.core.log.ReplicatedLogs.LogSpace;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -205,6 +206,17 @@ public final class SharedWal implements GroupLogs, AutoCloseable {
   @Override
   public LogSpace space() {
     return commit.space();
+  }
+
+  /**
+   * Halts the process when a write has been under way for longer than the stall limit. To be called
+   * regularly, by a thread that never waits for the disk.
+   *
+   * @param passed the pause between two calls, not what a clock says: a process that was suspended
+   *     has no hanging disk
+   */
+  public void watch(Duration passed) {
+    commit.watch(passed);
   }
 
   /** The groups that keep the oldest segment, and what each has to cut to let it go. */

@@ -5,6 +5,7 @@ import static io.kurve.consensus.wal.WalBench.entry;
 import static io.kurve.consensus.wal.WalBench.key;
 import static io.kurve.consensus.wal.WalBench.vote;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.consensus.wal.GroupLog.WalFull;
 import io.kurve.core.log.LogPosition;
@@ -106,6 +107,30 @@ class GroupCommitTest {
     assertThat(answered).hasValue(0);
     assertThat(halted).hasValue(3);
     assertThat(bench.faults().halts().getFirst()).hasMessageContaining("can't be written");
+  }
+
+  @Test
+  void aWriteThatHangsPastTheLimitHaltsTheProcessAndSlowOnesDoNotAddUp() throws Exception {
+    StallingDisk disk = new StallingDisk(WalBench.volatileDisk(3));
+    WalBench bench = new WalBench(disk);
+    SharedWal wal = bench.open();
+    GroupLog log = wal.open(key(1));
+    Duration limit = WalBench.config(0).bounds().stallLimit();
+    wal.watch(limit.multipliedBy(2));
+    for (int write = 1; write <= 2; write++) {
+      disk.stall();
+      start(() -> appendOne(log, new AtomicInteger()));
+      disk.awaitHanging();
+      wal.watch(limit);
+      assertThat(bench.faults().halts()).isEmpty();
+      if (write == 2) {
+        assertThatThrownBy(() -> wal.watch(Duration.ofSeconds(1)))
+            .isInstanceOf(Halted.class)
+            .hasMessageContaining("has not answered");
+      }
+      disk.resume();
+      joinAll();
+    }
   }
 
   @Test
@@ -221,7 +246,7 @@ class GroupCommitTest {
 
   private static void awaitParked(List<Thread> waiting) {
     long end = System.nanoTime() + DEADLINE.toNanos();
-    while (!waiting.stream().allMatch(t -> t.getState() == Thread.State.TIMED_WAITING)) {
+    while (!waiting.stream().allMatch(t -> t.getState() == Thread.State.WAITING)) {
       assertThat(System.nanoTime()).as("callers wait").isLessThan(end);
       Thread.onSpinWait();
     }
