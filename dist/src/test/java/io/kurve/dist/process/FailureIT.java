@@ -31,6 +31,7 @@ final class FailureIT {
   void awaitWhole() throws Exception {
     playground.upAgain();
     playground.awaitWhole();
+    Shell.run(Fio.wipe(playground.device(), "64m")).ok();
   }
 
   @AfterAll
@@ -142,6 +143,8 @@ final class FailureIT {
   void twoKilledChunkserversStallIoUntilOneIsBack() throws Exception {
     ProcessHandle first = playground.handle("chunkserver-1");
     ProcessHandle third = playground.handle("chunkserver-3");
+    List<String> again = command("chunkserver-1");
+    String metrics = playground.process("chunkserver-1").get("metrics").asText();
     Shell.Running fio = fio("64m");
     Written written = new Written(playground.device());
     written.awaitProgress(Duration.ofSeconds(10));
@@ -153,12 +156,18 @@ final class FailureIT {
     assertThat(written.sectors()).isEqualTo(stalledAt);
     assertThat(fio.process().isAlive()).isTrue();
     long begin = System.nanoTime();
-    playground.upAgain();
-    Deadline.await(Duration.ofSeconds(20), "writes go on", () -> written.sectors() > stalledAt);
-    System.out.printf(
-        "two chunkservers were killed: I/O went on %d ms after `up` began%n",
-        Duration.ofNanos(System.nanoTime() - begin).toMillis());
-    Shell.await(fio, Duration.ofMinutes(2)).ok();
+    ProcessHandle back = start(again);
+    try {
+      Deadline.await(Duration.ofSeconds(20), "writes go on", () -> written.sectors() > stalledAt);
+      System.out.printf(
+          "two chunkservers were killed: I/O went on %d ms after one was started%n",
+          Duration.ofNanos(System.nanoTime() - begin).toMillis());
+      Shell.await(fio, Duration.ofMinutes(2)).ok();
+      assertThat(TestPlayground.metricAt(metrics, "kurve_catch_up_bytes_total", "kind=\"full\""))
+          .isZero();
+    } finally {
+      TestPlayground.kill9(back);
+    }
   }
 
   @Test
@@ -169,12 +178,12 @@ final class FailureIT {
     playground.kill9("mds-1");
     Shell.Running first =
         Shell.start("dd", "if=/dev/zero", "of=" + late, "bs=4k", "count=1", "oflag=direct");
-    Shell.run(Fio.verify(playground.device(), "16m")).ok();
+    Shell.run(Fio.verify(playground.device(), "16m", "--offset=16m")).ok();
     assertThat(first.process().isAlive()).isTrue();
     playground.upAgain();
     Shell.await(first, Duration.ofSeconds(60)).ok();
     playground.awaitHealth("ok", Duration.ofSeconds(30));
-    Shell.run(Fio.verify(playground.device(), "16m")).ok();
+    Shell.run(Fio.verify(playground.device(), "16m", "--offset=32m")).ok();
     playground.kurve("volume", "detach", "late").ok();
     playground.kurve("volume", "delete", "late").ok();
   }
@@ -211,7 +220,7 @@ final class FailureIT {
   /** As a power cut of all machines at once, but for what the kernel still has of files. */
   @Test
   void everyNumberThatWasAcknowledgedIsThereAfterEverythingWasKilled() throws Exception {
-    Shell.run("blkdiscard", "-f", "-z", "-l", "16MiB", playground.device()).ok();
+
     NumberedWrites writes = new NumberedWrites();
     // The keeper first: it would start another host.
     List<ProcessHandle> everything = new ArrayList<>(List.of(playground.handle("keeper-1")));

@@ -8,6 +8,14 @@ final class Fio {
   private Fio() {}
 
   /**
+   * Before a run on a device that had one: fio takes an earlier run's block for the one that was
+   * lost.
+   */
+  static String[] wipe(String device, String size) {
+    return new String[] {"blkdiscard", "-f", "-z", "-l", size, device};
+  }
+
+  /**
    * Random writes at queue depth 16 with a crc32c in each block, read back and verified at the end.
    */
   static String[] verify(String target, String size, String... more) {

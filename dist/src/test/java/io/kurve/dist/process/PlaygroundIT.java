@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kurve.dist.process.Shell.Result;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,6 +60,26 @@ final class PlaygroundIT {
     assertRefused(Shell.kurve("playground", "up", "--dir", other.toString()));
     assertThat(other).doesNotExist();
     playground.kurve("volume", "attach", "demo").ok();
+  }
+
+  @Test
+  @Order(0)
+  void everyServerAnswersItsProbes() throws Exception {
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      for (JsonNode process : playground.status().get("processes")) {
+        if (process.get("role").asText().equals("keeper")) {
+          continue; // It listens on no port.
+        }
+        for (String path : List.of("/healthz", "/readyz", "/metrics")) {
+          URI probe = URI.create("http://" + process.get("metrics").asText() + path);
+          assertThat(
+                  http.send(HttpRequest.newBuilder(probe).build(), BodyHandlers.discarding())
+                      .statusCode())
+              .as("%s of %s", path, process.get("name"))
+              .isEqualTo(200);
+        }
+      }
+    }
   }
 
   private void assertRefused(Result second) {

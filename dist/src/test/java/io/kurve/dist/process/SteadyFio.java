@@ -11,8 +11,6 @@ import java.util.List;
  * looks, however slow the machine is.
  */
 final class SteadyFio {
-  private static final String AGAIN = "while [ ! -e \"$0\" ]; do \"$@\" || exit; done";
-
   private final Path stop;
   private final Shell.Running running;
 
@@ -29,7 +27,16 @@ final class SteadyFio {
   static SteadyFio start(String device, String size, String... more) throws Exception {
     Path stop = Files.createTempFile("kurve-fio", ".stop");
     Files.delete(stop);
-    List<String> command = new ArrayList<>(List.of("sh", "-c", AGAIN, stop.toString()));
+    String[] wipe = Fio.wipe(device, size);
+    Shell.run(wipe).ok();
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                "sh",
+                "-c",
+                "while [ ! -e \"$0\" ]; do \"$@\" && %s || exit; done"
+                    .formatted(String.join(" ", wipe)),
+                stop.toString()));
     command.addAll(
         List.of(Fio.verify(device, size, "--time_based", "--runtime=6", "--verify_backlog=512")));
     command.addAll(List.of(more));

@@ -460,7 +460,14 @@ final class UseIT {
 
   @Test
   @Order(10)
-  void aStalledVolumeIsDetachedByForceAndTheClusterGoesDown() throws Exception {
+  void downAndDestroyEndAStallWithErrors() throws Exception {
+    endsAStall("playground", "down");
+    playground.upAgain();
+    endsAStall("playground", "destroy", "--yes");
+    assertThat(playground.directory()).doesNotExist();
+  }
+
+  private void endsAStall(String... command) throws Exception {
     String device = playground.device();
     playground.kill9("chunkserver-1");
     playground.kill9("chunkserver-2");
@@ -469,7 +476,7 @@ final class UseIT {
         Shell.start("dd", "if=/dev/zero", "of=" + device, "bs=4k", "count=16", "oflag=direct");
     playground.awaitHealth("stalled", Duration.ofSeconds(30));
     assertThat(stalled.process().isAlive()).isTrue();
-    playground.kurve("playground", "down").ok();
+    playground.kurve(command).ok();
     assertThat(Shell.await(stalled, Duration.ofSeconds(10)).err()).contains(EIO);
   }
 }
