@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   ten times a second:  a virtual thread is asked to run
- *      not run within 50 ms ──> twice as many carriers, up to the limit; asked again
+ *      not run within 250 ms ──> twice as many carriers, up to the limit; asked again, for 50 ms
  *      always in time for 10 s ──> as many as at first
  * </pre>
  *
@@ -26,6 +26,10 @@ final class CarrierWatch implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(CarrierWatch.class);
 
   private static final Duration BETWEEN = Duration.ofMillis(100);
+
+  /** A write of the WAL beside a checkpoint may take that long, and more carriers cost CPU. */
+  private static final Duration FIRST_PATIENCE = Duration.ofMillis(250);
+
   private static final Duration PATIENCE = Duration.ofMillis(50);
   private static final int QUIET_ROUNDS = 100;
 
@@ -89,7 +93,9 @@ final class CarrierWatch implements AutoCloseable {
     int late = 0;
     try {
       while (!closed.await(BETWEEN.toMillis(), TimeUnit.MILLISECONDS)) {
-        if (oneRuns(late == 0 || late > URGENT_ROUNDS ? 1 : QUEUE << (late - 1))) {
+        if (oneRuns(
+            late == 0 || late > URGENT_ROUNDS ? 1 : QUEUE << (late - 1),
+            now == usual ? FIRST_PATIENCE : PATIENCE)) {
           quiet++;
           late = 0;
         } else {
@@ -121,11 +127,11 @@ final class CarrierWatch implements AutoCloseable {
    * scheduler starts a carrier only when work comes into a queue that was empty, or that has to
    * grow: where all queues hold work already, one thread more would start none.
    */
-  private static boolean oneRuns(int askedFor) throws InterruptedException {
+  private static boolean oneRuns(int askedFor, Duration patience) throws InterruptedException {
     CountDownLatch ran = new CountDownLatch(1);
     var unused =
         Thread.ofPlatform().name("carrier-question").daemon().start(() -> ask(askedFor, ran));
-    return ran.await(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+    return ran.await(patience.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private static void ask(int askedFor, CountDownLatch ran) {

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The processes of a playground: their names, ports and arguments. Ports follow each other from the
@@ -171,7 +172,16 @@ final class Roles {
         layout.disk(name),
         arguments.chunkserver(
             name, mdsAddresses(), List.of(port(number, 0), port(number, 1), port(number, 2))),
-        CHUNKSERVER_FLAGS);
+        Stream.concat(CHUNKSERVER_FLAGS.stream(), Stream.of(carriers())).toList());
+  }
+
+  /**
+   * Chunkservers share this machine: with more carriers than their part of its cores they only wake
+   * each other.
+   */
+  private String carriers() {
+    return "-Djdk.virtualThreadScheduler.parallelism="
+        + Math.ceilDiv(Runtime.getRuntime().availableProcessors(), settings.disks());
   }
 
   List<Spec> hosts() {
