@@ -63,6 +63,12 @@ class ForwardedSlots implements SlotStore {
   }
 
   @Override
+  public boolean readIfCached(
+      Slot slot, int firstBlock, int count, ByteBuffer target, int[] checksums) {
+    return slots.readIfCached(slot, firstBlock, count, target, checksums);
+  }
+
+  @Override
   public BitSet checksums(Slot slot, int firstBlock, int count, int[] checksums) {
     return slots.checksums(slot, firstBlock, count, checksums);
   }

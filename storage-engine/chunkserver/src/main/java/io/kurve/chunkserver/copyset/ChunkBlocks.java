@@ -58,6 +58,25 @@ public final class ChunkBlocks {
         });
   }
 
+  /**
+   * As {@link SlotStore#readIfCached}. It waits for no change of the chunk either: that may wait
+   * for the disk.
+   */
+  public boolean readIfCached(
+      ChunkAddress address, int firstBlock, int count, ByteBuffer target, int[] checksums)
+      throws IOException {
+    Lock guard = guards.reading(address.chunk());
+    if (!guard.tryLock()) {
+      return false;
+    }
+    try {
+      Slot slot = shown(address.chunk());
+      return slot != null && store.readIfCached(slot, firstBlock, count, target, checksums);
+    } finally {
+      guard.unlock();
+    }
+  }
+
   /** The checksum that the own table holds for a block; empty when that entry is damaged. */
   public OptionalInt checksum(ChunkAddress address, int block) throws IOException {
     return guarded(
@@ -272,14 +291,19 @@ public final class ChunkBlocks {
   private <T> T guarded(Lock guard, ChunkId chunk, OnSlot<T> body) throws IOException {
     guard.lock();
     try {
-      if (replica.isInstalling()) {
-        throw new IOException(replica.copyset() + " is being installed here: it shows no block");
-      }
-      replica.requireNotRetired();
-      return body.on(replica.slot(chunk));
+      return body.on(shown(chunk));
     } finally {
       guard.unlock();
     }
+  }
+
+  /** Under the chunk's guard. */
+  private @Nullable Slot shown(ChunkId chunk) throws IOException {
+    if (replica.isInstalling()) {
+      throw new IOException(replica.copyset() + " is being installed here: it shows no block");
+    }
+    replica.requireNotRetired();
+    return replica.slot(chunk);
   }
 
   @FunctionalInterface

@@ -126,6 +126,11 @@ final class WatchedDisk implements Disk {
   }
 
   @Override
+  public boolean readIfCached(long offset, ByteBuffer target) {
+    return disk.readIfCached(offset, target);
+  }
+
+  @Override
   public void write(long offset, ByteBuffer source) throws IOException {
     requireWhole();
     try {

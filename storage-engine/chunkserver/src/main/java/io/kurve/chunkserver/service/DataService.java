@@ -13,9 +13,11 @@ import io.kurve.core.id.StoreId;
 import io.kurve.core.unit.Geometry;
 import io.kurve.protocol.data.DataHandler;
 import io.kurve.protocol.data.DataResponder;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 
 /** The door for data requests: whether they are for us and make sense, and to which copyset. */
@@ -76,13 +78,18 @@ public final class DataService implements DataHandler {
     serve(
         request,
         replica.get(),
+        responder::room,
         answer -> {
           inFlight.leave(bytes);
           reply(request, responder, answer);
         });
   }
 
-  private void serve(DataRequest request, CopysetReplica replica, Consumer<DataReply> answer) {
+  private void serve(
+      DataRequest request,
+      CopysetReplica replica,
+      IntFunction<ByteBuffer> room,
+      Consumer<DataReply> answer) {
     DataRequest.Context context = request.context();
     Arrival arrival = new Arrival(nanoTime.getAsLong(), context.remaining(), context.waited());
     Origin origin = new Origin(context.id(), context.answeredBelow(), context.volumeSequence());
@@ -92,7 +99,7 @@ public final class DataService implements DataHandler {
     Optional<Integer> expected = Optional.empty();
     switch (request.operation()) {
       case DataRequest.Read read -> {
-        replica.reads().submit(request, arrival, answer);
+        replica.reads().submit(request, arrival, room, answer);
         return;
       }
       case DataRequest.Write write -> {

@@ -17,6 +17,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 
 /**
  * Reads of one copyset at its leader. The proof that it leads is asked for after the read arrived
@@ -24,6 +25,9 @@ import java.util.function.Consumer;
  * read.
  */
 final class LeaderReads {
+  /** Longer reads would keep the thread that brought them from others' messages. */
+  private static final int MOST_BLOCKS_AT_ONCE = 8;
+
   private final CopysetStateMachine machine;
   private final LeaderProof proof;
   private final Doorkeeping shared;
@@ -49,15 +53,57 @@ final class LeaderReads {
     this.repairs = repairs;
   }
 
-  void submit(DataRequest request, Arrival arrival, Consumer<DataReply> answer) {
-    ReadRequest read = new ReadRequest(request, arrival, answer);
+  void submit(
+      DataRequest request,
+      Arrival arrival,
+      IntFunction<ByteBuffer> room,
+      Consumer<DataReply> answer) {
+    ReadRequest read = new ReadRequest(request, arrival, room, answer);
     proof.ask(permission -> {
       switch (permission) {
         case ReadPermission.Refused refused ->
             finish(read, Replies.notLeader(refused.leader(), refused.why()));
-        case ReadPermission.Granted _ -> queue(read);
+        case ReadPermission.Granted _ -> {
+          if (read.blockCount() > MOST_BLOCKS_AT_ONCE || !servedAtOnce(read)) {
+            queue(read);
+          }
+        }
       }
     });
+  }
+
+  /** From the cache, in this thread: handing a short read over costs more than reading it. */
+  private boolean servedAtOnce(ReadRequest read) {
+    long begin = shared.nanoTime().getAsLong();
+    if (refused(read, begin)) {
+      return true;
+    }
+    ByteBuffer target = read.target();
+    int[] checksums = new int[read.blockCount()];
+    try {
+      if (!machine
+          .blocks()
+          .readIfCached(read.address(), read.firstBlock(), read.blockCount(), target, checksums)) {
+        return false;
+      }
+    } catch (IOException e) {
+      finish(read, Replies.failed(ErrorCode.UNAVAILABLE, String.valueOf(e.getMessage())));
+      return true;
+    }
+    shared.metrics().took(Stage.QUEUE, begin - read.arrivedNanos());
+    shared.metrics().took(Stage.DISK, shared.nanoTime().getAsLong() - begin);
+    finish(read, new DataReply.Data(target.clear(), checksums));
+    return true;
+  }
+
+  /** True when it is answered with that. */
+  private boolean refused(ReadRequest read, long nowNanos) {
+    Optional<DataReply> refusal =
+        read.arrival()
+            .tooLate(nowNanos)
+            .or(() -> machine.readVerdict(read.address(), read.id().attachment()).map(Replies::of));
+    refusal.ifPresent(reply -> finish(read, reply));
+    return refusal.isPresent();
   }
 
   private void queue(ReadRequest read) {
@@ -114,15 +160,10 @@ final class LeaderReads {
     if (mayRepair) {
       shared.metrics().took(Stage.QUEUE, begin - read.arrivedNanos());
     }
-    Optional<DataReply> refusal =
-        read.arrival()
-            .tooLate(begin)
-            .or(() -> machine.readVerdict(read.address(), read.id().attachment()).map(Replies::of));
-    if (refusal.isPresent()) {
-      finish(read, refusal.get());
+    if (refused(read, begin)) {
       return;
     }
-    ByteBuffer target = ByteBuffer.allocate(read.request().operation().length());
+    ByteBuffer target = read.target();
     int[] checksums = new int[read.blockCount()];
     BitSet damaged;
     try {
@@ -210,7 +251,15 @@ final class LeaderReads {
     read.answer().accept(reply);
   }
 
-  private record ReadRequest(DataRequest request, Arrival arrival, Consumer<DataReply> answer) {
+  private record ReadRequest(
+      DataRequest request,
+      Arrival arrival,
+      IntFunction<ByteBuffer> room,
+      Consumer<DataReply> answer) {
+    ByteBuffer target() {
+      return room.apply(request.operation().length());
+    }
+
     long arrivedNanos() {
       return arrival.atNanos();
     }

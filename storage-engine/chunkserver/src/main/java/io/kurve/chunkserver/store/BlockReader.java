@@ -20,6 +20,7 @@ final class BlockReader {
   private final Slot slot;
   private final ByteBuffer target;
   private final int start;
+  private final int limit;
   private final BitSet damaged = new BitSet();
 
   /**
@@ -31,12 +32,29 @@ final class BlockReader {
     this.slot = slot;
     this.target = target;
     this.start = target.position();
+    this.limit = target.limit();
   }
 
   /** Returns the damaged ones; the target's position is behind the last block. */
   BitSet read(byte[] kinds, int count, int[] checksums) {
-    int limit = target.limit();
     fetchWritten(kinds, count);
+    return verify(kinds, count, checksums);
+  }
+
+  /**
+   * As {@link #read}; false when that would wait for the disk, or not all are written and right.
+   */
+  boolean readIfCached(byte[] kinds, int count, int[] checksums) {
+    for (int n = 0; n < count; n++) {
+      if (kinds[n] != ChecksumTable.WRITTEN) {
+        return false;
+      }
+    }
+    select(0, count);
+    return disk.readIfCached(offset, target) && verify(kinds, count, checksums).isEmpty();
+  }
+
+  private BitSet verify(byte[] kinds, int count, int[] checksums) {
     CRC32C checksum = new CRC32C();
     for (int n = 0; n < count; n++) {
       select(n, n + 1);

@@ -9,6 +9,7 @@ import io.kurve.core.unit.Geometry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -126,6 +127,20 @@ final class ChecksumTable {
       log.warn("{}: can't read block checksums of {}: {}", disk.name(), slot, e.getMessage());
       readByPage(scratch, slot, firstBlock, count);
     }
+    return verify(scratch, firstBlock, count, checksums);
+  }
+
+  /** As {@link #read}; null when that would wait for the disk. */
+  byte @Nullable [] readIfCached(Slot slot, int firstBlock, int count, int[] checksums) {
+    Scratch scratch = scratches.get();
+    begin(scratch, slot);
+    scratch.entries.limit(count * StoreLayout.CHECKSUM_ENTRY_BYTES);
+    return disk.readIfCached(layout.checksumOffset(slot.number(), firstBlock), scratch.entries)
+        ? verify(scratch, firstBlock, count, checksums)
+        : null;
+  }
+
+  private static byte[] verify(Scratch scratch, int firstBlock, int count, int[] checksums) {
     for (int n = 0; n < count; n++) {
       long entry = scratch.entries.getLong(n * StoreLayout.CHECKSUM_ENTRY_BYTES);
       int checksum = (int) (entry >>> Integer.SIZE);

@@ -320,6 +320,16 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
   }
 
   @Override
+  public boolean readIfCached(
+      Slot slot, int firstBlock, int count, ByteBuffer target, int[] checksums) {
+    begin(slot, firstBlock, count);
+    byte[] kinds = table.readIfCached(slot, firstBlock, count, checksums);
+    return kinds != null
+        && new BlockReader(disk, layout, slot, firstBlock, target)
+            .readIfCached(kinds, count, checksums);
+  }
+
+  @Override
   public BitSet checksums(Slot slot, int firstBlock, int count, int[] checksums) {
     begin(slot, firstBlock, count);
     byte[] kinds = table.read(slot, firstBlock, count, checksums);

@@ -80,6 +80,14 @@ public interface SlotStore {
   BitSet read(Slot slot, int firstBlock, int count, ByteBuffer target, int[] checksums);
 
   /**
+   * A {@link #read} for a thread that must not wait for the disk.
+   *
+   * @return true when all blocks were at hand and right; else target and checksums are undefined,
+   *     and {@code read} has the answer
+   */
+  boolean readIfCached(Slot slot, int firstBlock, int count, ByteBuffer target, int[] checksums);
+
+  /**
    * The checksums that the table holds, without reading blocks.
    *
    * @param checksums receives the CRC32C of each block

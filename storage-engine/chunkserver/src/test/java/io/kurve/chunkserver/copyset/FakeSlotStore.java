@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * control state still names.
  */
 public final class FakeSlotStore implements SlotStore {
+  private boolean cached;
+
   private record Block(byte[] data, int checksum, boolean damaged, boolean entryDamaged) {}
 
   private final int slotCount;
@@ -212,6 +214,17 @@ public final class FakeSlotStore implements SlotStore {
       damaged.set(i, block != null && block.damaged());
     }
     return damaged;
+  }
+
+  @Override
+  public synchronized boolean readIfCached(
+      Slot slot, int firstBlock, int count, ByteBuffer target, int[] checksums) {
+    return cached && read(slot, firstBlock, count, target, checksums).isEmpty();
+  }
+
+  /** From now on no read has to wait. */
+  public synchronized void cacheAll() {
+    cached = true;
   }
 
   @Override

@@ -78,6 +78,24 @@ class DataServiceTest {
   }
 
   @Test
+  void aShortReadOfCachedBlocksIsAnsweredAtOnceUnderGrantAndLease() {
+    world.write(1, 101, 0, 7);
+    world.log.applyAll();
+    DataRequest.Read block = new DataRequest.Read(0, 4096);
+    assertThat(world.send(ServiceWorld.id(2), 101, block).pending()).isTrue();
+
+    world.store.cacheAll();
+    assertThat(((DataReply.Data) world.send(ServiceWorld.id(3), 101, block).get()).data())
+        .isEqualTo(Samples.filled(1, 7));
+    assertThat(world.send(ServiceWorld.id(4), 101, new DataRequest.Read(0, 1 << 20)).pending())
+        .isTrue();
+    assertThat(world.send(new RequestId(new AttachmentId(11), 1, 0), 101, block).code())
+        .isEqualTo("FENCED");
+    world.log.loseLease();
+    assertThat(world.send(ServiceWorld.id(5), 101, block).code()).isEqualTo("NOT_LEADER");
+  }
+
+  @Test
   void nonsenseIsRefused() {
     for (DataRequest.Operation operation :
         List.of(

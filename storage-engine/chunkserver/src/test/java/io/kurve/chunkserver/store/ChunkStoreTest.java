@@ -65,6 +65,29 @@ final class ChunkStoreTest {
   }
 
   @Test
+  void theCacheGivesOnlyBlocksThatAreWrittenAndRight() throws Exception {
+    ChunkStore store = open(disk);
+    Slot slot = store.allocate(chunk(101), COPYSET_A);
+    write(store, slot, 0, blocks(1, 5));
+    store.erase(slot, 2, 1);
+    disk.write(store.layout().blockOffset(slot.number(), 3), blocks(666, 1));
+    store.lose(slot, 4);
+
+    ByteBuffer target = zeros(2);
+    int[] checksums = new int[2];
+    assertThat(store.readIfCached(slot, 0, 2, target, checksums)).isTrue();
+    assertThat(target.flip()).isEqualTo(read(store, slot, 0, 2));
+    assertThat(checksums).isEqualTo(BlockChecksum.ofBlocks(target));
+    for (int block = 2; block <= 4; block++) {
+      assertThat(store.readIfCached(slot, block, 1, zeros(1), checksums))
+          .as("block %d", block)
+          .isFalse();
+    }
+    disk.dropCache();
+    assertThat(store.readIfCached(slot, 0, 2, zeros(2), checksums)).isFalse();
+  }
+
+  @Test
   void readsIntoTheMiddleOfADirectBuffer() throws Exception {
     ChunkStore store = open(disk);
     Slot slot = store.allocate(chunk(101), COPYSET_A);

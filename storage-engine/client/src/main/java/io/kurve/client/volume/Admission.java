@@ -242,7 +242,7 @@ final class Admission {
   }
 
   private void runIfIdle() {
-    if (all().findAny().isEmpty()) {
+    if (!whenIdle.isEmpty() && all().findAny().isEmpty()) {
       List<Runnable> tasks = List.copyOf(whenIdle);
       whenIdle.clear();
       tasks.forEach(Runnable::run);

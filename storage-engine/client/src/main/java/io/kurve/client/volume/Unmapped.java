@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -87,12 +86,13 @@ final class Unmapped {
     if (asked.operation() == Operation.FLUSH) {
       return OptionalLong.empty();
     }
-    return LongStream.rangeClosed(
-            asked.offset() / Geometry.SEGMENT_BYTES,
-            (asked.offset() + asked.length() - 1) / Geometry.SEGMENT_BYTES)
-        .filter(index -> !request.unmapped().contains(index))
-        .filter(index -> !segments.isKnown(index, allocates(asked)))
-        .findFirst();
+    long last = (asked.offset() + asked.length() - 1) / Geometry.SEGMENT_BYTES;
+    for (long index = asked.offset() / Geometry.SEGMENT_BYTES; index <= last; index++) {
+      if (!request.unmapped().contains(index) && !segments.isKnown(index, allocates(asked))) {
+        return OptionalLong.of(index);
+      }
+    }
+    return OptionalLong.empty();
   }
 
   private static boolean allocates(Request.Asked asked) {

@@ -3,6 +3,7 @@ package io.kurve.consensus.jraft;
 import com.alipay.sofa.jraft.ReplicatorGroup;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.Replicator;
+import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.impl.AbstractClientService;
 import com.alipay.sofa.jraft.util.Utils;
 import io.kurve.core.id.ReplicaId;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,9 @@ final class Followers {
   private final NodeImpl node;
   private final ReplicaId self;
   private final Supplier<Membership> membership;
+
+  /** Needed at each answer of a follower. */
+  private final Map<ReplicaId, PeerId> names = new ConcurrentHashMap<>();
 
   Followers(NodeImpl node, ReplicaId self, Supplier<Membership> membership) {
     this.node = node;
@@ -54,8 +59,9 @@ final class Followers {
   }
 
   /** Negative when it is not known. */
-  private static long next(ReplicatorGroup replicators, ReplicaId follower) {
-    return Replicator.getNextIndexUnsafe(replicators.getReplicator(PeerNames.peer(follower)));
+  private long next(ReplicatorGroup replicators, ReplicaId follower) {
+    return Replicator.getNextIndexUnsafe(
+        replicators.getReplicator(names.computeIfAbsent(follower, PeerNames::peer)));
   }
 
   Map<ReplicaId, ReplicaStatus.Follower> standings(long term, LeaderLease lease) {

@@ -1,6 +1,5 @@
 package io.kurve.consensus.jraft;
 
-import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
@@ -17,16 +16,13 @@ public final class KernelLeaseClock implements LeaseClock {
   private static final int CLOCK_BOOTTIME = 7;
   private static final long MOST_APART_NANOS = 1_000_000;
 
-  private final MethodHandle clockGettime;
-
-  public KernelLeaseClock() {
-    Linker linker = Linker.nativeLinker();
-    clockGettime =
-        linker.downcallHandle(
-            linker.defaultLookup().findOrThrow("clock_gettime"),
-            FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.ADDRESS),
-            Linker.Option.critical(false));
-  }
+  private static final MethodHandle CLOCK_GETTIME =
+      Linker.nativeLinker()
+          .downcallHandle(
+              Linker.nativeLinker().defaultLookup().findOrThrow("clock_gettime"),
+              FunctionDescriptor.of(
+                  ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.ADDRESS),
+              Linker.Option.critical(true));
 
   @Override
   public long monotonicNanos() {
@@ -35,10 +31,8 @@ public final class KernelLeaseClock implements LeaseClock {
 
   @Override
   public long suspendedNanos() {
-    try (Arena scratch = Arena.ofConfined()) {
-      MemorySegment time = scratch.allocate(ValueLayout.JAVA_LONG, 2);
-      return suspendedNanos(() -> read(CLOCK_MONOTONIC, time), () -> read(CLOCK_BOOTTIME, time));
-    }
+    MemorySegment time = MemorySegment.ofArray(new long[2]);
+    return suspendedNanos(() -> read(CLOCK_MONOTONIC, time), () -> read(CLOCK_BOOTTIME, time));
   }
 
   /**
@@ -56,10 +50,10 @@ public final class KernelLeaseClock implements LeaseClock {
     }
   }
 
-  private long read(int clock, MemorySegment time) {
+  private static long read(int clock, MemorySegment time) {
     int result;
     try {
-      result = (int) clockGettime.invokeExact(clock, time);
+      result = (int) CLOCK_GETTIME.invokeExact(clock, time);
     } catch (Throwable impossible) {
       throw new IllegalStateException("clock_gettime could not be called", impossible);
     }

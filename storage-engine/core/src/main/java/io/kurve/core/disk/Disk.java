@@ -22,6 +22,14 @@ public interface Disk extends AutoCloseable {
   void read(long offset, ByteBuffer target) throws IOException;
 
   /**
+   * A {@link #read} for a thread that must not wait for the device.
+   *
+   * @return false when not all of it is in the cache, or for whatever else {@code read} would say;
+   *     the target's bytes and position are undefined then
+   */
+  boolean readIfCached(long offset, ByteBuffer target);
+
+  /**
    * @throws UnreadablePage when the rest of a page that it changes a part of can't be read; no part
    *     of that page has been written then
    */

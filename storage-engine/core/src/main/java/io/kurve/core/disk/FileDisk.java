@@ -141,6 +141,11 @@ public final class FileDisk implements Disk {
   }
 
   @Override
+  public boolean readIfCached(long offset, ByteBuffer target) {
+    return cached.readIfCached(offset, target);
+  }
+
+  @Override
   public void write(long offset, ByteBuffer source) throws IOException {
     requireInside(offset, source);
     int length = source.remaining();

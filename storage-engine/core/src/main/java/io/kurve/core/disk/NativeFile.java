@@ -46,6 +46,18 @@ final class NativeFile implements AutoCloseable {
           FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT),
           Linker.Option.firstVariadicArg(2));
   private static final MethodHandle PREAD = transfer("pread");
+  private static final MethodHandle PREADV2 =
+      function(
+          "preadv2",
+          FunctionDescriptor.of(
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_INT,
+              ValueLayout.ADDRESS,
+              ValueLayout.JAVA_INT,
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_INT));
+  private static final int NO_WAIT = 8;
+  private static final int VECTOR_BYTES = 2 * Long.BYTES;
   private static final MethodHandle PWRITE = transfer("pwrite");
   private static final MethodHandle FDATASYNC =
       function("fdatasync", FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
@@ -205,6 +217,26 @@ final class NativeFile implements AutoCloseable {
       }
     } catch (Throwable e) {
       throw asThrown(e);
+    }
+  }
+
+  /** False when the kernel would have to wait for any of it, can't do without, or fails. */
+  boolean readIfCached(long offset, ByteBuffer target) {
+    try (Arena larger = Arena.ofConfined()) {
+      Scratch scratch = scratch(larger);
+      int length = target.remaining();
+      // The kernel's struct iovec, and behind it the memory that it points at.
+      MemorySegment vector = scratch.bytes((long) VECTOR_BYTES + length, larger);
+      vector.setAtIndex(ValueLayout.JAVA_LONG, 0, vector.address() + VECTOR_BYTES);
+      vector.setAtIndex(ValueLayout.JAVA_LONG, 1, length);
+      if ((long) PREADV2.invokeExact(scratch.state, descriptor, vector, 1, offset, NO_WAIT)
+          != length) {
+        return false;
+      }
+      target.put(vector.asSlice(VECTOR_BYTES).asByteBuffer());
+      return true;
+    } catch (Throwable e) {
+      throw new IllegalStateException("a system call threw " + e, e);
     }
   }
 

@@ -53,6 +53,23 @@ final class FileDiskTest {
   }
 
   @Test
+  void aReadThatMayNotWaitGetsAllOrSaysNo() throws IOException {
+    try (Disk disk = FileDisk.open(file)) {
+      ByteBuffer written = ByteBuffer.allocate(8192);
+      fill(written, 4);
+      disk.write(disk.sizeBytes() - 8192, written);
+      ByteBuffer read = ByteBuffer.allocate(5000);
+      boolean cached = disk.readIfCached(disk.sizeBytes() - 5000, read);
+      // Other file systems may refuse all reads of this kind.
+      if (cached || Files.getFileStore(file).type().matches("ext4|xfs")) {
+        assertThat(cached).isTrue();
+        assertThat(read.flip()).isEqualTo(written.slice(8192 - 5000, 5000));
+      }
+      assertThat(disk.readIfCached(disk.sizeBytes() - 4096, read.clear())).isFalse();
+    }
+  }
+
+  @Test
   void whatWasWrittenIsThereWithoutTheCache() throws IOException {
     try (Disk disk = FileDisk.open(file)) {
       ByteBuffer written = ByteBuffer.allocate(10_000);

@@ -1,6 +1,7 @@
 package io.kurve.protocol.data;
 
 import io.kurve.core.data.DataReply;
+import java.nio.ByteBuffer;
 
 /** Takes the answer to one request. */
 @FunctionalInterface
@@ -10,4 +11,12 @@ public interface DataResponder {
    * unchanged from here on; direct buffers are not copied.
    */
   void reply(DataReply reply);
+
+  /**
+   * Memory for the blocks that a read is answered with, as many bytes as it asked for, of undefined
+   * content. It is lent until {@link #reply}, whatever that says; a second call may give the same.
+   */
+  default ByteBuffer room(int bytes) {
+    return ByteBuffer.allocate(bytes);
+  }
 }

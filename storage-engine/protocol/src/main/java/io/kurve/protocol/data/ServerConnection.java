@@ -5,6 +5,7 @@ import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.RequestId;
 import io.kurve.core.id.StoreGeneration;
 import io.kurve.core.id.StoreId;
 import io.kurve.protocol.convert.BadMessage;
@@ -17,6 +18,7 @@ import io.kurve.protocol.frame.Outbox;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Peer;
 import io.kurve.protocol.handshake.Purpose;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoop;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -26,6 +28,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -111,21 +114,55 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
       answer(frame, failed(ErrorCode.OVERLOAD, overloadText()));
       return;
     }
-    AtomicBoolean answered = new AtomicBoolean();
-    services.data.handle(
-        request,
-        reply -> {
-          if (!answered.compareAndSet(false, true)) {
-            throw new IllegalStateException(request.context().id() + " is answered twice");
-          }
-          Frame out =
-              new Frame(
-                  FrameType.DATA_REPLY,
-                  frame.correlation(),
-                  DataMessages.header(reply),
-                  DataMessages.payload(reply));
-          dispatch(() -> connection.write(out, () -> done(bytes)));
-        });
+    services.data.handle(request, new Admitted(request.context().id(), frame.correlation(), bytes));
+  }
+
+  /** A data request that is in flight. */
+  private final class Admitted implements DataResponder {
+    private final RequestId id;
+    private final long correlation;
+    private final int bytes;
+    private final AtomicBoolean answered = new AtomicBoolean();
+    private volatile @Nullable ByteBuf lent;
+
+    Admitted(RequestId id, long correlation, int bytes) {
+      this.id = id;
+      this.correlation = correlation;
+      this.bytes = bytes;
+    }
+
+    /** A long read goes from the disk to the socket through one buffer outside the heap. */
+    @Override
+    public ByteBuffer room(int wanted) {
+      ByteBuf memory = lent;
+      if (memory == null) {
+        memory = connection.payloadBuffer(wanted);
+        lent = memory;
+      }
+      return memory == null ? ByteBuffer.allocate(wanted) : memory.nioBuffer(0, wanted).slice();
+    }
+
+    @Override
+    public void reply(DataReply reply) {
+      if (!answered.compareAndSet(false, true)) {
+        throw new IllegalStateException(id + " is answered twice");
+      }
+      Frame out =
+          new Frame(
+              FrameType.DATA_REPLY,
+              correlation,
+              DataMessages.header(reply),
+              DataMessages.payload(reply));
+      dispatch(() -> connection.write(out, this::gone));
+    }
+
+    private void gone() {
+      ByteBuf memory = lent;
+      if (memory != null) {
+        memory.release();
+      }
+      done(bytes);
+    }
   }
 
   private Optional<DataReply> refusal(DataRequest request) {

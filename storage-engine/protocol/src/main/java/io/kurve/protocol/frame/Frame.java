@@ -44,6 +44,10 @@ public record Frame(FrameType type, long correlation, byte[] header, List<ByteBu
     return parts.getFirst();
   }
 
+  int headBytes() {
+    return PREAMBLE_BYTES + header.length;
+  }
+
   int payloadBytes() {
     int bytes = 0;
     for (ByteBuffer part : parts) {

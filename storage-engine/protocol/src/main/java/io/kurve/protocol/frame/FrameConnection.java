@@ -1,13 +1,23 @@
 package io.kurve.protocol.frame;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.util.concurrent.Future;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** One connection that speaks in frames. Methods but {@link #close} are for its loop. */
 public final class FrameConnection {
   private final Channel channel;
   private final FrameDecoder decoder = new FrameDecoder();
+
+  /** Written since the last flush, and who waits for each to be gone. */
+  private List<Frame> gathered = new ArrayList<>();
+
+  private List<Runnable> waiting = new ArrayList<>();
+  private long gatheredBytes;
 
   private FrameConnection(Channel channel) {
     this.channel = channel;
@@ -33,10 +43,24 @@ public final class FrameConnection {
    *     must stay unchanged
    */
   public void write(Frame frame, Runnable gone) {
+    gathered.add(frame);
+    waiting.add(gone);
+    gatheredBytes += frame.headBytes() + frame.payloadBytes();
+    if (gatheredBytes >= FrameEncoder.LONG_BYTES) {
+      writeGathered();
+    }
+  }
+
+  private void writeGathered() {
+    FrameEncoder.Batch batch = new FrameEncoder.Batch(gathered);
+    List<Runnable> told = waiting;
+    gathered = new ArrayList<>();
+    waiting = new ArrayList<>();
+    gatheredBytes = 0;
     channel
-        .write(frame)
+        .write(batch)
         .addListener((Future<Void> done) -> {
-          gone.run();
+          told.forEach(Runnable::run);
           if (!done.isSuccess() && channel.isActive()) {
             // Half of it may have gone out: the next frame would be taken for the rest.
             channel.pipeline().fireExceptionCaught(done.cause());
@@ -44,17 +68,37 @@ public final class FrameConnection {
         });
   }
 
+  /**
+   * Memory from which a payload leaves without a copy; to be released when its frame is gone. From
+   * any thread.
+   *
+   * @return null for a short payload, which is copied anyway, and when there is no such memory left
+   */
+  public @Nullable ByteBuf payloadBuffer(int bytes) {
+    try {
+      return bytes < FrameEncoder.LONG_BYTES ? null : channel.alloc().directBuffer(bytes, bytes);
+    } catch (OutOfMemoryError heldByUnreadAnswers) {
+      // Thrown here it would end the process; if it lasts, the write ends this connection only.
+      return null;
+    }
+  }
+
   /** With a flush. */
   public void send(Frame frame) {
-    var _ = channel.writeAndFlush(frame, channel.voidPromise());
+    write(frame, () -> {});
+    flush();
   }
 
   public void flush() {
+    if (!gathered.isEmpty()) {
+      writeGathered();
+    }
     channel.flush();
   }
 
   public void sendAndClose(Frame last) {
-    channel.writeAndFlush(last).addListener((Future<Void> done) -> close());
+    write(last, this::close);
+    flush();
   }
 
   /** From any thread. */

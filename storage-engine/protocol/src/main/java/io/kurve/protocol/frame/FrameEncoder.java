@@ -6,29 +6,52 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Writes a frame as two buffers that go out in one gathering write: preamble with header, and the
- * payload as it is, uncopied.
+ * Writes frames that leave together. Short ones share one buffer: for each buffer Netty spends more
+ * than a copy of a few blocks costs. A long payload goes as it is.
  */
 final class FrameEncoder extends ChannelOutboundHandlerAdapter {
+  static final int LONG_BYTES = 64 << 10;
+
   private final CRC32C crc = new CRC32C();
+  private final ByteBuffer preamble = ByteBuffer.allocate(Frame.PREAMBLE_BYTES);
+
+  /** Only the last one may have a long payload. */
+  record Batch(List<Frame> frames) {}
 
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-    Frame frame = (Frame) message;
-    requireWithinLimits(frame);
-    ByteBuf head = context.alloc().buffer(Frame.PREAMBLE_BYTES + frame.header().length);
-    encodeHead(frame, head, crc);
-    if (frame.payloadBytes() > 0) {
-      // The first write's failure closes the connection, and with it the second fails too.
-      var _ = context.write(head, context.voidPromise());
-      var _ =
-          context.write(Unpooled.wrappedBuffer(frame.parts().toArray(ByteBuffer[]::new)), promise);
-    } else {
-      var _ = context.write(head, promise);
+    List<Frame> frames = ((Batch) message).frames();
+    int bytes = 0;
+    for (Frame frame : frames) {
+      requireWithinLimits(frame);
+      bytes += frame.headBytes() + (isLong(frame) ? 0 : frame.payloadBytes());
     }
+    ByteBuf all = context.alloc().ioBuffer(bytes);
+    for (Frame frame : frames) {
+      encodeHead(frame, all);
+      if (!isLong(frame)) {
+        for (ByteBuffer part : frame.parts()) {
+          all.writeBytes(part.duplicate());
+        }
+      }
+    }
+    Frame last = frames.getLast();
+    if (isLong(last)) {
+      // The first write's failure closes the connection, and with it the second fails too.
+      var _ = context.write(all, context.voidPromise());
+      var _ =
+          context.write(Unpooled.wrappedBuffer(last.parts().toArray(ByteBuffer[]::new)), promise);
+    } else {
+      var _ = context.write(all, promise);
+    }
+  }
+
+  private static boolean isLong(Frame frame) {
+    return frame.payloadBytes() >= LONG_BYTES;
   }
 
   private static void requireWithinLimits(Frame frame) {
@@ -41,20 +64,21 @@ final class FrameEncoder extends ChannelOutboundHandlerAdapter {
     }
   }
 
-  static void encodeHead(Frame frame, ByteBuf head, CRC32C crc) {
-    int start = head.writerIndex();
-    head.writeInt(Frame.MAGIC);
-    head.writeByte(Frame.VERSION);
-    head.writeByte(frame.type().code());
-    head.writeShort(0);
-    head.writeInt(frame.header().length);
-    head.writeInt(frame.payloadBytes());
-    head.writeLong(frame.correlation());
-    head.writeInt(0);
+  private void encodeHead(Frame frame, ByteBuf head) {
+    preamble
+        .clear()
+        .putInt(Frame.MAGIC)
+        .put((byte) Frame.VERSION)
+        .put((byte) frame.type().code())
+        .putShort((short) 0)
+        .putInt(frame.header().length)
+        .putInt(frame.payloadBytes())
+        .putLong(frame.correlation())
+        .putInt(0);
     crc.reset();
-    crc.update(head.nioBuffer(start, Frame.CHECKSUM_OFFSET));
+    crc.update(preamble.array(), 0, Frame.CHECKSUM_OFFSET);
     crc.update(frame.header());
-    head.writeInt((int) crc.getValue());
+    head.writeBytes(preamble.putInt((int) crc.getValue()).array());
     head.writeBytes(frame.header());
   }
 }

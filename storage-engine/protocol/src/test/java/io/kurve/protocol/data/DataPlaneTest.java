@@ -20,7 +20,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
@@ -72,6 +74,29 @@ class DataPlaneTest {
       } else {
         assertThat(reply).isEqualTo(new DataReply.Done());
       }
+    }
+  }
+
+  @Test
+  void longAndShortAnswersFromLentMemoryKeepTheirBytes() throws Exception {
+    DataServer server =
+        plane.server((request, responder) -> {
+          DataReply.Data data = (DataReply.Data) DataPlane.echo(request);
+          ByteBuffer room = responder.room(data.data().remaining());
+          responder.reply(new DataReply.Data(room.put(data.data()).flip(), data.checksums()));
+        });
+    DataClient client = plane.client(plane.client());
+    Map<DataRequest.Read, CompletableFuture<DataReply>> answers = new LinkedHashMap<>();
+    for (int i = 0; i < 60; i++) {
+      DataRequest.Read read =
+          new DataRequest.Read(blocks(i), blocks(i % 3 == 0 ? 128 : 1 + i % 17));
+      CompletableFuture<DataReply> answer = new CompletableFuture<>();
+      answers.put(read, answer);
+      client.send(server.address(), request(read), answer::complete);
+    }
+    for (var answer : answers.entrySet()) {
+      assertThat(((DataReply.Data) answer.getValue().get(10, TimeUnit.SECONDS)).data())
+          .isEqualTo(DataPlane.bytes(answer.getKey().length(), answer.getKey().offset()));
     }
   }
 

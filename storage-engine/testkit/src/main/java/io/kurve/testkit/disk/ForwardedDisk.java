@@ -28,6 +28,11 @@ public class ForwardedDisk implements Disk {
   }
 
   @Override
+  public boolean readIfCached(long offset, ByteBuffer target) {
+    return disk.readIfCached(offset, target);
+  }
+
+  @Override
   public void write(long offset, ByteBuffer source) throws IOException {
     disk.write(offset, source);
   }

@@ -90,6 +90,26 @@ public final class VolatileDisk implements Disk {
   }
 
   @Override
+  public boolean readIfCached(long offset, ByteBuffer target) {
+    lock.lock();
+    try {
+      long end = offset + target.remaining();
+      for (long at = offset - offset % Pages.PAGE_BYTES; at < end; at += Pages.PAGE_BYTES) {
+        if (!cache.holds(at)) {
+          return false;
+        }
+      }
+      if (!powered || killed || isUnreadable(offset, target.remaining())) {
+        return false;
+      }
+      cache.read(offset, target, platter);
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Override
   public void write(long offset, ByteBuffer source) throws IOException {
     lock.lock();
     try {
