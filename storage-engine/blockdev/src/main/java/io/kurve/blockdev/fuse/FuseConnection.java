@@ -273,8 +273,10 @@ final class FuseConnection {
         continue;
       }
       pool.giveBack(buffer);
-      if (count == -Errno.ENODEV.number() || count == -Errno.EBADF.number()) {
-        // Unmounted or aborted, or closed by us.
+      if (count == -Errno.ENODEV.number()
+          || count == -Errno.ECONNABORTED.number()
+          || count == -Errno.EBADF.number()) {
+        // Unmounted or aborted, the same while a request was being handed to us, or closed by us.
         String ended = "the kernel ended the FUSE connection of " + volume.attachment();
         negotiated.completeExceptionally(
             new KurveException(ErrorCode.UNAVAILABLE, ended, "attach the volume again"));

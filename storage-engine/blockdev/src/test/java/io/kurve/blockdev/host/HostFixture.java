@@ -18,6 +18,7 @@ import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.time.SystemRandom;
+import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -51,6 +52,7 @@ final class HostFixture implements AutoCloseable {
   final RunDirectory run;
   final DeviceLinks links;
   final VolumeHost host;
+  private final HaltingFaultHandler faults = new HaltingFaultHandler();
   private final ExecutorService executor = Executors.newFixedThreadPool(4);
 
   /** Opens wait for it. */
@@ -85,7 +87,7 @@ final class HostFixture implements AutoCloseable {
             run.mounts(),
             FuseLimits.standard(),
             new FuseMetrics(new CollectorRegistry()),
-            (what, cause) -> new AssertionError(what, cause));
+            faults);
     Devices devices = new Devices(mounts, loops, links, run.lost());
     GivingUp givingUp = new GivingUp(new SystemRandom());
     this.host =
@@ -207,6 +209,10 @@ final class HostFixture implements AutoCloseable {
     assertThat(run.openings()).isEmptyDirectory();
     run.close();
     assertThat(ended).as("operations of the host ended").isTrue();
+    assertThat(faults.halts())
+        .extracting(Throwable::getCause)
+        .as("what would have ended the host")
+        .isEmpty();
   }
 
   List<?> bound() {

@@ -44,16 +44,6 @@ final class Loans {
   }
 
   /**
-   * One that stands right behind a checkpoint may not be going on from it: it may have to be
-   * installed anew, for which that log has to go. Who is fetching now keeps it all the same.
-   */
-  synchronized void forgetReturned() {
-    if (fetching == 0) {
-      oldest = NONE;
-    }
-  }
-
-  /**
    * Whether somebody would need another install if a checkpoint were taken and the log up to the
    * newest one went away.
    */

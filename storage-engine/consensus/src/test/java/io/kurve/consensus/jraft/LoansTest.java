@@ -42,16 +42,6 @@ final class LoansTest {
   }
 
   @Test
-  void onlyWhatWasReturnedIsForgotten() {
-    loans.lent(100);
-    loans.forgetReturned();
-    assertThat(loans.need(100, at(101L))).isTrue();
-    loans.returned();
-    loans.forgetReturned();
-    assertThat(loans.need(100, at(101L))).isFalse();
-  }
-
-  @Test
   void rule12TheOldestOfTwoCounts() {
     loans.lent(100);
     loans.lent(120);
