@@ -166,12 +166,10 @@ final class ControlChannel implements AutoCloseable {
         });
   }
 
-  private static <A, B> CompletableFuture<B> unary(
+  static <A, B> CompletableFuture<B> unary(
       Channel channel, MethodDescriptor<A, B> method, A request, Deadline deadline) {
     CompletableFuture<B> answer = new CompletableFuture<>();
-    ClientCalls.asyncUnaryCall(
-        channel.newCall(method, CallOptions.DEFAULT.withDeadline(deadline)),
-        request,
+    StreamObserver<B> told =
         new StreamObserver<>() {
           private @Nullable B received;
 
@@ -193,7 +191,18 @@ final class ControlChannel implements AutoCloseable {
               answer.complete(received);
             }
           }
-        });
+        };
+    try {
+      ClientCalls.asyncUnaryCall(
+          channel.newCall(method, CallOptions.DEFAULT.withDeadline(deadline)), request, told);
+    } catch (IllegalStateException cancelled) {
+      // What gRPC throws when the channel is closed between making a call and starting it.
+      told.onError(
+          Status.UNAVAILABLE
+              .withDescription(cancelled.getMessage())
+              .withCause(cancelled)
+              .asRuntimeException());
+    }
     return answer;
   }
 
