@@ -28,6 +28,8 @@ final class Followers {
   /** Needed at each answer of a follower. */
   private final Map<ReplicaId, PeerId> names = new ConcurrentHashMap<>();
 
+  private final Map<ReplicaId, Long> stuckAt = new ConcurrentHashMap<>();
+
   Followers(NodeImpl node, ReplicaId self, Supplier<Membership> membership) {
     this.node = node;
     this.self = self;
@@ -72,6 +74,18 @@ final class Followers {
     return standings;
   }
 
+  /**
+   * It can't go on from where it stands, even if that is right behind a checkpoint that it has
+   * fetched.
+   */
+  void lacksInstall(ReplicaId follower) {
+    ReplicatorGroup replicators = replicators();
+    if (replicators != null) {
+      stuckAt.put(follower, next(replicators, follower));
+    }
+  }
+
+  /** Those for whom the log may be worth keeping. */
   List<Loans.Follower> borrowers() {
     List<Loans.Follower> borrowers = new ArrayList<>();
     ReplicatorGroup replicators = replicators();
@@ -80,7 +94,9 @@ final class Followers {
       next()
           .forEach((member, next) -> {
             long heard = replicators.getLastRpcSendTimestamp(PeerNames.peer(member));
-            borrowers.add(new Loans.Follower(next, Duration.ofMillis(now - heard)));
+            if (!next.equals(stuckAt.get(member))) {
+              borrowers.add(new Loans.Follower(next, Duration.ofMillis(now - heard)));
+            }
           });
     }
     return borrowers;

@@ -314,6 +314,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
    * leader that has taken no checkpoint lately does, and the follower takes nothing of it.
    */
   private void installSoon(ReplicaId follower) {
+    followers.lacksInstall(follower);
     if (droppingLog.compareAndSet(false, true)) {
       context
           .executors()
@@ -321,7 +322,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
           .execute(() -> {
             Long next = followers.next().get(follower);
             if (next != null && next > log.cutAt().index()) {
-              checkpoints.loans().forgetReturned();
+
               var unused = checkpoint().whenComplete((_, _) -> droppingLog.set(false));
             } else {
               droppingLog.set(false);
