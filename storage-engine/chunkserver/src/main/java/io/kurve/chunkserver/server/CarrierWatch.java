@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   ten times a second:  a virtual thread is asked to run
- *      not run within 250 ms ──> twice as many carriers, up to the limit; asked again, for 50 ms
+ *      not run within 150 ms ──> twice as many carriers, up to the limit; asked again, for 50 ms
  *      always in time for 10 s ──> as many as at first
  * </pre>
  *
@@ -28,7 +28,7 @@ final class CarrierWatch implements AutoCloseable {
   private static final Duration BETWEEN = Duration.ofMillis(100);
 
   /** A write of the WAL beside a checkpoint may take that long, and more carriers cost CPU. */
-  private static final Duration FIRST_PATIENCE = Duration.ofMillis(250);
+  private static final Duration FIRST_PATIENCE = Duration.ofMillis(150);
 
   private static final Duration PATIENCE = Duration.ofMillis(50);
   private static final int QUIET_ROUNDS = 100;

@@ -236,6 +236,15 @@ public final class Chunkserver implements AutoCloseable {
   public void close() throws IOException {
     log.info("{} stops", config.store());
     try {
+      stopServing();
+      store.close();
+    } finally {
+      closed.countDown();
+    }
+  }
+
+  private void stopServing() {
+    try {
       RunningChunkserver leading = running;
       if (leading != null) {
         leading.handOver();
@@ -260,11 +269,6 @@ public final class Chunkserver implements AutoCloseable {
       pools.close();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    }
-    try {
-      store.close();
-    } finally {
-      closed.countDown();
     }
   }
 }

@@ -86,9 +86,9 @@ final class LeaderReads {
           .readIfCached(read.address(), read.firstBlock(), read.blockCount(), target, checksums)) {
         return false;
       }
-    } catch (IOException e) {
-      finish(read, Replies.failed(ErrorCode.UNAVAILABLE, String.valueOf(e.getMessage())));
-      return true;
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+      // The pool meets it again, and answers or halts; here it would leave the request open.
+      return false;
     }
     shared.metrics().took(Stage.QUEUE, begin - read.arrivedNanos());
     shared.metrics().took(Stage.DISK, shared.nanoTime().getAsLong() - begin);

@@ -20,6 +20,8 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -246,7 +248,7 @@ class GroupCommitTest {
 
   private static void awaitParked(List<Thread> waiting) {
     long end = System.nanoTime() + DEADLINE.toNanos();
-    while (!waiting.stream().allMatch(t -> t.getState() == Thread.State.WAITING)) {
+    while (!waiting.stream().allMatch(t -> LockSupport.getBlocker(t) instanceof Condition)) {
       assertThat(System.nanoTime()).as("callers wait").isLessThan(end);
       Thread.onSpinWait();
     }

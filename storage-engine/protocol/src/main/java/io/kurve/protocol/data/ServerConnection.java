@@ -153,15 +153,22 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
               correlation,
               DataMessages.header(reply),
               DataMessages.payload(reply));
-      dispatch(() -> connection.write(out, this::gone));
+      if (!outbox.execute(() -> connection.write(out, this::gone))) {
+        release();
+        connection.close();
+      }
     }
 
     private void gone() {
+      release();
+      done(bytes);
+    }
+
+    private void release() {
       ByteBuf memory = lent;
       if (memory != null) {
         memory.release();
       }
-      done(bytes);
     }
   }
 

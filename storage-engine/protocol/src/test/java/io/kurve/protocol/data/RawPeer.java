@@ -34,15 +34,14 @@ final class RawPeer implements AutoCloseable {
 
   static byte[] encode(Frame frame) {
     EmbeddedChannel channel = new EmbeddedChannel();
-    FrameConnection unused = FrameConnection.install(channel);
-    boolean written = channel.writeOutbound(frame);
+    FrameConnection.install(channel).send(frame);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     for (ByteBuf part = channel.readOutbound(); part != null; part = channel.readOutbound()) {
       bytes.writeBytes(ByteBufUtil.getBytes(part));
       part.release();
     }
     boolean left = channel.finish();
-    if (!written || left) {
+    if (left) {
       throw new AssertionError("the frame was not written whole");
     }
     return bytes.toByteArray();
