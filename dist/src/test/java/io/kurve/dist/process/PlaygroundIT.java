@@ -82,6 +82,16 @@ final class PlaygroundIT {
     }
   }
 
+  /** The launcher goes on without it, but it fails only where a cluster on small disks does. */
+  @Test
+  @Order(0)
+  void theRehearsalAfterTheBuildEndedWell() {
+    Path home = Shell.ROOT.resolve("dist/target/kurve");
+    assertThat(home.resolve("kurve.aot"))
+        .as("see %s", home.resolve("rehearsal.log"))
+        .isNotEmptyFile();
+  }
+
   private void assertRefused(Result second) {
     assertThat(second.exit()).as(second.err()).isEqualTo(5);
     assertThat(second.err().lines())

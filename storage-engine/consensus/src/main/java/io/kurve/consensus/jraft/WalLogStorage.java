@@ -160,7 +160,6 @@ final class WalLogStorage implements LogStorage {
         durable.close();
       }
     }
-    durable.set(log.durableIndex());
     Duration took = Duration.ofNanos(System.nanoTime() - begin);
     if (took.compareTo(SLOW) >= 0) {
       records.stream()
@@ -189,16 +188,28 @@ final class WalLogStorage implements LogStorage {
   }
 
   /**
-   * A full ring is waited out: the entries are not acknowledged meanwhile, and what only waits for
-   * this thread, dropping the log before a checkpoint, is done at once.
+   * What is refused as a whole goes in parts: for many entries the WAL reckons with the worst way
+   * that they could fall onto its segments, and the checkpoints that would make room wait for them.
+   *
+   * <p>A full ring is waited out: the entries are not acknowledged meanwhile, and what only waits
+   * for this thread, dropping the log before a checkpoint, is done at once.
    */
   private void append(List<LogRecord> records) {
     long start = System.nanoTime();
-    while (true) {
+    int done = 0;
+    int atOnce = records.size();
+    while (done < records.size()) {
+      List<LogRecord> part = records.subList(done, Math.min(done + atOnce, records.size()));
       try {
-        log.append(records);
-        return;
+        log.append(part);
+        done += part.size();
+        durable.set(log.durableIndex());
+        atOnce = Math.min(2 * part.size(), records.size());
       } catch (WalFull full) {
+        if (part.size() > 1) {
+          atOnce = part.size() / 2;
+          continue;
+        }
         drop();
         try {
           if (!durable.pause(FULL_PAUSE)) {

@@ -39,6 +39,9 @@ final class GroupCommit {
   private static final int LONE_FRAMES = 16;
   private static final int MOST_YIELDS = 8;
 
+  /** A submission that does not fit into the rest of a segment leaves that rest unused. */
+  private static final int SUBMISSION_BYTES = 256 << 10;
+
   private final RingWriter writer;
   private final GroupTable table;
   private final SegmentLayout layout;
@@ -132,14 +135,14 @@ final class GroupCommit {
   }
 
   /**
-   * Durable on return. Records longer together than a frame may be are split between frames.
+   * Durable on return. Many records may be split between frames.
    *
    * @throws WalFull before anything is written
    */
   void commit(List<WalRecord> records, Urgency urgency) throws WalFull {
     lock.lock();
     try {
-      List<Submission> submissions = split(records);
+      List<Submission> submissions = split(records, Math.min(SUBMISSION_BYTES, bytesInFrame()));
       long needed = submissions.stream().mapToLong(Submission::frameBytes).sum();
       awaitRoomInQueue(needed);
       if (!fits(needed, urgency)) {
@@ -182,7 +185,7 @@ final class GroupCommit {
     void commit(List<WalRecord> records) throws WalFull {
       lock.lock();
       try {
-        List<Submission> submissions = split(records);
+        List<Submission> submissions = split(records, bytesInFrame());
         long needed = submissions.stream().mapToLong(Submission::frameBytes).sum();
         awaitRoomInQueue(needed);
         if (needed > bytes) {
@@ -264,7 +267,7 @@ final class GroupCommit {
     return bounds.maxFrameBytes() - FrameHeader.BYTES;
   }
 
-  private List<Submission> split(List<WalRecord> records) {
+  private List<Submission> split(List<WalRecord> records, int mostBytes) {
     int limit = bytesInFrame();
     List<Submission> submissions = new ArrayList<>(1);
     // One for all of them: the caller waits for the last, but may be called to lead at the first.
@@ -279,7 +282,7 @@ final class GroupCommit {
             "a record of " + next + " bytes is too long for the WAL's frames of " + limit,
             "send shorter requests");
       }
-      if (bytes + next > limit) {
+      if (bytes > 0 && bytes + next > mostBytes) {
         submissions.add(new Submission(records.subList(from, i), wake));
         from = i;
         bytes = 0;

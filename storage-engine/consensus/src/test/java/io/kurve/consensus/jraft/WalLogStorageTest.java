@@ -7,22 +7,33 @@ import com.alipay.sofa.jraft.entity.LogEntry;
 import com.alipay.sofa.jraft.entity.LogId;
 import io.kurve.consensus.wal.GroupLog;
 import io.kurve.consensus.wal.LogRecord;
+import io.kurve.consensus.wal.SharedWal;
+import io.kurve.consensus.wal.WalConfig;
+import io.kurve.consensus.wal.WalMetrics;
+import io.kurve.core.disk.Region;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetGeneration;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
+import io.kurve.core.id.StoreGeneration;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.log.LogPosition;
 import io.kurve.core.log.Membership;
 import io.kurve.core.log.ReplicatedStateMachine.Checkpoint;
+import io.kurve.testkit.disk.VolatileDisk;
 import io.kurve.testkit.failure.HaltingFaultHandler;
+import io.kurve.testkit.time.SeededRandom;
+import io.prometheus.client.CollectorRegistry;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class WalLogStorageTest {
 
@@ -30,6 +41,7 @@ final class WalLogStorageTest {
   private final Membership alone = Membership.ofVoters(List.of(self));
   private final HaltingFaultHandler faults = new HaltingFaultHandler();
   private final InMemoryGroupLogs logs = new InMemoryGroupLogs(faults);
+  private final DurableIndex durable = new DurableIndex(0);
 
   @Test
   void rule02AnEntryThatCannotBeReadEndsTheProcess() throws Exception {
@@ -81,6 +93,42 @@ final class WalLogStorageTest {
     assertThat(log.term(3)).hasValue(2);
   }
 
+  /**
+   * On the smallest disks. Checkpoints wait for these entries, so no room would ever be made for
+   * them.
+   */
+  @ParameterizedTest
+  @CsvSource({"4200, 1000", "524900, 8", "524900, 15", "1049700, 3", "1049700, 7"})
+  void allThatTheDoorLetsInFindsRoomWithoutACheckpoint(int entryBytes, int atOnce)
+      throws Exception {
+    Region region = new Region(0, 64 << 20);
+    VolatileDisk disk = new VolatileDisk("disk", region.end(), new SeededRandom(1));
+    SharedWal.format(disk, WalConfig.withDefaults(region, self.store(), new StoreGeneration(0)));
+    SharedWal wal =
+        SharedWal.open(
+                disk,
+                WalConfig.withDefaults(region, self.store(), new StoreGeneration(1)),
+                faults,
+                new WalMetrics(new CollectorRegistry()))
+            .orThrow();
+    GroupLog log = wal.found(new CopysetKey(new CopysetId(1), new CopysetGeneration(1)), alone);
+    LogRoom door = new LogRoom(wal, ReplicationSettings.defaults().fullPercent());
+    List<LogEntry> admitted = new ArrayList<>();
+    ByteBuffer payload = ByteBuffer.allocate(entryBytes);
+    while (door.enter(entryBytes)) {
+      admitted.add(
+          WalLogStorage.entry(new LogRecord(admitted.size() + 1, 1, LogRecord.Kind.DATA, payload)));
+    }
+
+    durable.close(); // Who would wait for room fails at once.
+    WalLogStorage storage = storage(log);
+    for (int from = 0; from < admitted.size(); from += atOnce) {
+      storage.appendEntries(admitted.subList(from, Math.min(from + atOnce, admitted.size())));
+    }
+
+    assertThat(log.lastIndex()).isEqualTo(admitted.size()).isGreaterThan((32 << 20) / entryBytes);
+  }
+
   private WalLogStorage storage(GroupLog log) {
     return storage(log, LogPosition.BEFORE_ALL);
   }
@@ -88,7 +136,7 @@ final class WalLogStorageTest {
   private WalLogStorage storage(GroupLog log, LogPosition checkpoint) {
     return new WalLogStorage(
         log,
-        new DurableIndex(0),
+        durable,
         members -> {},
         new CheckpointStorage(self, new Checkpoint(checkpoint, alone), (leader, wanted) -> wanted),
         (payload, took) -> {},
