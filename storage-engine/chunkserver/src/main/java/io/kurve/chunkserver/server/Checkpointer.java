@@ -23,6 +23,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   log more than half full   every copyset that has entries in it, now
+ *   each ten seconds          those whose dropped slots wait for one
  *   each minute               the same, and every one that has applied something since its last
  * </pre>
  *
@@ -36,6 +37,7 @@ final class Checkpointer {
   private static final Logger log = LoggerFactory.getLogger(Checkpointer.class);
   private static final int PRESSURE_PERCENT = 50;
   private static final Duration REGULARLY = Duration.ofSeconds(60);
+  private static final Duration RELEASES = Duration.ofSeconds(10);
 
   /** One that takes longer goes on, and the others are not kept waiting for it. */
   private static final Duration PATIENCE = Duration.ofSeconds(5);
@@ -47,6 +49,7 @@ final class Checkpointer {
   private final Map<CopysetKey, CompletableFuture<LogPosition>> underWay = new TreeMap<>();
   private final PinnedLogs pinned;
   private long regularNanos;
+  private long releasedNanos;
 
   Checkpointer(Copysets copysets, SharedWal wal, LongSupplier nanoTime) {
     this.copysets = copysets;
@@ -58,6 +61,7 @@ final class Checkpointer {
             nanoTime,
             copyset -> copysets.find(copyset).filter(one -> !one.hasFailed()).isPresent());
     this.regularNanos = nanoTime.getAsLong();
+    this.releasedNanos = regularNanos;
   }
 
   /** To be called several times a second; takes what is due and waits for it. */
@@ -69,6 +73,13 @@ final class Checkpointer {
       takeAll();
     } else if (pressing) {
       take(copysets.all().stream().filter(this::hasLog).toList());
+    } else if (nanoTime.getAsLong() - releasedNanos >= RELEASES.toNanos()) {
+      releasedNanos = nanoTime.getAsLong();
+      List<CopysetReplica> dropping =
+          copysets.all().stream().filter(one -> one.machine().hasDroppedSlots()).toList();
+      if (!dropping.isEmpty()) {
+        take(dropping);
+      }
     }
     pinned.moveUp(pressing);
   }
