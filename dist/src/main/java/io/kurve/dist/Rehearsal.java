@@ -41,9 +41,9 @@ final class Rehearsal {
    * For methods to be called so often that their profiles are whole, also where two slow cores
    * carry everything.
    */
-  private static final int WRITE_SECONDS = 20;
+  private static final int WRITE_SECONDS = 12;
 
-  private static final int SECONDS = 6;
+  private static final int SECONDS = 3;
 
   private final Path folder;
   private final ClusterId cluster = new ClusterId(UUID.randomUUID());
