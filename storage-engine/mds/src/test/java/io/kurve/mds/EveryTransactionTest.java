@@ -103,7 +103,7 @@ class EveryTransactionTest {
   }
 
   private void live() {
-    cluster.bootstrap(3, 4);
+    cluster.bootstrap(3, 3);
     cluster.afterBirth.run();
     cluster.mds.start();
     for (int i = 1; i <= 3; i++) {
@@ -153,7 +153,7 @@ class EveryTransactionTest {
     assertThat(leftovers(volume.id())).isEmpty();
     assertThat(new TreeSet<>(cluster.disks.values().stream().map(d -> d.id.orElseThrow()).toList()))
         .hasSize(3);
-    assertThat(cluster.chunkservers.copysets).hasSize(4);
+    assertThat(cluster.chunkservers.copysets).hasSize(3);
     assertThat(cluster.disks.values()).allMatch(disk -> disk.unconfirmed.isEmpty());
   }
 

@@ -228,6 +228,7 @@ class LostMajoritiesTest {
     Volume volume = cluster.create("v", 2 * GIB);
     AttachmentId fenced = cluster.open("v", "host-1").attachment();
     cluster.await(cluster.mds.metadata().segment(volume.id(), fenced, 0, true));
+    cluster.await(cluster.mds.metadata().segment(volume.id(), fenced, 1, true));
     cluster
         .chunkservers
         .copysets
@@ -236,6 +237,7 @@ class LostMajoritiesTest {
     cluster.await(cluster.mds.metadata().close("host-1", fenced));
     AttachmentId holder = cluster.open("v", "host-2").attachment();
     cluster.await(cluster.mds.metadata().segment(volume.id(), holder, 0, false));
+    cluster.await(cluster.mds.metadata().segment(volume.id(), holder, 1, false));
     goOnWithDiskOne();
     List<CopysetId> asked = List.copyOf(cluster.chunkservers.copysets.keySet());
     Set<CopysetKey> learned = new TreeSet<>();

@@ -322,11 +322,11 @@ class SafetyRulesTest {
                 cluster.await(cluster.mds.metadata().open("shared", host, host, AccessMode.SHARED)))
             .toList();
     writers.forEach(writer -> cluster.await(lookUp(volume, writer, 0)));
+    List<CopysetId> used =
+        cluster.await(lookUp(volume, writers.get(0), 0)).segment().orElseThrow().copysets();
     cluster.await(cluster.mds.volumes().fence(writers.get(1).attachment()));
-    cluster
-        .chunkservers
-        .copysets
-        .values()
+    used.stream()
+        .map(cluster.chunkservers::copyset)
         .forEach(copyset -> {
           assertThat(copyset.admits(volume.id(), writers.get(0).attachment())).isTrue();
           assertThat(copyset.admits(volume.id(), writers.get(1).attachment())).isFalse();

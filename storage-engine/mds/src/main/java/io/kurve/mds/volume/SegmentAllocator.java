@@ -12,13 +12,18 @@ import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
 import io.kurve.mds.record.StoredRecord.CopysetRecord;
 import io.kurve.mds.state.Image;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
 /**
  * Chooses copysets for chunks, by the room that is left.
@@ -31,6 +36,10 @@ import java.util.function.ToLongFunction;
  *
  * So a segment is spread in proportion to free room, and a disk that is full gets nothing. What is
  * promised counts although nothing is written yet: a promise is kept, or not made.
+ *
+ * <p>Of copysets with the same disks and the same leader, as small clusters have them, a segment
+ * uses one, the emptiest: more would put no other disk to work, and writes to one copyset share
+ * their messages (ADR 041).
  */
 public final class SegmentAllocator {
   private final Image image;
@@ -108,6 +117,7 @@ public final class SegmentAllocator {
     int[] got = new int[candidates.size()];
     int turn = (int) Math.floorMod(salt, (long) candidates.size());
     List<CopysetId> chosen = new ArrayList<>();
+    Map<Seats, CopysetId> emptiest = emptiest(candidates);
     for (int chunk = 0; chunk < Geometry.CHUNKS_PER_SEGMENT; chunk++) {
       boolean needsRoom = chunk < chunksInUse;
       int best = -1;
@@ -125,12 +135,28 @@ public final class SegmentAllocator {
         throw noSpace(what, chunksInUse, chunk);
       }
       got[best]++;
-      chosen.add(candidates.get(best).copyset().id());
+      chosen.add(Objects.requireNonNull(emptiest.get(Seats.of(candidates.get(best)))));
       if (needsRoom) {
         take(candidates.get(best));
       }
     }
     return chosen;
+  }
+
+  private Map<Seats, CopysetId> emptiest(List<CopysetRecord> copysets) {
+    return copysets.stream()
+        .collect(
+            Collectors.toMap(
+                Seats::of,
+                copyset -> copyset.copyset().id(),
+                BinaryOperator.minBy(Comparator.comparingLong(image::promisedChunks))));
+  }
+
+  /** Where a copyset's work is done. */
+  private record Seats(Set<ReplicaId> members, ChunkserverId leader) {
+    static Seats of(CopysetRecord copyset) {
+      return new Seats(Set.copyOf(copyset.members()), copyset.preferredLeader());
+    }
   }
 
   /**
