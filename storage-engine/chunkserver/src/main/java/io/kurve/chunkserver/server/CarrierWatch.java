@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *   ten times a second:  a virtual thread is asked to run
  *      not run within 150 ms ──> twice as many carriers, up to the limit; asked again, for 50 ms
- *      always in time for 10 s ──> as many as at first
+ *      always in time for 2 s ──> as many as at first
  * </pre>
  *
  * <p>Replicas run on virtual threads (ADR 017), on as many carriers as there are cores. A write to
@@ -31,7 +31,7 @@ final class CarrierWatch implements AutoCloseable {
   private static final Duration FIRST_PATIENCE = Duration.ofMillis(150);
 
   private static final Duration PATIENCE = Duration.ofMillis(50);
-  private static final int QUIET_ROUNDS = 100;
+  private static final int QUIET_ROUNDS = 20;
 
   /** How many threads a queue of the scheduler holds before it has to grow. */
   private static final int QUEUE = 64;
