@@ -51,14 +51,6 @@
   </dependencies>
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- No other room is built beside this one. -->
-          <forkCount>2</forkCount>
-        </configuration>
-      </plugin>
       <!-- A library that an earlier build put there and this one does not use would be loaded too. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
