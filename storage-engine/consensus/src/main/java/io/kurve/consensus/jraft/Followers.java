@@ -85,8 +85,8 @@ final class Followers {
     }
   }
 
-  /** Those for whom the log may be worth keeping. */
-  List<Loans.Follower> borrowers() {
+  /** Those that lack some of the log, and can take it. */
+  List<Loans.Follower> borrowers(long lastIndex) {
     List<Loans.Follower> borrowers = new ArrayList<>();
     ReplicatorGroup replicators = replicators();
     if (replicators != null) {
@@ -94,7 +94,7 @@ final class Followers {
       next()
           .forEach((member, next) -> {
             long heard = replicators.getLastRpcSendTimestamp(PeerNames.peer(member));
-            if (!next.equals(stuckAt.get(member))) {
+            if (next <= lastIndex && !next.equals(stuckAt.get(member))) {
               borrowers.add(new Loans.Follower(next, Duration.ofMillis(now - heard)));
             }
           });

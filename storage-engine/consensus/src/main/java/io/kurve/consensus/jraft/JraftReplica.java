@@ -294,7 +294,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     Checkpoint before = checkpoints.newest();
     if (!forSpace
         && !room().isPressing()
-        && checkpoints.loans().need(before.at().index(), followers.borrowers())) {
+        && checkpoints.loans().need(before.at().index(), followers.borrowers(log.lastIndex()))) {
       end.complete(before.at());
       return end;
     }

@@ -203,6 +203,7 @@ final class WalLogStorage implements LogStorage {
       try {
         log.append(part);
         done += part.size();
+        start = System.nanoTime();
         durable.set(log.durableIndex());
         atOnce = Math.min(2 * part.size(), records.size());
       } catch (WalFull full) {
