@@ -32,12 +32,18 @@ final class MemoryPressureIT {
   private static final int BLOCK_BYTES = 256 << 10;
   private static final Duration STALL = Duration.ofSeconds(10);
 
+  /**
+   * A heap grows to its limit when its collector likes: three of them by more than what is left.
+   */
+  private static final String WHOLE_HEAPS =
+      "-XX:InitialHeapSize=0 -XX:InitialRAMPercentage=100 -XX:MaxHeapFreeRatio=100 -XX:+AlwaysPreTouch";
+
   @TempDir Path folder = Path.of("");
 
   @Test
   void rule08BufferedWritesOfTwiceTheMemoryThatIsLeftNeverStall() throws Exception {
     try (TestPlayground playground =
-        TestPlayground.up(folder, "--size", "3GiB", "--disk-size", "5GiB")) {
+        TestPlayground.upWithFlags(folder, WHOLE_HEAPS, "--size", "3GiB", "--disk-size", "5GiB")) {
       Shell.run("mkfs.ext4", "-q", "-F", playground.device()).ok();
       Path mnt = playground.mount();
       write(mnt.resolve("warm-up"), WARM_UP_BYTES, new AtomicLong());
@@ -94,8 +100,9 @@ final class MemoryPressureIT {
   private static void write(Path file, long bytes, AtomicLong written) throws IOException {
     try (FileChannel channel =
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      byte[] room = new byte[BLOCK_BYTES];
       while (written.get() < bytes) {
-        ByteBuffer block = ByteBuffer.wrap(block(written.get()));
+        ByteBuffer block = ByteBuffer.wrap(block(written.get(), room));
         while (block.hasRemaining()) {
           written.addAndGet(channel.write(block));
         }
@@ -107,19 +114,20 @@ final class MemoryPressureIT {
   private static void verify(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file)) {
       assertThat(channel.size()).isEqualTo(WRITTEN_BYTES);
+      byte[] room = new byte[BLOCK_BYTES];
       ByteBuffer read = ByteBuffer.allocate(BLOCK_BYTES);
       for (long at = 0; at < WRITTEN_BYTES; at += BLOCK_BYTES) {
         read.clear();
         while (read.hasRemaining()) {
           assertThat(channel.read(read)).isPositive();
         }
-        assertThat(read.array()).as("at %d", at).isEqualTo(block(at));
+        assertThat(read.array()).as("at %d", at).isEqualTo(block(at, room));
       }
     }
   }
 
-  private static byte[] block(long at) {
-    byte[] block = new byte[BLOCK_BYTES];
+  /** Garbage of this process would take of what is left. */
+  private static byte[] block(long at, byte[] block) {
     new SplittableRandom(at).nextBytes(block);
     return block;
   }

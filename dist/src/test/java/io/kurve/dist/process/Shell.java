@@ -14,6 +14,8 @@ final class Shell {
   /** Where the checkout is. */
   static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
+  static final Duration KURVE_LIMIT = Duration.ofSeconds(180);
+
   record Result(List<String> command, int exit, String out, String err) {
     Result ok() {
       if (exit != 0) {
@@ -37,7 +39,7 @@ final class Shell {
     String[] command = new String[arguments.length + 1];
     command[0] = ROOT.resolve("kurve").toString();
     System.arraycopy(arguments, 0, command, 1, arguments.length);
-    return run(Duration.ofSeconds(180), command);
+    return run(KURVE_LIMIT, command);
   }
 
   /** A program that runs while the test goes on. */

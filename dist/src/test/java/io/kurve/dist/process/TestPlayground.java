@@ -37,9 +37,28 @@ final class TestPlayground implements AutoCloseable {
 
   /** Makes one with these options of up besides the folder. */
   static TestPlayground up(Path folder, String... options) throws Exception {
+    return upWithFlags(folder, "", options);
+  }
+
+  /**
+   * @param flags for the JVMs of the servers that this starts
+   */
+  static TestPlayground upWithFlags(Path folder, String flags, String... options) throws Exception {
     TestPlayground playground = new TestPlayground(folder.resolve("playground"));
+    String all = System.getenv().getOrDefault("KURVE_SERVER_FLAGS", "") + " " + flags;
+    Stream<String> up =
+        Stream.of(
+            "env",
+            "KURVE_SERVER_FLAGS=" + all,
+            Shell.ROOT.resolve("kurve").toString(),
+            "playground",
+            "up",
+            "--yes");
     try {
-      playground.upAgain(options);
+      Shell.run(
+              Shell.KURVE_LIMIT,
+              Stream.concat(up, Stream.of(playground.here(options))).toArray(String[]::new))
+          .ok();
       return playground;
     } catch (AssertionError | Exception e) {
       playground.close();
