@@ -65,7 +65,7 @@ final class KeeperIT {
 
   @Test
   void rule29AStoppedVolumeHostDoesNotComeBack() throws Exception {
-    Shell.Running fio = fio("40");
+    SteadyFio fio = SteadyFio.start(playground.device(), "32m");
     Written written = new Written(playground.device());
     ProcessHandle host = playground.handle("host-1");
     written.awaitProgress(Duration.ofSeconds(20));
@@ -74,12 +74,12 @@ final class KeeperIT {
     assertThat(host.isAlive()).isFalse();
     Shell.run("kill", "-CONT", Long.toString(host.pid())); // there is nobody
     written.awaitProgress(RESUMES);
-    Shell.await(fio, Duration.ofMinutes(3)).ok();
+    fio.end();
   }
 
   @Test
   void rule31AKeeperThatDiesIsReplacedAndGetsAllFromTheHost() throws Exception {
-    Shell.Running fio = fio("60");
+    SteadyFio fio = SteadyFio.start(playground.device(), "32m");
     Written written = new Written(playground.device());
     ProcessHandle host = playground.handle("host-1");
     ProcessHandle keeper = playground.handle("keeper-1");
@@ -95,7 +95,7 @@ final class KeeperIT {
         () -> playground.log("host-1").contains("another keeper holds 1 attachments"));
     TestPlayground.kill9(host);
     written.awaitProgress(RESUMES);
-    Shell.await(fio, Duration.ofMinutes(3)).ok();
+    fio.end();
   }
 
   @Test
@@ -171,24 +171,31 @@ final class KeeperIT {
 
   private void endUnderFio(String how, int times, End end) throws Exception {
     String device = playground.device();
-    Shell.Running fio = fio(Long.toString(20 + 10L * times));
+    SteadyFio fio = SteadyFio.start(playground.device(), "32m");
     Written written = new Written(device);
     written.awaitProgress(Duration.ofSeconds(20));
-    for (int i = 0; i < times; i++) {
-      ProcessHandle host = playground.handle("host-1");
-      Instant settled = host.info().startInstant().orElseThrow().plus(SETTLES);
-      Deadline.await(
-          SETTLES.plusSeconds(10), "the host has settled", () -> Instant.now().isAfter(settled));
-      try (StallWatch watch = StallWatch.of(written::sectors)) {
-        end.of(host);
-        host.onExit().get();
-        written.awaitProgress(RESUMES);
-        watch.print(how + " of the volume host");
-        assertThat(watch.longest()).isLessThan(LONGEST_STALL);
+    try (OverlappingWriters _ = OverlappingWriters.start(device, 400L << 20)) {
+      for (int i = 0; i < times; i++) {
+        endOnce(how, end, written);
       }
+    } finally {
+      fio.end();
     }
-    Shell.await(fio, Duration.ofMinutes(3)).ok();
     assertThat(playground.device()).as("the same one all the time").isEqualTo(device);
+  }
+
+  private void endOnce(String how, End end, Written written) throws Exception {
+    ProcessHandle host = playground.handle("host-1");
+    Instant settled = host.info().startInstant().orElseThrow().plus(SETTLES);
+    Deadline.await(
+        SETTLES.plusSeconds(10), "the host has settled", () -> Instant.now().isAfter(settled));
+    try (StallWatch watch = StallWatch.of(written::sectors)) {
+      end.of(host);
+      host.onExit().get();
+      written.awaitProgress(RESUMES);
+      watch.print(how + " of the volume host");
+      assertThat(watch.longest()).isLessThan(LONGEST_STALL);
+    }
   }
 
   private Result replace() throws Exception {
@@ -197,15 +204,5 @@ final class KeeperIT {
         "--replace",
         "--socket",
         playground.directory().resolve("host-1/run/fd.sock").toString());
-  }
-
-  private Shell.Running fio(String seconds) throws Exception {
-    return Shell.start(
-        Fio.verify(
-            playground.device(),
-            "256m",
-            "--time_based",
-            "--runtime=" + seconds,
-            "--verify_backlog=512"));
   }
 }

@@ -120,14 +120,14 @@ final class MdsIT {
   void whenTheLeaderIsKilledUnderLoadTheNextOneServesWithinEightSeconds() throws Exception {
     JsonNode leader = leader();
     ProcessHandle process = handle(leader);
-    Shell.Running fio = fio("--time_based", "--runtime=15", "--verify_backlog=512");
+    SteadyFio fio = SteadyFio.start(playground.device(), "64m");
     Written written = new Written(playground.device());
     written.awaitProgress(Duration.ofSeconds(10));
     Duration took =
         timeToNextLeader(leader, "killed", () -> assertThat(process.destroyForcibly()).isTrue());
     System.out.println("leader killed: the next one serves after " + took.toMillis() + " ms");
     written.awaitProgress(Duration.ofSeconds(5));
-    Shell.await(fio, Duration.ofMinutes(2)).ok();
+    fio.end();
     assertThat(took).isLessThan(KILLED);
   }
 
@@ -187,10 +187,10 @@ final class MdsIT {
 
   @Test
   void withoutEtcdWhatIsMappedIsServedAndTheRestWaits() throws Exception {
-    Shell.run(Fio.verify(playground.device(), "64m")).ok();
+    writeAnew();
     playground.kill9("etcd-1");
     Instant begin = Instant.now();
-    Shell.run(Fio.verify(playground.device(), "64m")).ok();
+    writeAnew();
     Shell.Running elsewhere =
         Shell.start(
             "dd",
@@ -203,23 +203,23 @@ final class MdsIT {
             "conv=notrunc");
     awaitTime(begin.plusSeconds(6));
     assertThat(elsewhere.process().isAlive()).isTrue();
-    Shell.run(Fio.verify(playground.device(), "16m")).ok();
+    writeAnew();
     playground.upAgain();
     Shell.await(elsewhere, Duration.ofSeconds(30)).ok();
     create("after-etcd");
-    Shell.run(Fio.verify(playground.device(), "64m")).ok();
+    writeAnew();
   }
 
   @Test
   void whatWasAcknowledgedIsThereAfterAllWereKilled() throws Exception {
     create("before");
-    Shell.run(Fio.verify(playground.device(), "32m", "--end_fsync=1")).ok();
+    writeAnew();
     for (ProcessHandle process : playground.handles()) {
       TestPlayground.kill9(process);
     }
     playground.upAgain();
     playground.awaitHealth("ok", Duration.ofSeconds(60));
-    Shell.run(Fio.verify(playground.device(), "32m", "--verify_only")).ok();
+    verifyWritten();
     assertThat(get(mds.volumes().info("before")).volume().sizeBytes()).isEqualTo(SMALLEST);
     playground.kurve("playground", "down").ok();
     playground.upAgain("--mds", "3", "--etcd");
@@ -249,23 +249,23 @@ final class MdsIT {
   void aClusterWhoseEtcdWasEmptiedGoesOnFromACopyOfItsMetadata(@TempDir Path folder)
       throws Exception {
     Volume before = create("before-the-loss");
-    Shell.run(Fio.verify(playground.device(), "32m", "--end_fsync=1")).ok();
+    writeAnew();
     stopAllMds();
     String copy = folder.resolve("metadata").toString();
     playground.kurve("metadata", "export", copy).ok();
     loseEtcdAndImport(copy);
     playground.upAgain();
     playground.awaitHealth("ok", Duration.ofSeconds(30));
-    Shell.run(Fio.verify(playground.device(), "32m", "--verify_only")).ok();
+    verifyWritten();
     assertThat(create("after-the-loss").id().value()).isGreaterThan(before.id().value());
-    Shell.run(Fio.verify(playground.device(), "32m")).ok();
+    writeAnew();
   }
 
   @Test
   void rule23WhatWasWrittenAfterTheCopyIsThereAfterARecovery(@TempDir Path folder)
       throws Exception {
     Volume doomed = create("doomed");
-    Shell.run(Fio.verify(playground.device(), "16m", "--end_fsync=1")).ok();
+    writeAnew();
     String copy = folder.resolve("metadata").toString();
     playground.kurve("metadata", "export", copy).ok();
 
@@ -291,7 +291,7 @@ final class MdsIT {
     playground.kurve("volume", "attach", "demo").ok();
 
     String device = playground.device();
-    Shell.run(Fio.verify(device, "16m", "--verify_only")).ok();
+    verifyWritten();
     Shell.run(Fio.verify(device, "16m", "--offset=1500m", "--verify_only")).ok();
     playground.kurve("volume", "attach", found).ok();
     Shell.run(Fio.verify("/dev/kurve/" + found, "8m", "--verify_only")).ok();
@@ -303,7 +303,13 @@ final class MdsIT {
     Deadline.await(Duration.ofSeconds(20), "its time", () -> Instant.now().isAfter(end));
   }
 
-  private Shell.Running fio(String... more) throws Exception {
-    return Shell.start(Fio.verify(playground.device(), "64m", more));
+  /** Over two chunks; what an earlier run wrote would pass for a write that was lost. */
+  private void writeAnew() throws Exception {
+    Shell.run(Fio.wipe(playground.device(), "32m")).ok();
+    Shell.run(Fio.verify(playground.device(), "32m", "--bs=16k", "--end_fsync=1")).ok();
+  }
+
+  private void verifyWritten() throws Exception {
+    Shell.run(Fio.verify(playground.device(), "32m", "--bs=16k", "--verify_only")).ok();
   }
 }
