@@ -33,7 +33,9 @@ final class Nemesis {
     PAUSE,
     CUT,
     CUT_ONE_WAY,
-    SLOW
+    SLOW,
+    /** A chunkserver hands over what it leads, and stays. */
+    TRANSFER
   }
 
   private static final Set<Kind> LOSSES = Set.of(Kind.EMPTIED, Kind.OLD_IMAGE, Kind.SYNC_FAILS);
@@ -121,6 +123,7 @@ final class Nemesis {
               oneOf(cluster.servers()),
               server -> server.signal("STOP"),
               server -> server.signal("CONT"));
+      case TRANSFER -> transfer(oneOf(cluster.chunkservers()).name());
       case CUT -> cut(kind, time, true, true);
       case CUT_ONE_WAY -> {
         boolean inward = random.chance(2);
@@ -142,6 +145,15 @@ final class Nemesis {
     if (random.chance(4)) {
       servers.forEach(server -> withServer(kind, time.dividedBy(3), server, end, Server::start));
     }
+  }
+
+  private void transfer(String server) {
+    var _ =
+        round.start(
+            "transfer",
+            () ->
+                journal.accept(
+                    "TRANSFER from " + server + ": " + cluster.operator().haveHandOver(server)));
   }
 
   private void cutPower(Server server) throws InterruptedException {

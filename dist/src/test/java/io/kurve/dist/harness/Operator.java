@@ -2,6 +2,7 @@ package io.kurve.dist.harness;
 
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.CopysetPlacement;
+import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
 import io.kurve.protocol.handshake.Identity;
@@ -61,6 +62,11 @@ final class Operator implements AutoCloseable {
       reasons = reasons();
     }
     return reasons.isEmpty();
+  }
+
+  /** By a permit to stop it that lasts for two heartbeats, and that nobody uses. */
+  StopAnswer haveHandOver(String server) throws InterruptedException {
+    return Host.insist(() -> mds.maintenance().permitStop(server, Duration.ofSeconds(2)));
   }
 
   List<CopysetPlacement> copysets() throws InterruptedException {

@@ -156,6 +156,19 @@ class StopPermitsTest {
     assertThat(leaders()).containsOnly(2);
   }
 
+  @Test
+  void aServerThatMayBeStoppedHandsOverAllThatItLeads() {
+    cluster.run(Duration.ofSeconds(75));
+    assertPermitted(1);
+    cluster.run(Duration.ofSeconds(3));
+    assertThat(leaders()).startsWith(0);
+    assertThat(leaders().stream().mapToInt(Integer::intValue).sum()).isEqualTo(8);
+
+    cluster.await(cluster.mds.maintenance().endStop("server-1"));
+    cluster.run(Duration.ofSeconds(75));
+    assertThat(leaders()).containsOnly(2);
+  }
+
   private List<Integer> leaders() {
     return cluster.await(cluster.mds.inspection().disks()).stream().map(DiskInfo::leaders).toList();
   }

@@ -334,9 +334,17 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
   @Override
   public CompletionStage<Void> transferLeadership(ReplicaId target) {
     Transfer wanted = new Transfer(target, new CompletableFuture<>());
-    if (closed || !transfer.compareAndSet(null, wanted)) {
-      wanted.end.completeExceptionally(refused("transfer", "another transfer is under way"));
-      return wanted.end.thenAccept(leader -> {});
+    if (closed) {
+      return CompletableFuture.failedStage(refused("transfer", "the replica is closed"));
+    }
+    Transfer other = transfer.compareAndExchange(null, wanted);
+    if (other != null) {
+      // Who stops waits for this, and must not go in the middle of the other one.
+      return other.end.thenAccept(leader -> {
+        if (!leader.equals(target)) {
+          throw refused("transfer", leader + " took over instead");
+        }
+      });
     }
     context
         .executors()

@@ -72,6 +72,20 @@ final class JraftAdapterTest {
   }
 
   @Test
+  void whoAsksForATransferThatIsUnderWayHearsItsEnd() {
+    ReplicaId leader = startAll();
+    ReplicaId target = others(leader).getFirst();
+    cluster.storage(target).mayVote(false);
+
+    var _ = cluster.log(leader).transferLeadership(target);
+
+    assertThat(cluster.log(leader).transferLeadership(target))
+        .failsWithin(DEADLINE)
+        .withThrowableThat()
+        .withMessageContaining("did not take over in time");
+  }
+
+  @Test
   void rule03AFailedVoteWriteHaltsAndGivesNoVote() {
     ReplicaId leader = startAll();
     List<ReplicaId> others = others(leader);

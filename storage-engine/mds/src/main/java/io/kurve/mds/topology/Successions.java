@@ -7,7 +7,9 @@ import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.mds.leadership.Office;
 import io.kurve.mds.record.StoredRecord.CopysetRecord;
+import io.kurve.mds.record.StoredRecord.StopPermitRecord;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -18,7 +20,8 @@ import java.util.TreeMap;
  *
  * <p>Writes wait while a leader changes. So it is one copyset at a time of each leader, only when
  * that has been missing for a minute (who starts or comes back has enough to do), and none while a
- * server may be stopped.
+ * server may be stopped. That one hands over all that it leads: its machine may be switched off
+ * without a signal.
  */
 final class Successions {
   private static final Duration SETTLED = Duration.ofMinutes(1);
@@ -34,8 +37,9 @@ final class Successions {
 
   /** What the store is to hand over now, and to whom. */
   Map<CopysetKey, ReplicaId> of(ChunkserverReport report) {
-    if (office.image().stopPermit().isPresent()) {
-      return Map.of();
+    Optional<StopPermitRecord> permit = office.image().stopPermit();
+    if (permit.isPresent()) {
+      return isAboutToStop(report, permit.get()) ? all(report) : Map.of();
     }
     long now = office.loop().nanoTime();
     for (CopysetReport copyset : report.copysets()) {
@@ -53,15 +57,35 @@ final class Successions {
     return Map.of();
   }
 
+  private static boolean isAboutToStop(ChunkserverReport report, StopPermitRecord permit) {
+    return report.start().generation().equals(permit.starts().get(report.replica().chunkserver()));
+  }
+
+  /** In turn to the others that have caught up. */
+  private Map<CopysetKey, ReplicaId> all(ChunkserverReport report) {
+    Map<CopysetKey, ReplicaId> successors = new TreeMap<>();
+    for (CopysetReport copyset : report.copysets()) {
+      List<ReplicaId> others = candidates(copyset);
+      if (!others.isEmpty()) {
+        successors.put(copyset.copyset(), others.get(successors.size() % others.size()));
+      }
+    }
+    return successors;
+  }
+
   private Optional<ReplicaId> successor(CopysetReport copyset) {
+    CopysetRecord record = office.image().copysets().get(copyset.copyset().id());
+    return candidates(copyset).stream()
+        .filter(member -> record != null && member.chunkserver().equals(record.preferredLeader()))
+        .findFirst();
+  }
+
+  private List<ReplicaId> candidates(CopysetReport copyset) {
     CopysetId id = copyset.copyset().id();
     CopysetRecord record = office.image().copysets().get(id);
     if (!copyset.leading() || record == null || office.image().moves().containsKey(id)) {
-      return Optional.empty();
+      return List.of();
     }
-    return copyset.caughtUp().stream()
-        .filter(member -> member.chunkserver().equals(record.preferredLeader()))
-        .filter(record.membership().voters()::contains)
-        .findFirst();
+    return copyset.caughtUp().stream().filter(record.membership().voters()::contains).toList();
   }
 }
