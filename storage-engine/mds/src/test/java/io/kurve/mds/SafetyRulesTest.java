@@ -32,6 +32,7 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SafetyRulesTest {
   private TestCluster cluster = TestCluster.started(3, 4);
@@ -196,7 +197,7 @@ class SafetyRulesTest {
     disk.durable.replaceAll((copyset, index) -> 2L);
     cluster.restart(disk);
     cluster.run(Duration.ofSeconds(3));
-    assertThat(disk.unconfirmed.orElseThrow()).contains("durable");
+    assertThat(disk.unconfirmed).hasValueSatisfying(why -> assertThat(why).contains("durable"));
     assertThat(
             cluster.await(cluster.mds.inspection().disks()).stream()
                 .filter(d -> d.replica().store().equals(disk.store))
@@ -455,9 +456,14 @@ class SafetyRulesTest {
         .forEach(copyset -> assertThat(copyset.admits(volume.id(), opened.attachment())).isFalse());
   }
 
-  @Test
-  void rule25ALeaderPastItsLeaseAnswersNothingNotEvenReads() {
+  /**
+   * Cut off all along the time between two keep-alives: once it is asked before it has resigned.
+   */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 250, 500})
+  void rule25ALeaderPastItsLeaseAnswersNothingNotEvenReads(int laterMillis) {
     cluster.create("v", GIB);
+    cluster.run(Duration.ofMillis(laterMillis));
     assertThat(cluster.await(cluster.mds.volumes().info("v")).volume().name()).isEqualTo("v");
     cluster.session.cutOff(true);
     cluster.run(Duration.ofMillis(2600));

@@ -358,6 +358,7 @@ final class TestCluster {
   KurveException refusal(CompletionStage<?> stage) {
     CompletableFuture<?> future = stage.toCompletableFuture();
     until(future::isDone);
+    assertThat(future).as("what is to be refused").isCompletedExceptionally();
     Throwable failure = future.exceptionNow();
     return (KurveException)
         (failure instanceof CompletionException && failure.getCause() != null

@@ -16,6 +16,7 @@ import io.kurve.chunkserver.copyset.CommandReply.Refused;
 import io.kurve.chunkserver.copyset.CommandReply.StaleGrant;
 import io.kurve.chunkserver.copyset.CommandReply.StaleTerm;
 import io.kurve.chunkserver.store.SlotStore.CopysetControl;
+import io.kurve.chunkserver.store.SlotStore.Slot;
 import io.kurve.core.checksum.BlockChecksum;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.ErrorCode;
@@ -197,10 +198,12 @@ class CopysetStateMachineTest {
   void rule17ADamagedPayloadIsNeverStoredAndMayBeSentAgain() throws IOException {
     grant(1, 10);
     Command.Write good = Samples.write(Samples.origin(10, 1), Samples.chunk(101), 0, 2, 1);
-    ByteBuffer entry = CommandCodec.encode(good);
-    entry.put(entry.capacity() - 5, (byte) 99);
-    replica.log.add(entry);
-    assertThat(replica.applyEntry(2)).isEqualTo(new DamagedPayload(1));
+    for (int block = 0; block < 2; block++) {
+      ByteBuffer entry = CommandCodec.encode(good);
+      entry.put(entry.capacity() - (1 - block) * Geometry.BLOCK_BYTES - 5, (byte) 99);
+      replica.log.add(entry);
+      assertThat(replica.applyEntry(replica.log.size())).isEqualTo(new DamagedPayload(block));
+    }
     assertThat(replica.store.slotsUsed()).isZero();
     assertThat(replica.apply(good)).isEqualTo(new Done());
     assertThat(replica.read(101, 0, 2)).isEqualTo(Samples.filled(2, 1).array());
@@ -265,7 +268,7 @@ class CopysetStateMachineTest {
     replica.apply(Samples.write(Samples.origin(10, 1), Samples.chunk(101), 0, 4, 1));
     replica.apply(new WriteZeroes(Samples.origin(10, 2), Samples.chunk(101), 1, 1));
     replica.apply(new Discard(Samples.origin(10, 3), Samples.chunk(101), 2, 1));
-    assertThat(replica.read(101, 1, 2)).isEqualTo(new byte[8192]);
+    assertThat(replica.read(101, 1, 2)).as("zeroed and discarded").isEqualTo(new byte[8192]);
     assertThat(replica.read(101, 0, 1)).isEqualTo(Samples.filled(1, 1).array());
     assertThat(replica.read(101, 3, 1)).isEqualTo(Samples.filled(1, 4).array());
     replica.apply(
@@ -324,6 +327,14 @@ class CopysetStateMachineTest {
     grant(1, 10);
     write(10, 1, 101, 1);
     replica.checkpoint();
+    write(10, 2, 102, 1);
+    listInTheCheckpoint(replica.slot(102));
+    assertThatThrownBy(replica::start).hasMessageContaining("lists 1 chunks");
+    listInTheCheckpoint();
+    assertThatThrownBy(replica::start).hasMessageContaining("lists 0 chunks");
+  }
+
+  private void listInTheCheckpoint(Slot... slots) {
     var control = replica.store.control();
     replica.store.checkpoint(
         List.of(
@@ -332,10 +343,9 @@ class CopysetStateMachineTest {
                 control.at(),
                 control.membership(),
                 false,
-                List.of(),
+                List.of(slots),
                 control.state())),
         Set.of());
-    assertThatThrownBy(replica::start).hasMessageContaining("lists 0 chunks");
   }
 
   @Test

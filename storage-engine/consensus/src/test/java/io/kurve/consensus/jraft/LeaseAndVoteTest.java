@@ -90,6 +90,8 @@ final class LeaseAndVoteTest {
 
   @Test
   void rule14NoVoteForAnElectionTimeoutAfterTheStartAndAfterALeadersMessage() {
+    // The machine, whose clock this is, has run for longer than the process.
+    clock.pass(Duration.ofHours(1));
     VoteGate gate = new VoteGate(clock, TIMEOUT);
     assertThat(votes(gate, false)).isFalse();
     clock.pass(TIMEOUT);

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.consensus.wal.GroupLog.WalFull;
+import io.kurve.core.disk.Disk;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.log.LogPosition;
 import io.kurve.testkit.disk.PowerLoss;
@@ -16,6 +17,7 @@ import io.kurve.testkit.disk.ProcessKilled;
 import io.kurve.testkit.disk.VolatileDisk;
 import io.kurve.testkit.failure.HaltingFaultHandler.Halted;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -190,6 +192,28 @@ class WalSafetyTest {
         assertThat(readAll(recovered)).endsWith(anew.toArray(LogRecord[]::new));
       }
     }
+  }
+
+  /** Its store, start, number and place are right: only the chain of checksums tells. */
+  @Test
+  void rule04AFrameThatFollowedAnotherOneDoesNotContinueTheLog() throws WalFull, IOException {
+    VolatileDisk other = WalBench.volatileDisk(1);
+    GroupLog otherLog = new WalBench(other).open().open(key(1));
+    append(otherLog, 1, 200);
+    append(otherLog, 1, 200);
+    VolatileDisk disk = WalBench.volatileDisk(1);
+    WalBench bench = new WalBench(disk);
+    SharedWal wal = bench.open();
+    wal.open(key(1)).append(List.of(entry(key(1), 2, 1, 200)));
+    long end = WalBench.REGION.offset() + wal.space().usedBytes();
+
+    ByteBuffer frame = Disk.allocateAligned(Disk.ALIGNMENT);
+    other.readDirect(end, frame);
+    disk.writeDurably(end, frame.flip());
+
+    assertThat(bench.tryOpen())
+        .isInstanceOfSatisfying(
+            WalOpening.Damaged.class, damage -> assertThat(damage.offset()).isEqualTo(end));
   }
 
   @Test
