@@ -81,7 +81,7 @@ final class Cluster implements AutoCloseable {
     this.folder = folder;
     this.planted =
         bug.isPresent()
-            ? Optional.of(bug.get().compile(LIBRARIES, folder.resolve("planted")))
+            ? Optional.of(bug.get().line().compile(folder.resolve("planted")))
             : Optional.empty();
     this.flags = List.of(Files.readString(DISTRIBUTION.resolve("jvm.flags")).strip().split("\\s+"));
     this.key = ClusterKey.create(folder.resolve("cluster.key"));

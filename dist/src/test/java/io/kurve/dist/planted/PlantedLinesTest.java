@@ -1,0 +1,53 @@
+package io.kurve.dist.planted;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kurve.dist.harness.PlantedBug;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Bugs are planted by long tests only; whoever changes what they need hears of it at once. */
+final class PlantedLinesTest {
+  private static final Pattern ROW = Pattern.compile("(?m)^\\| (\\d+) ");
+
+  private static final Map<Integer, String> WHY_NO_BUG =
+      Map.of(10, "it reserves fields for snapshots, which are not built");
+
+  @Test
+  void eachLineThatIsToBeChangedIsThereOnce() throws IOException {
+    for (WrongLine line :
+        Stream.concat(
+                Stream.of(RuleBug.values()).map(RuleBug::line),
+                Stream.of(PlantedBug.values()).map(PlantedBug::line))
+            .toList()) {
+      assertThat(line.changedSource()).contains(line.wrong());
+    }
+  }
+
+  @Test
+  void eachTestThatIsToNoticeIsThere() throws IOException {
+    for (RuleBug bug : RuleBug.values()) {
+      assertThat(Files.readString(bug.witness().source()))
+          .withFailMessage("%s is gone, which is to notice %s", bug.witness(), bug)
+          .contains("void " + bug.witness().method() + "(");
+    }
+  }
+
+  @Test
+  void eachRuleHasABugOrAReasonWhyNot() throws IOException {
+    List<Integer> planted = Stream.of(RuleBug.values()).map(RuleBug::rule).toList();
+    assertThat(
+            ROW.matcher(Files.readString(Path.of("..", "docs", "SAFETY.md")))
+                .results()
+                .map(row -> Integer.valueOf(row.group(1)))
+                .filter(rule -> !planted.contains(rule)))
+        .as("rules without a RuleBug; the reasons known: %s", WHY_NO_BUG)
+        .containsExactlyInAnyOrderElementsOf(WHY_NO_BUG.keySet());
+  }
+}

@@ -1,0 +1,332 @@
+package io.kurve.dist.planted;
+
+/**
+ * Mistakes that break a safety rule, in the order of the rules, each with the test that is to
+ * notice it. Such a test runs in the process of all long tests: it starts no thread and mounts
+ * nothing.
+ */
+enum RuleBug {
+  CONTROL_STATE_NEWER_THAN_ITS_INDEX(
+      "chunkserver",
+      "copyset/CopysetStateMachine",
+      "persist(image, releasedBefore)",
+      "persist(ControlImages.of(copyset, image.at(), members, chunks, control), releasedBefore)",
+      "copyset/CopysetReplayTest",
+      "rule01ReplayGivesEachEntryTheVerdictThatItGotTheFirstTime",
+      "expected: Fenced"),
+
+  FAILED_SYNC_ONLY_LOGGED(
+      "chunkserver",
+      "store/ChunkStore",
+      "throw halt(\"the sync before a checkpoint of \"",
+      "log.warn(\"the sync before a checkpoint of \"",
+      "store/ChunkStoreFaultTest",
+      "rule02AFailedSyncHaltsAndIsNotTriedAgain",
+      "Expecting code to raise a throwable"),
+
+  WAL_GOES_ON_AFTER_A_FAILED_WRITE(
+      "consensus",
+      "wal/GroupCommit",
+      "state = State.FAILED;",
+      "state = State.IDLE;",
+      "wal/WalSafetyTest",
+      "rule02NoAnswerAfterAFailedWrite",
+      "Expecting code to raise a throwable"),
+
+  VOTE_NOT_IN_THE_HEAD_OF_A_SEGMENT(
+      "consensus",
+      "wal/GroupState",
+      "ReplicaIds.ofVote(hardState.votedFor())",
+      "ReplicaIds.ofVote(java.util.Optional.empty())",
+      "wal/WalSafetyTest",
+      "rule03VotesOutliveTenLapsOfTheRing",
+      "votedFor=Optional.empty"),
+
+  DAMAGE_TAKEN_FOR_A_TORN_TAIL(
+      "consensus",
+      "wal/WalRecovery",
+      "refuseLater(segment, position, last, badOffset);",
+      "",
+      "wal/WalSafetyTest",
+      "rule04ABitFlippedInTheSyncedPartIsDamage",
+      "actual: Opened"),
+
+  CHAIN_OF_FRAMES_NOT_CHECKED(
+      "consensus",
+      "wal/WalRecovery",
+      "|| frame.chain().previousChecksum() != last.checksum()",
+      "",
+      "wal/WalSafetyTest",
+      "rule04AFrameThatFollowedAnotherOneDoesNotContinueTheLog",
+      "actual: Opened"),
+
+  BLOCKS_JUDGED_DURING_REPLAY(
+      "chunkserver",
+      "service/CopysetReplica",
+      "applied >= Math.min(replayedAt, indexes.durable().index())",
+      "applied >= 0",
+      "service/BlockRepairTest",
+      "rule05WhileAPeerReplaysItSaysNothingOfItsBlocks",
+      "but was: \"DATA_LOST\""),
+
+  SLOT_REUSED_BEFORE_ITS_RELEASE_IS_DURABLE(
+      "chunkserver",
+      "store/ChunkStore",
+      "unheld(allocator.pending(), image)",
+      "allocator.pending()",
+      "store/ChunkStoreTest",
+      "rule06AFreedSlotComesBackOnlyAfterACheckpointWithoutIt",
+      "expected: 1 but was: 0"),
+
+  ONLY_THE_COUNT_OF_CHUNKS_CHECKED(
+      "chunkserver",
+      "copyset/ControlImages",
+      "!found.equals(decoded.chunks())",
+      "found.count() != decoded.chunks().count()",
+      "copyset/CopysetStateMachineTest",
+      "rule07ACheckpointWhoseChunkListIsNotTheSealedOneIsRefused",
+      "Expecting code to raise a throwable"),
+
+  WAL_THROUGH_THE_PAGE_CACHE(
+      "core",
+      "disk/FileDisk",
+      "NativeFile.PAST_THE_CACHE | NativeFile.DATA_SYNCED",
+      "NativeFile.DATA_SYNCED",
+      "disk/FileDiskTest",
+      "rule08TheDirectDescriptorIsPastTheCacheAndSynced",
+      "Expected size: 1 but was: 0"),
+
+  PROMISED_SLOTS_COUNT_AS_FREE(
+      "mds",
+      "volume/SegmentAllocator",
+      "Math.max(promised.getOrDefault(disk.id(), 0L), slotsInUse.applyAsInt(disk))",
+      "slotsInUse.applyAsInt(disk)",
+      "SafetyRulesTest",
+      "rule09SpaceIsPromisedInTheAllocationAndNeverTwice",
+      "what is to be refused"),
+
+  SHORTER_LOG_CONFIRMED(
+      "mds",
+      "topology/Registry",
+      "-1L) < reported.getValue()",
+      "-1L) < 0",
+      "SafetyRulesTest",
+      "rule11AStoreThatLostDurableEntriesIsRefusedAlsoByANewLeader",
+      "to contain a value but it was empty"),
+
+  INSTALL_NOT_MARKED_ON_THE_DISK(
+      "chunkserver",
+      "copyset/CopysetStateMachine",
+      "before.membership(), true, slots",
+      "before.membership(), before.installing(), slots",
+      "copyset/InstallTest",
+      "rule12WhileItRunsNothingIsReadAppliedOrServed",
+      "to be true but was false"),
+
+  LATE_DUPLICATE_APPLIED(
+      "chunkserver",
+      "copyset/ControlState",
+      "Optional.of(new CommandReply.AlreadyAnswered())",
+      "Optional.empty()",
+      "copyset/CopysetStateMachineTest",
+      "rule13ALateDuplicateBelowTheMarkIsRefused",
+      "but was: Done"),
+
+  VOTE_RIGHT_AFTER_A_START(
+      "consensus",
+      "jraft/VoteGate",
+      "this.heardAt = clock.monotonicNanos();",
+      "",
+      "jraft/LeaseAndVoteTest",
+      "rule14NoVoteForAnElectionTimeoutAfterTheStartAndAfterALeadersMessage",
+      "to be false but was true"),
+
+  OLD_MAJORITY_IGNORED_IN_A_JOINT_CHANGE(
+      "consensus",
+      "jraft/LeaderLease",
+      "&& (counted.oldVoters.isEmpty() || majority(counted.oldVoters, fresh, now))",
+      "",
+      "jraft/LeaseAndVoteTest",
+      "rule15AJointChangeNeedsBothMajorities",
+      "to be false but was true"),
+
+  REPAIR_WITH_ANY_VERSION(
+      "chunkserver",
+      "copyset/ChunkBlocks",
+      "|| checksum[0] != actual",
+      "",
+      "copyset/CopysetStateMachineTest",
+      "rule16ARepairMustMatchTheOwnTable",
+      "to be false but was true"),
+
+  FIRST_BLOCK_OF_A_PAYLOAD_NOT_CHECKED(
+      "chunkserver",
+      "copyset/CopysetStateMachine",
+      "damaged >= 0",
+      "damaged > 0",
+      "copyset/CopysetStateMachineTest",
+      "rule17ADamagedPayloadIsNeverStoredAndMayBeSentAgain",
+      "a foreign checksum reached the store"),
+
+  LATER_START_TAKEN_FOR_THE_OWN(
+      "chunkserver",
+      "store/Superblocks",
+      "!found.isSameStart(current)",
+      "!found.identity().equals(current.identity())",
+      "store/ChunkStoreFaultTest",
+      "rule18AStoreThatAnotherProcessTookOverHalts",
+      "Expecting code to raise a throwable"),
+
+  READ_UNDER_ANYBODYS_GRANT(
+      "chunkserver",
+      "copyset/ControlState",
+      "return window(volume, attachment) != null;",
+      "return volumes.containsKey(volume);",
+      "copyset/CopysetStateMachineTest",
+      "rule19NobodyIsServedWithoutAGrant",
+      "to contain a value but it was empty"),
+
+  GRANT_IS_A_MINIMUM(
+      "chunkserver",
+      "copyset/VolumeControl",
+      "retainAll(grant.admitted())",
+      "removeIf(id -> grant.admitted().stream().allMatch(kept -> id.compareTo(kept) < 0))",
+      "copyset/CopysetStateMachineTest",
+      "rule20FencingOneOfThreeLeavesTheOthersAlone",
+      "actual: Done"),
+
+  WRITE_WITHOUT_COMPARING(
+      "chunkserver",
+      "service/PendingChange",
+      "&& asked.expected().get() == checksum",
+      "",
+      "service/CompareAndWriteTest",
+      "rule21ItWritesOnlyOverTheExpectedBlock",
+      "expected: Mismatch"),
+
+  FENCE_AT_A_RENEWAL_IGNORED(
+      "client",
+      "volume/Lease",
+      "session.fence(\"the MDS fenced it\");",
+      "",
+      "volume/FenceTest",
+      "rule22ALeaseRenewalThatFindsTheFenceAbortsWithinAThirdOfTheLease",
+      "to be completed exceptionally"),
+
+  OLDER_METADATA_STORE_SERVES_ON(
+      "mds",
+      "topology/MetastoreBehind",
+      "found = why;",
+      "",
+      "SafetyRulesTest",
+      "rule23AMetadataStoreThatIsBehindInOneNumberServesNothing",
+      "what is to be refused"),
+
+  LOWER_MDS_TERM_OBEYED(
+      "chunkserver",
+      "copyset/ControlState",
+      "command.term().compareTo(term) < 0",
+      "false",
+      "copyset/CopysetStateMachineTest",
+      "rule24ALowerMdsTermIsRefused",
+      "expected: StaleTerm"),
+
+  LEADER_ANSWERS_PAST_ITS_LEASE(
+      "mds",
+      "leadership/Election",
+      "leadership != null && loop.nanoTime() - validUntilNanos < 0",
+      "leadership != null",
+      "SafetyRulesTest",
+      "rule25ALeaderPastItsLeaseAnswersNothingNotEvenReads",
+      "what is to be refused"),
+
+  JUMP_OF_THE_CLOCK_FORGOTTEN(
+      "mds",
+      "volume/RecycleBin",
+      "before.held().or(() -> jump)",
+      "jump",
+      "RecycleBinTest",
+      "rule26AWallClockThatJumpsDestroysNothingUntilSomebodySaysThatItIsRight",
+      "CLOCK_JUMPED"),
+
+  DISCARD_TAKEN_FOR_A_HINT(
+      "chunkserver",
+      "copyset/CopysetStateMachine",
+      "store.erase(slot, change.firstBlock()",
+      "if (!giveBack) store.erase(slot, change.firstBlock()",
+      "copyset/CopysetStateMachineTest",
+      "rule27ZeroesAndDiscardsReadAsZerosAndADiscardOfAllGivesTheSlotBack",
+      "zeroed and discarded"),
+
+  EMPTY_METADATA_STORE_SERVED(
+      "mds",
+      "leadership/WriteGate",
+      "image.cluster().isEmpty()",
+      "false",
+      "SafetyRulesTest",
+      "rule28AnEmptyMetadataStoreIsNoNewCluster",
+      "what is to be refused"),
+
+  DESCRIPTORS_GIVEN_BEFORE_THE_KILLED_HOST_HAS_ENDED(
+      "blockdev",
+      "keeper/KeeperCore",
+      "List.of(new Action.Kill(pid))",
+      "List.of(new Action.Kill(pid), give().getFirst())",
+      "keeper/KeeperCoreTest",
+      "rule29ASuccessorGetsNothingBeforeTheHostBeforeHasEnded",
+      "not expected: [Give"),
+
+  FLUSH_OVERTAKES_WRITES(
+      "blockdev",
+      "fuse/FlushBarrier",
+      "flush != null && unanswered == 0",
+      "flush != null",
+      "fuse/FlushBarrierTest",
+      "rule30FlushWaitsForAllEarlierAnswersAndNoLaterOnes",
+      "Expecting empty but was: [\"flush\"]"),
+
+  ONLINE_TAKEN_FOR_CAUGHT_UP(
+      "mds",
+      "repair/Majorities",
+      "&& hasCaughtUp(voter, copyset)",
+      "&& presence.servesLately(voter, copyset.copyset().id())",
+      "StopPermitsTest",
+      "rule35OnlineIsNotEnough",
+      "actual: Permitted");
+
+  private final WrongLine line;
+  private final Witness witness;
+  private final String finding;
+
+  /**
+   * @param finding words of the assertion that fails, whatever white space is between them
+   */
+  RuleBug(
+      String room,
+      String type,
+      String right,
+      String wrong,
+      String tests,
+      String test,
+      String finding) {
+    this.line = new WrongLine(room, type, right, wrong);
+    this.witness = new Witness(room, tests, test);
+    this.finding = finding;
+  }
+
+  int rule() {
+    return Integer.parseInt(witness.method().replaceFirst("^rule(\\d+).*", "$1"));
+  }
+
+  WrongLine line() {
+    return line;
+  }
+
+  Witness witness() {
+    return witness;
+  }
+
+  String finding() {
+    return finding;
+  }
+}

@@ -1,0 +1,47 @@
+package io.kurve.dist.planted;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import io.kurve.dist.process.LongTest;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.LoggerFactory;
+
+/** A rule's test that passes with the rule broken shows nothing. */
+@LongTest
+final class RuleBugsIT {
+  private final Logger logs = (Logger) LoggerFactory.getLogger("io.kurve");
+
+  /** The rooms' tests halt stores and depose leaders: their lines would look like trouble. */
+  @BeforeEach
+  void silenceLogs() {
+    logs.setLevel(Level.OFF);
+  }
+
+  @AfterEach
+  void restoreLogs() {
+    logs.setLevel(null);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void theTestOfItsRuleFailsWithABugAndPassesWithout(RuleBug bug, @TempDir Path folder)
+      throws Exception {
+    Witness witness = bug.witness();
+
+    assertThat(witness.failures()).as("failures of %s without a bug", witness).isEmpty();
+    assertThat(witness.failures(bug.line().compile(folder)))
+        .as("failures of %s with %s", witness, bug)
+        .isNotEmpty()
+        .allSatisfy(failure -> {
+          assertThat(failure).isInstanceOf(AssertionError.class);
+          assertThat(failure.getMessage()).containsIgnoringWhitespaces(bug.finding());
+        });
+  }
+}
