@@ -5,7 +5,7 @@ import java.util.OptionalLong;
 /**
  * What a new store shall be.
  *
- * @param walBytes of the WAL region; a sixteenth of the disk, from 64 MiB to 1 GiB, when absent
+ * @param walBytes of the WAL region; as {@link StoreLayout#of} says when absent
  * @param controlAreaBytes of each of the two control areas; by the number of slots when absent
  * @param existing what to do with what the disk holds
  */

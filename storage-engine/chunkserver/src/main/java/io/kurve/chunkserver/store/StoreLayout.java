@@ -52,6 +52,10 @@ public record StoreLayout(
   private static final long SLOTS_ALIGNMENT = 1 << 20;
   private static final long MIN_DEFAULT_WAL_BYTES = 64L << 20;
   private static final long MAX_DEFAULT_WAL_BYTES = 1L << 30;
+
+  /** Such a disk needs its room for one segment. Others get a long WAL soon (ADR 042). */
+  private static final long SMALL_DISK_BYTES = 1536L << 20;
+
   private static final long CONTROL_BASE_BYTES = 8L << 20;
   private static final long CONTROL_BYTES_A_SLOT = 256;
   private static final long MAX_CONTROL_AREA_BYTES = 1L << 30;
@@ -81,7 +85,7 @@ public record StoreLayout(
   /**
    * As many slots as fit.
    *
-   * @param walBytes a sixteenth of the disk when absent, but 64 MiB to 1 GiB
+   * @param walBytes when absent a quarter of what the disk has beyond 1.5 GiB, but 64 MiB to 1 GiB
    * @param controlAreaBytes of each of the two; 8 MiB and 256 bytes a slot when absent
    * @throws KurveException {@link ErrorCode#NO_SPACE} when not one slot fits
    */
@@ -91,7 +95,7 @@ public record StoreLayout(
     long wal =
         walBytes.orElse(
             Math.clamp(
-                roundUp(totalBytes / 16, PAGE_BYTES),
+                roundUp((totalBytes - SMALL_DISK_BYTES) / 4, PAGE_BYTES),
                 MIN_DEFAULT_WAL_BYTES,
                 MAX_DEFAULT_WAL_BYTES));
     if (wal < PAGE_BYTES || wal % PAGE_BYTES != 0) {
