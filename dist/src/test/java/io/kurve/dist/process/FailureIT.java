@@ -52,7 +52,7 @@ final class FailureIT {
       watch.print("a chunkserver was killed");
     }
     playground.upAgain();
-    fio.end();
+    fio.close();
 
     playground.awaitHealth("ok", Duration.ofSeconds(60));
     assertThat(caughtUp(killed, "full")).isZero();
@@ -84,7 +84,7 @@ final class FailureIT {
       } finally {
         TestPlayground.signal(hangs, "CONT");
       }
-      fio.end();
+      fio.close();
       playground.awaitWhole();
     }
   }
@@ -106,7 +106,7 @@ final class FailureIT {
       swapped.add(start(withPortsOf(first, second)));
       swapped.add(start(withPortsOf(second, first)));
       written.awaitProgress(Duration.ofSeconds(40));
-      fio.end();
+      fio.close();
       playground.awaitHealth("ok", Duration.ofSeconds(60));
     } finally {
       for (ProcessHandle process : swapped) {

@@ -26,6 +26,8 @@ final class KeeperIT {
   /** So long a host lives before its end: one that ends sooner is started again more slowly. */
   private static final Duration SETTLES = Duration.ofSeconds(6);
 
+  private static final long BESIDE_FIO = 400L << 20;
+
   private TestPlayground playground;
 
   @BeforeAll
@@ -65,37 +67,39 @@ final class KeeperIT {
 
   @Test
   void rule29AStoppedVolumeHostDoesNotComeBack() throws Exception {
-    SteadyFio fio = SteadyFio.start(playground.device(), "32m");
-    Written written = new Written(playground.device());
-    ProcessHandle host = playground.handle("host-1");
-    written.awaitProgress(Duration.ofSeconds(20));
-    TestPlayground.signal(host, "STOP");
-    replace().ok();
-    assertThat(host.isAlive()).isFalse();
-    Shell.run("kill", "-CONT", Long.toString(host.pid())); // there is nobody
-    written.awaitProgress(RESUMES);
-    fio.end();
+    try (SteadyFio _ = SteadyFio.start(playground.device(), "32m");
+        OverlappingWriters _ = OverlappingWriters.start(playground.device(), BESIDE_FIO)) {
+      Written written = new Written(playground.device());
+      ProcessHandle host = playground.handle("host-1");
+      written.awaitProgress(Duration.ofSeconds(20));
+      TestPlayground.signal(host, "STOP");
+      replace().ok();
+      assertThat(host.isAlive()).isFalse();
+      Shell.run("kill", "-CONT", Long.toString(host.pid())); // there is nobody
+      written.awaitProgress(RESUMES);
+    }
   }
 
   @Test
   void rule31AKeeperThatDiesIsReplacedAndGetsAllFromTheHost() throws Exception {
-    SteadyFio fio = SteadyFio.start(playground.device(), "32m");
-    Written written = new Written(playground.device());
-    ProcessHandle host = playground.handle("host-1");
-    ProcessHandle keeper = playground.handle("keeper-1");
-    written.awaitProgress(Duration.ofSeconds(20));
-    TestPlayground.kill9(keeper);
-    written.awaitProgress(RESUMES);
-    assertThat(host.isAlive()).isTrue();
-    playground.upAgain();
-    assertThat(playground.handle("host-1")).as("it served on").isEqualTo(host);
-    Deadline.await(
-        Duration.ofSeconds(10),
-        "the next keeper holds the device",
-        () -> playground.log("host-1").contains("another keeper holds 1 attachments"));
-    TestPlayground.kill9(host);
-    written.awaitProgress(RESUMES);
-    fio.end();
+    try (SteadyFio _ = SteadyFio.start(playground.device(), "32m");
+        OverlappingWriters _ = OverlappingWriters.start(playground.device(), BESIDE_FIO)) {
+      Written written = new Written(playground.device());
+      ProcessHandle host = playground.handle("host-1");
+      ProcessHandle keeper = playground.handle("keeper-1");
+      written.awaitProgress(Duration.ofSeconds(20));
+      TestPlayground.kill9(keeper);
+      written.awaitProgress(RESUMES);
+      assertThat(host.isAlive()).isTrue();
+      playground.upAgain();
+      assertThat(playground.handle("host-1")).as("it served on").isEqualTo(host);
+      Deadline.await(
+          Duration.ofSeconds(10),
+          "the next keeper holds the device",
+          () -> playground.log("host-1").contains("another keeper holds 1 attachments"));
+      TestPlayground.kill9(host);
+      written.awaitProgress(RESUMES);
+    }
   }
 
   @Test
@@ -171,15 +175,13 @@ final class KeeperIT {
 
   private void endUnderFio(String how, int times, End end) throws Exception {
     String device = playground.device();
-    SteadyFio fio = SteadyFio.start(playground.device(), "32m");
-    Written written = new Written(device);
-    written.awaitProgress(Duration.ofSeconds(20));
-    try (OverlappingWriters _ = OverlappingWriters.start(device, 400L << 20)) {
+    try (SteadyFio _ = SteadyFio.start(playground.device(), "32m");
+        OverlappingWriters _ = OverlappingWriters.start(playground.device(), BESIDE_FIO)) {
+      Written written = new Written(device);
+      written.awaitProgress(Duration.ofSeconds(20));
       for (int i = 0; i < times; i++) {
         endOnce(how, end, written);
       }
-    } finally {
-      fio.end();
     }
     assertThat(playground.device()).as("the same one all the time").isEqualTo(device);
   }

@@ -120,15 +120,16 @@ final class MdsIT {
   void whenTheLeaderIsKilledUnderLoadTheNextOneServesWithinEightSeconds() throws Exception {
     JsonNode leader = leader();
     ProcessHandle process = handle(leader);
-    SteadyFio fio = SteadyFio.start(playground.device(), "64m");
-    Written written = new Written(playground.device());
-    written.awaitProgress(Duration.ofSeconds(10));
-    Duration took =
-        timeToNextLeader(leader, "killed", () -> assertThat(process.destroyForcibly()).isTrue());
-    System.out.println("leader killed: the next one serves after " + took.toMillis() + " ms");
-    written.awaitProgress(Duration.ofSeconds(5));
-    fio.end();
-    assertThat(took).isLessThan(KILLED);
+    try (SteadyFio _ = SteadyFio.start(playground.device(), "64m")) {
+      Written written = new Written(playground.device());
+      written.awaitProgress(Duration.ofSeconds(10));
+      Duration took =
+          timeToNextLeader(leader, "killed", () -> assertThat(process.destroyForcibly()).isTrue());
+      System.out.println("leader killed: the next one serves after " + took.toMillis() + " ms");
+      written.awaitProgress(Duration.ofSeconds(5));
+
+      assertThat(took).isLessThan(KILLED);
+    }
   }
 
   @Test

@@ -52,7 +52,7 @@ final class RebuildIT {
       playground.kurve("disk", "remove", "chunkserver-1").ok();
       assertThat(reasons(playground)).as("nobody hears of it any more").isEmpty();
       written.awaitProgress(Duration.ofSeconds(10));
-      fio.end();
+      fio.close();
 
       // Without the new replicas none of its copysets has a majority now.
       playground.kill9("chunkserver-2");
@@ -92,7 +92,7 @@ final class RebuildIT {
           REBUILT,
           "it is empty",
           () -> {
-            JsonNode disk = disk(playground, "chunkserver-1");
+            JsonNode disk = playground.disk("chunkserver-1");
             return disk.get("draining").asBoolean()
                 && disk.get("copysets").asInt() == 0
                 && disk.get("used_bytes").asLong() == 0;
@@ -101,7 +101,7 @@ final class RebuildIT {
           "chunkserver drained: empty after %d ms%n",
           Duration.ofNanos(System.nanoTime() - begin).toMillis());
       written.awaitProgress(Duration.ofSeconds(10));
-      fio.end();
+      fio.close();
       playground.awaitHealth("ok", REBUILT);
 
       // It is missed by nobody, and each of the others can be.
@@ -112,7 +112,7 @@ final class RebuildIT {
       playground.upAgain();
       playground.awaitHealth("ok", REBUILT);
       playground.kurve("disk", "undrain", "chunkserver-1").ok();
-      assertThat(disk(playground, "chunkserver-1").get("draining").asBoolean()).isFalse();
+      assertThat(playground.disk("chunkserver-1").get("draining").asBoolean()).isFalse();
     }
   }
 
@@ -140,15 +140,6 @@ final class RebuildIT {
       Shell.run(atRest(device, "--verify_only")).ok();
       Shell.run(Fio.verify(device, "16m", "--verify_only")).ok();
     }
-  }
-
-  private static JsonNode disk(TestPlayground playground, String name) throws Exception {
-    for (JsonNode disk : playground.json("disk", "list").get("disks")) {
-      if (disk.get("disk").asText().equals(name)) {
-        return disk;
-      }
-    }
-    throw new AssertionError("no disk " + name);
   }
 
   private static String[] atRest(String device, String option) {

@@ -26,12 +26,16 @@ final class RollIT {
       SteadyFio fio = SteadyFio.gentle(device);
       Written written = new Written(device);
       written.awaitProgress(Duration.ofSeconds(20));
+      String first = SERVERS.getFirst();
+      Deadline.await(TURN, first + " may be stopped", () -> mayBeStopped(playground, first));
+      Deadline.await(
+          TURN, "it leads nothing", () -> playground.disk(first).get("leaders").asInt() == 0);
       restartAll(playground, written, "restarted one by one");
       playground.kurve("disk", "drain", "chunkserver-4").ok();
       playground.kurve("disk", "drain", "chunkserver-5").ok();
       restartAll(playground, written, "restarted while two disks are drained");
       written.awaitProgress(Duration.ofSeconds(10));
-      fio.end();
+      fio.close();
       Shell.run(Fio.verify(device, "16m")).ok();
     }
   }

@@ -1,5 +1,6 @@
 package io.kurve.dist.process;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,7 +11,7 @@ import java.util.List;
  * Writes and verifies again and again until it is told to stop: there is I/O for as long as a test
  * looks, however slow the machine is.
  */
-final class SteadyFio {
+final class SteadyFio implements AutoCloseable {
   private final Path stop;
   private final Shell.Running running;
 
@@ -44,7 +45,8 @@ final class SteadyFio {
   }
 
   /** Throws when one of its runs has failed. */
-  void end() throws Exception {
+  @Override
+  public void close() throws IOException, InterruptedException {
     Files.createFile(stop);
     try {
       Shell.await(running, Duration.ofMinutes(2)).ok();

@@ -121,6 +121,15 @@ final class TestPlayground implements AutoCloseable {
     return json("playground", "status");
   }
 
+  JsonNode disk(String name) throws Exception {
+    for (JsonNode disk : json("disk", "list").get("disks")) {
+      if (disk.get("disk").asText().equals(name)) {
+        return disk;
+      }
+    }
+    throw new AssertionError("no disk " + name);
+  }
+
   String device() throws Exception {
     return status().get("device").asText();
   }
