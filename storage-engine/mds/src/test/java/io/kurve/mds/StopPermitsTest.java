@@ -3,6 +3,8 @@ package io.kurve.mds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.id.ReplicaId;
+import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
@@ -104,6 +106,13 @@ class StopPermitsTest {
   }
 
   @Test
+  void aPermitForNoTimeIsRefused() {
+    assertThat(
+            cluster.refusal(cluster.mds.maintenance().permitStop("server-1", Duration.ZERO)).text())
+        .contains("ends at once");
+  }
+
+  @Test
   void aPermitEndsByTimeAndWhenItIsGivenBack() {
     assertPermitted(1);
     cluster.run(LENGTH.minusSeconds(1));
@@ -167,6 +176,29 @@ class StopPermitsTest {
     cluster.await(cluster.mds.maintenance().endStop("server-1"));
     cluster.run(Duration.ofSeconds(75));
     assertThat(leaders()).containsOnly(2);
+  }
+
+  @Test
+  void aHandOverThatFailedIsTriedAgainLaterWithAnotherMember() {
+    cluster.run(Duration.ofSeconds(75));
+    FakeChunkservers.FakeCopyset led =
+        cluster.chunkservers.copyset(
+            cluster.report(cluster.disk(1)).copysets().stream()
+                .filter(CopysetReport::leading)
+                .findFirst()
+                .orElseThrow()
+                .copyset()
+                .id());
+    Optional<ReplicaId> holder = Optional.of(cluster.disk(1).replica());
+    assertPermitted(1);
+    cluster.run(Duration.ofSeconds(3));
+    Optional<ReplicaId> first = led.heir;
+
+    led.heir = holder;
+    cluster.run(Duration.ofSeconds(20));
+    assertThat(led.heir).isEqualTo(holder);
+    cluster.run(Duration.ofSeconds(15));
+    assertThat(led.heir).isPresent().isNotIn(holder, first);
   }
 
   private List<Integer> leaders() {

@@ -214,7 +214,8 @@ public final class ClusterCommand {
         "Asks for the permit to stop a server: 0 is yes, 11 is not now, with the reason.",
         "Only one server has it at a time, and only if every volume can be written to without "
             + "that one. It ends when the server's chunkservers have been started again and lack "
-            + "nothing; until then they are not rebuilt elsewhere. Who asks again keeps it."
+            + "nothing; until then they are not rebuilt elsewhere. Who asks again keeps it.",
+        "Meanwhile the server hands over the copysets that it leads."
       },
       mixinStandardHelpOptions = true)
   int okToStop(

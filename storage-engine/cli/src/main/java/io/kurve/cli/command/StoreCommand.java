@@ -166,6 +166,7 @@ public final class StoreCommand {
       description = {
         "Verifies every checksum of a device or file: superblocks, log, checkpoints, "
             + "headers, blocks. The torn end that a crash leaves of a log is no damage.",
+        "Blocks are those of the last checkpoint's chunks: later ones are in the log only.",
         "Ends with 10 when it found damage."
       },
       mixinStandardHelpOptions = true)

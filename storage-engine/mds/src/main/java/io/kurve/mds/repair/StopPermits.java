@@ -98,6 +98,14 @@ public final class StopPermits {
   }
 
   private Decision<StopAnswer> decide(String server, Duration length) {
+    if (!length.isPositive()) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "a permit to stop "
+              + server
+              + " that ends at once would keep nobody from stopping another",
+          "ask for as long as the server will be away");
+    }
     List<ChunkserverRecord> disks = disks(server);
     Optional<StopPermitRecord> held = held();
     if (held.isPresent() && !held.get().server().equals(server)) {

@@ -26,10 +26,18 @@ import java.util.TreeMap;
 final class Successions {
   private static final Duration SETTLED = Duration.ofMinutes(1);
 
+  /** A hand-over that fails holds the copyset up for an election timeout. */
+  private static final Duration AGAIN = Duration.ofSeconds(30);
+
   private final Office office;
 
   /** Since when each copyset is led by another one, or was asked to change that. */
   private final Map<CopysetId, Long> sinceNanos = new TreeMap<>();
+
+  /** The last one for each copyset under the present permit. */
+  private final Map<CopysetId, Order> orders = new TreeMap<>();
+
+  private record Order(ReplicaId leader, int turn, long atNanos) {}
 
   Successions(Office office) {
     this.office = office;
@@ -41,6 +49,7 @@ final class Successions {
     if (permit.isPresent()) {
       return isAboutToStop(report, permit.get()) ? all(report) : Map.of();
     }
+    orders.clear();
     long now = office.loop().nanoTime();
     for (CopysetReport copyset : report.copysets()) {
       CopysetId id = copyset.copyset().id();
@@ -64,10 +73,18 @@ final class Successions {
   /** In turn to the others that have caught up. */
   private Map<CopysetKey, ReplicaId> all(ChunkserverReport report) {
     Map<CopysetKey, ReplicaId> successors = new TreeMap<>();
+    long now = office.loop().nanoTime();
     for (CopysetReport copyset : report.copysets()) {
       List<ReplicaId> others = candidates(copyset);
-      if (!others.isEmpty()) {
-        successors.put(copyset.copyset(), others.get(successors.size() % others.size()));
+      Order last = orders.get(copyset.copyset().id());
+      boolean tried =
+          last != null
+              && last.leader().equals(report.replica())
+              && now - last.atNanos() < AGAIN.toNanos();
+      if (!others.isEmpty() && !tried) {
+        int turn = last == null ? successors.size() : last.turn() + 1;
+        orders.put(copyset.copyset().id(), new Order(report.replica(), turn, now));
+        successors.put(copyset.copyset(), others.get(turn % others.size()));
       }
     }
     return successors;

@@ -102,7 +102,7 @@ public final class Succession {
     for (Holding holding : record.holdings()) {
       boolean inTheWay = isInTheWay(holding, asked.mode());
       if (inTheWay && !mayTake(holding, asked.takeOver())) {
-        throw elsewhere(volume, holding);
+        throw elsewhere(volume, holding, asked.host());
       }
       holdings.add(inTheWay && !holding.fencing() ? holding.nowFencing() : holding);
     }
@@ -132,7 +132,7 @@ public final class Succession {
         || (takeOver.silent() && (holding.fencing() || leases.expired(holding.id())));
   }
 
-  private KurveException elsewhere(VolumeRecord volume, Holding holding) {
+  private KurveException elsewhere(VolumeRecord volume, Holding holding, String asking) {
     return new KurveException(
         ErrorCode.ATTACHED_ELSEWHERE,
         "volume "
@@ -143,7 +143,9 @@ public final class Succession {
             + office.timings().attachmentLease().toSeconds()
             + " s after it was last heard of), or at once with `kurve volume attach "
             + volume.name()
-            + " --host H --take-over`");
+            + " --host "
+            + asking
+            + " --take-over`");
   }
 
   private void logTakeOver(
