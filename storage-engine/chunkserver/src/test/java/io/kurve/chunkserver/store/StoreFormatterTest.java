@@ -165,7 +165,7 @@ final class StoreFormatterTest {
 
   @Test
   void defaultSizesFollowTheDisk() {
-    long[][] diskAndWalMiB = {{200, 64}, {2048, 128}, {8192, 512}, {1 << 20, 1024}};
+    long[][] diskAndWalMiB = {{200, 64}, {2048, 128}, {4096, 640}, {8192, 1024}, {1 << 20, 1024}};
     for (long[] sizes : diskAndWalMiB) {
       long diskBytes = sizes[0] << 20;
       StoreLayout layout =
