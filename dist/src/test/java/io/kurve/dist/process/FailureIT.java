@@ -41,22 +41,40 @@ final class FailureIT {
 
   @Test
   void aKilledChunkserverIsNotNoticedByFio() throws Exception {
-    String killed = "chunkserver-2";
-    SteadyFio fio = SteadyFio.start(playground.device(), "256m");
-    Written written = new Written(playground.device());
-    written.awaitProgress(Duration.ofSeconds(10));
-    try (StallWatch watch = StallWatch.of(written::sectors)) {
-      TestPlayground.kill9(playground.handle(killed));
-      written.awaitProgress(RESUMES);
-      written.awaitProgress(RESUMES);
-      watch.print("a chunkserver was killed");
+    String killed;
+    try (SteadyFio _ = SteadyFio.start(playground.device(), "256m")) {
+      Written written = new Written(playground.device());
+      written.awaitProgress(Duration.ofSeconds(10));
+      killed = oneThatLeads(written);
+      try (StallWatch watch = StallWatch.of(written::sectors)) {
+        TestPlayground.kill9(playground.handle(killed));
+        written.awaitProgress(RESUMES);
+        written.awaitProgress(RESUMES);
+        watch.print("a chunkserver was killed");
+      }
+      playground.upAgain();
     }
-    playground.upAgain();
-    fio.close();
 
     playground.awaitHealth("ok", Duration.ofSeconds(60));
     assertThat(caughtUp(killed, "full")).isZero();
     assertThat(caughtUp(killed, "log") + caughtUp(killed, "delta")).isPositive();
+  }
+
+  /** Of what is being written: a segment lies on few copysets, and a follower's death is easy. */
+  private String oneThatLeads(Written written) throws Exception {
+    for (String name : List.of("chunkserver-1", "chunkserver-2", "chunkserver-3")) {
+      double before = replicated(name);
+      written.awaitProgress(RESUMES);
+      written.awaitProgress(RESUMES);
+      if (replicated(name) > before) {
+        return name;
+      }
+    }
+    throw new AssertionError("no chunkserver counts what it replicates");
+  }
+
+  private double replicated(String name) throws Exception {
+    return playground.metric(name, "kurve_chunkserver_stage_seconds_count", "stage=\"replicate\"");
   }
 
   private double caughtUp(String name, String kind) throws Exception {
@@ -67,24 +85,24 @@ final class FailureIT {
   void aChunkserverThatHangsIsNotNoticedByFio() throws Exception {
     for (String name : List.of("chunkserver-1", "chunkserver-3")) {
       ProcessHandle hangs = playground.handle(name);
-      SteadyFio fio = SteadyFio.start(playground.device(), "256m");
-      try {
-        Written written = new Written(playground.device());
-        written.awaitProgress(Duration.ofSeconds(10));
-        try (StallWatch watch = StallWatch.of(written::sectors)) {
-          TestPlayground.signal(hangs, "STOP");
-          // What it leads stalls first: so more than what was in flight must be written, twice.
+      try (SteadyFio _ = SteadyFio.start(playground.device(), "256m")) {
+        try {
+          Written written = new Written(playground.device());
+          written.awaitProgress(Duration.ofSeconds(10));
+          try (StallWatch watch = StallWatch.of(written::sectors)) {
+            TestPlayground.signal(hangs, "STOP");
+            // What it leads stalls first: so more than what was in flight must be written, twice.
+            written.awaitProgress(RESUMES);
+            written.awaitProgress(RESUMES);
+            watch.print(name + " hung");
+          }
+          Deadline.await(
+              Duration.ofSeconds(10), "the MDS misses it", () -> !playground.health().equals("ok"));
           written.awaitProgress(RESUMES);
-          written.awaitProgress(RESUMES);
-          watch.print(name + " hung");
+        } finally {
+          TestPlayground.signal(hangs, "CONT");
         }
-        Deadline.await(
-            Duration.ofSeconds(10), "the MDS misses it", () -> !playground.health().equals("ok"));
-        written.awaitProgress(RESUMES);
-      } finally {
-        TestPlayground.signal(hangs, "CONT");
       }
-      fio.close();
       playground.awaitWhole();
     }
   }
@@ -96,17 +114,17 @@ final class FailureIT {
         List.of(playground.handle("chunkserver-1"), playground.handle("chunkserver-2"));
     List<String> first = command("chunkserver-1");
     List<String> second = command("chunkserver-2");
-    SteadyFio fio = SteadyFio.start(playground.device(), "64m");
     try {
-      Written written = new Written(playground.device());
-      written.awaitProgress(Duration.ofSeconds(10));
-      for (ProcessHandle process : both) {
-        TestPlayground.kill9(process);
+      try (SteadyFio _ = SteadyFio.start(playground.device(), "64m")) {
+        Written written = new Written(playground.device());
+        written.awaitProgress(Duration.ofSeconds(10));
+        for (ProcessHandle process : both) {
+          TestPlayground.kill9(process);
+        }
+        swapped.add(start(withPortsOf(first, second)));
+        swapped.add(start(withPortsOf(second, first)));
+        written.awaitProgress(Duration.ofSeconds(40));
       }
-      swapped.add(start(withPortsOf(first, second)));
-      swapped.add(start(withPortsOf(second, first)));
-      written.awaitProgress(Duration.ofSeconds(40));
-      fio.close();
       playground.awaitHealth("ok", Duration.ofSeconds(60));
     } finally {
       for (ProcessHandle process : swapped) {

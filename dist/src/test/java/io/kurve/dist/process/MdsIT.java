@@ -304,10 +304,13 @@ final class MdsIT {
     Deadline.await(Duration.ofSeconds(20), "its time", () -> Instant.now().isAfter(end));
   }
 
-  /** Over two chunks; what an earlier run wrote would pass for a write that was lost. */
+  /**
+   * Over two chunks; what an earlier run wrote would pass for a write that was lost. No flush: it
+   * waits for all earlier writes (rule 30), also for one that waits for the MDS.
+   */
   private void writeAnew() throws Exception {
     Shell.run(Fio.wipe(playground.device(), "32m")).ok();
-    Shell.run(Fio.verify(playground.device(), "32m", "--bs=16k", "--end_fsync=1")).ok();
+    Shell.run(Fio.verify(playground.device(), "32m", "--bs=16k")).ok();
   }
 
   private void verifyWritten() throws Exception {

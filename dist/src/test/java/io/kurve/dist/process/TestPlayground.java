@@ -209,7 +209,7 @@ final class TestPlayground implements AutoCloseable {
       Matcher matcher =
           Pattern.compile("(?m)^" + Pattern.quote(metric) + "(\\{[^}]*\\})? ([-0-9.eE+]+)$")
               .matcher(text);
-      assertThat(text).contains("# TYPE " + metric + " ");
+      assertThat(text).contains("# TYPE " + metric.replaceFirst("_count$", "") + " ");
       double sum = 0;
       while (matcher.find()) {
         if (matcher.group(1) == null || matcher.group(1).contains(labels)) {

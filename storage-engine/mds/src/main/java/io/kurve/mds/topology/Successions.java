@@ -34,10 +34,10 @@ final class Successions {
   /** Since when each copyset is led by another one, or was asked to change that. */
   private final Map<CopysetId, Long> sinceNanos = new TreeMap<>();
 
-  /** The last one for each copyset under the present permit. */
+  /** The last one for each copyset. */
   private final Map<CopysetId, Order> orders = new TreeMap<>();
 
-  private record Order(ReplicaId leader, int turn, long atNanos) {}
+  private record Order(StopPermitRecord permit, int turn, long atNanos) {}
 
   Successions(Office office) {
     this.office = office;
@@ -47,9 +47,9 @@ final class Successions {
   Map<CopysetKey, ReplicaId> of(ChunkserverReport report) {
     Optional<StopPermitRecord> permit = office.image().stopPermit();
     if (permit.isPresent()) {
-      return isAboutToStop(report, permit.get()) ? all(report) : Map.of();
+      return isAboutToStop(report, permit.get()) ? all(report, permit.get()) : Map.of();
     }
-    orders.clear();
+
     long now = office.loop().nanoTime();
     for (CopysetReport copyset : report.copysets()) {
       CopysetId id = copyset.copyset().id();
@@ -71,19 +71,17 @@ final class Successions {
   }
 
   /** In turn to the others that have caught up. */
-  private Map<CopysetKey, ReplicaId> all(ChunkserverReport report) {
+  private Map<CopysetKey, ReplicaId> all(ChunkserverReport report, StopPermitRecord permit) {
     Map<CopysetKey, ReplicaId> successors = new TreeMap<>();
     long now = office.loop().nanoTime();
     for (CopysetReport copyset : report.copysets()) {
       List<ReplicaId> others = candidates(copyset);
       Order last = orders.get(copyset.copyset().id());
       boolean tried =
-          last != null
-              && last.leader().equals(report.replica())
-              && now - last.atNanos() < AGAIN.toNanos();
+          last != null && last.permit().equals(permit) && now - last.atNanos() < AGAIN.toNanos();
       if (!others.isEmpty() && !tried) {
         int turn = last == null ? successors.size() : last.turn() + 1;
-        orders.put(copyset.copyset().id(), new Order(report.replica(), turn, now));
+        orders.put(copyset.copyset().id(), new Order(permit, turn, now));
         successors.put(copyset.copyset(), others.get(turn % others.size()));
       }
     }
