@@ -5,6 +5,7 @@ import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.core.Replicator;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.impl.AbstractClientService;
+import com.alipay.sofa.jraft.util.ThreadId;
 import com.alipay.sofa.jraft.util.Utils;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.log.Membership;
@@ -100,6 +101,11 @@ final class Followers {
           });
     }
     return borrowers;
+  }
+
+  @Nullable ThreadId replicator(PeerId follower) {
+    ReplicatorGroup replicators = replicators();
+    return replicators == null ? null : replicators.getReplicator(follower);
   }
 
   private @Nullable ReplicatorGroup replicators() {

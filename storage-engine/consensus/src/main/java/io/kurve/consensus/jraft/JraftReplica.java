@@ -142,6 +142,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
             follower -> followers.catchesUp(follower, caller.applied()),
             this::installSoon,
             context.executors().tasks(),
+            context.executors().catchUp().next(),
             context.executors().failures().next());
     ReplicaServices services =
         new ReplicaServices(
@@ -158,6 +159,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
         NodeSettings.options(link, services, caller, initial, context.settings());
     options.setAppendEntriesExecutors(context.executors().failures());
     JraftProcess.prepare(node.getGroupId());
+    node.addReplicatorStateListener(new PausedFollowers(followers));
     if (!node.init(options)) {
       throw new KurveException(
           ErrorCode.BAD_STORE,

@@ -70,6 +70,7 @@ public final class JraftReplicas implements ReplicatedLogs {
             new ReplicaContext.Executors(
                 persistence,
                 Executors.newVirtualThreadPerTaskExecutor(),
+                new CatchUpThreads(),
                 heartbeats,
                 NodeSettings.failureThreads()));
     this.endpoint = PeerNames.peer(self).getEndpoint();

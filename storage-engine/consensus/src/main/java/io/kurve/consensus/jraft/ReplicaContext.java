@@ -27,6 +27,7 @@ record ReplicaContext(
   record Executors(
       Executor persistence,
       ExecutorService tasks,
+      CatchUpThreads catchUp,
       ExecutorService heartbeats,
       FixedThreadsExecutorGroup failures) {}
 }

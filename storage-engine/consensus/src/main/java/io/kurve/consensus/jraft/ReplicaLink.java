@@ -16,6 +16,7 @@ import java.util.function.Predicate;
  * @param catchesUp whether what a follower lacks has to be read from the disk
  * @param lacksInstall told of a follower that takes no entry before it has been installed
  * @param tasks where jraft hears of answers for which it may wait for the disk
+ * @param catchUp where it hears of those upon which it sends what has to be read
  * @param failures where calls that fail at once are told so: jraft holds a lock while it calls
  */
 record ReplicaLink(
@@ -28,6 +29,7 @@ record ReplicaLink(
     Predicate<ReplicaId> catchesUp,
     Consumer<ReplicaId> lacksInstall,
     Executor tasks,
+    Executor catchUp,
     Executor failures) {
 
   static final class Options extends NodeOptions {

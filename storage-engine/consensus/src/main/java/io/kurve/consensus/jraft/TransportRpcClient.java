@@ -150,6 +150,10 @@ final class TransportRpcClient implements RpcClient {
     private final MessageKind kind;
     private final ReplicaId target;
     private final long term;
+
+    /** Not so heartbeats and votes, which must not wait behind the reading of other groups. */
+    private final boolean movesFollower;
+
     private final InvokeCallback callback;
     private final long sentAt;
     private final AtomicBoolean answered = new AtomicBoolean();
@@ -165,6 +169,9 @@ final class TransportRpcClient implements RpcClient {
       this.kind = kind;
       this.target = target;
       this.term = request instanceof AppendEntriesRequest append ? append.getTerm() : -1;
+      this.movesFollower =
+          request instanceof InstallSnapshotRequest
+              || (request instanceof AppendEntriesRequest append && !isHeartbeat(append));
       this.callback = callback;
       this.sentAt = link.lease().now();
     }
@@ -203,6 +210,8 @@ final class TransportRpcClient implements RpcClient {
       if (Thread.currentThread().equals(sender)) {
         // Still inside jraft's call, which expects no answer before it returns.
         link.failures().execute(() -> callback.complete(message, error));
+      } else if (movesFollower && link.catchesUp().test(target)) {
+        link.catchUp().execute(() -> callback.complete(message, error));
       } else if (mayWait(message)) {
         link.tasks().execute(() -> callback.complete(message, error));
       } else {

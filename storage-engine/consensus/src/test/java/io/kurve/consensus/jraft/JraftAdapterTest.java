@@ -214,8 +214,42 @@ final class JraftAdapterTest {
                 .sum())
         .as("%s; %s of %s led first", readers, leader, cluster.replicas())
         .isLessThanOrEqualTo(6);
+    assertThat(readers.getOrDefault("", 0))
+        .as("virtual threads, which have no name, would keep their carrier: %s", readers)
+        .isLessThanOrEqualTo(6);
     // Beside entries: heartbeats.
     assertThat(cluster.network().mostUnanswered()).isLessThan(32);
+  }
+
+  @Test
+  void whatADeadFollowerLacksIsNotReadAgainAtEachProposal() throws Exception {
+    ReplicaId leader = startAll();
+    ReplicaId dead = others(leader).getFirst();
+    applied("all have it");
+    awaitCaughtUp(leader, dead);
+    cluster.kill(dead);
+    applied("missed");
+    Patience.await(
+        "it is missed",
+        DEADLINE,
+        () ->
+            !cluster
+                .log(leader)
+                .status()
+                .followers()
+                .getOrDefault(dead, new ReplicaStatus.Follower(0, false))
+                .answers());
+    int before = readWhileProposing(leader);
+    for (int n = 0; n < 20; n++) {
+      applied("missed " + n);
+    }
+    assertThat(readWhileProposing(leader)).isEqualTo(before);
+    cluster.start(dead);
+    awaitCaughtUp(awaitLeader(), dead);
+  }
+
+  private int readWhileProposing(ReplicaId leader) {
+    return wal(leader).readers().getOrDefault("JRaft-NodeImpl-Disruptor-0", 0);
   }
 
   @Test

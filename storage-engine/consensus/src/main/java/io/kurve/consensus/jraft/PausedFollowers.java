@@ -1,0 +1,64 @@
+package io.kurve.consensus.jraft;
+
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.core.Replicator;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.option.ReplicatorOptions;
+import com.alipay.sofa.jraft.util.ThreadId;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.util.concurrent.ScheduledFuture;
+
+/**
+ * Sends no entries to a follower between a message that failed and the next probe that it answers.
+ *
+ * <p>jraft means to pause then, but leaves the follower on the list of those who wait for new
+ * entries. So each proposal would read all that it lacks from the disk, send it in vain, and put it
+ * on the list again. Here it is taken off; that is the state in which jraft itself leaves one that
+ * failed with many messages unanswered, and the answer to a probe ends it. jraft has no public way
+ * to that (ADR 044).
+ */
+final class PausedFollowers implements Replicator.ReplicatorStateListener {
+  private static final VarHandle NEXT_PROBE = field("blockTimer", ScheduledFuture.class);
+  private static final VarHandle PLACE_ON_LIST = field("waitId", long.class);
+  private static final VarHandle OPTIONS = field("options", ReplicatorOptions.class);
+  private static final long NOT_ON_LIST = -1;
+
+  private final Followers followers;
+
+  PausedFollowers(Followers followers) {
+    this.followers = followers;
+  }
+
+  private static VarHandle field(String name, Class<?> type) {
+    try {
+      return MethodHandles.privateLookupIn(Replicator.class, MethodHandles.lookup())
+          .findVarHandle(Replicator.class, name, type);
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("this version of jraft has no Replicator." + name, e);
+    }
+  }
+
+  /** Told later and on another thread: the pause may be over. */
+  @Override
+  public void onError(PeerId peer, Status status) {
+    ThreadId lock = followers.replicator(peer);
+    if (lock != null && lock.lock() instanceof Replicator replicator) {
+      try {
+        ReplicatorOptions options = (ReplicatorOptions) OPTIONS.get(replicator);
+        if (NEXT_PROBE.get(replicator) != null
+            && options.getLogManager().removeWaiter((long) PLACE_ON_LIST.get(replicator))) {
+          PLACE_ON_LIST.set(replicator, NOT_ON_LIST);
+        }
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  @Override
+  public void onCreated(PeerId peer) {}
+
+  @Override
+  public void onDestroyed(PeerId peer) {}
+}
