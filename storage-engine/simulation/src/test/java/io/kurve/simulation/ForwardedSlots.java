@@ -48,6 +48,11 @@ class ForwardedSlots implements SlotStore {
   }
 
   @Override
+  public void startWriteBack(Slot slot, int firstBlock, int count) {
+    slots.startWriteBack(slot, firstBlock, count);
+  }
+
+  @Override
   public void lose(Slot slot, int block) {
     slots.lose(slot, block);
   }

@@ -16,14 +16,16 @@ import java.util.Optional;
  * Some blocks of a chunk as they were on the disk, and digests of bytes: a block's checksum tells
  * damage, but its 32 bits don't tell one content from any other.
  *
- * @param unreadable by position; their bytes and digests mean nothing
+ * @param unreadable by position; their bytes, checksums and digests mean nothing
  */
-record BlockBytes(ByteBuffer data, BitSet unreadable) {
+@SuppressWarnings("ArrayRecordComponent") // never compared
+record BlockBytes(ByteBuffer data, int[] checksums, BitSet unreadable) {
   /**
    * @param numbers of the blocks, rising, at most {@link ReplicaMessages#MAX_BLOCKS}
    */
   static BlockBytes read(SlotStore store, Slot slot, int[] numbers) {
     ByteBuffer data = ByteBuffer.allocate(numbers.length * Geometry.BLOCK_BYTES);
+    int[] checksums = new int[numbers.length];
     BitSet unreadable = new BitSet();
     int first = 0;
     while (first < numbers.length) {
@@ -34,11 +36,13 @@ record BlockBytes(ByteBuffer data, BitSet unreadable) {
       ByteBuffer run =
           data.slice(first * Geometry.BLOCK_BYTES, (end - first) * Geometry.BLOCK_BYTES);
       int offset = first;
-      store.read(slot, numbers[first], end - first, run, new int[end - first]).stream()
+      int[] ofRun = new int[end - first];
+      store.read(slot, numbers[first], end - first, run, ofRun).stream()
           .forEach(i -> unreadable.set(offset + i));
+      System.arraycopy(ofRun, 0, checksums, first, ofRun.length);
       first = end;
     }
-    return new BlockBytes(data, unreadable);
+    return new BlockBytes(data, checksums, unreadable);
   }
 
   List<Digest128> digests() {

@@ -201,15 +201,11 @@ public final class ChunkBlocks {
           if (slot == null) {
             return Optional.empty();
           }
-          ByteBuffer data = ByteBuffer.allocate(numbers.length * Geometry.BLOCK_BYTES);
-          int[] checksums = new int[numbers.length];
+          BlockBytes read = BlockBytes.read(store, slot, numbers);
           BitSet all = store.written(slot);
           BitSet written = new BitSet();
-          BitSet gone = new BitSet();
           for (int i = 0; i < numbers.length; i++) {
-            int[] checksum = new int[1];
-            ByteBuffer block = data.slice(i * Geometry.BLOCK_BYTES, Geometry.BLOCK_BYTES);
-            boolean good = store.read(slot, numbers[i], 1, block, checksum).isEmpty();
+            boolean good = !read.unreadable().get(i);
             if (!good && !lost.get(numbers[i])) {
               throw new DamagedBlockException(
                   "block " + numbers[i] + " of " + chunk + " is damaged here",
@@ -217,14 +213,14 @@ public final class ChunkBlocks {
                   numbers[i]);
             }
             if (good) {
-              checksums[i] = checksum[0];
+
               written.set(i, all.get(numbers[i]));
             } else {
-              data.put(i * Geometry.BLOCK_BYTES, new byte[Geometry.BLOCK_BYTES]);
-              gone.set(i);
+              read.data().put(i * Geometry.BLOCK_BYTES, new byte[Geometry.BLOCK_BYTES]);
+              read.checksums()[i] = 0;
             }
           }
-          return Optional.of(new Blocks(data, checksums, written, gone));
+          return Optional.of(new Blocks(read.data(), read.checksums(), written, read.unreadable()));
         });
   }
 

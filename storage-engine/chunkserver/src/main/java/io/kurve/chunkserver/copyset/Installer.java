@@ -57,6 +57,9 @@ import java.util.concurrent.locks.Lock;
 final class Installer {
   private static final int RUN_BLOCKS = ReplicaMessages.MAX_BLOCKS;
 
+  /** Others' requests wait behind them, on the network thread and in the disk (ADR 043). */
+  private static final int FETCHED_BLOCKS = 64;
+
   private final CopysetKey copyset;
   private final SlotStore store;
   private final ChunkGuards guards;
@@ -283,7 +286,7 @@ final class Installer {
     /** Those that can't be read here, and those with other bytes under the same checksum. */
     private BitSet differingBytes(BitSet kept) throws IOException, InterruptedException {
       BitSet differing = new BitSet();
-      for (int[] numbers : batches(kept)) {
+      for (int[] numbers : batches(kept, RUN_BLOCKS)) {
         Optional<BlockDigests> theirs =
             peers.blockDigests(source, copyset, slot.address().chunk(), numbers);
         if (theirs.isEmpty()) {
@@ -307,22 +310,23 @@ final class Installer {
       return differing;
     }
 
-    private static List<int[]> batches(BitSet blocks) {
+    private static List<int[]> batches(BitSet blocks, int most) {
       int[] all = blocks.stream().toArray();
       List<int[]> batches = new ArrayList<>();
-      for (int from = 0; from < all.length; from += RUN_BLOCKS) {
-        batches.add(Arrays.copyOfRange(all, from, Math.min(from + RUN_BLOCKS, all.length)));
+      for (int from = 0; from < all.length; from += most) {
+        batches.add(Arrays.copyOfRange(all, from, Math.min(from + most, all.length)));
       }
       return batches;
     }
 
     private void fetch(BitSet wanted) throws IOException, InterruptedException {
-      for (int[] numbers : batches(wanted)) {
+      for (int[] numbers : batches(wanted, FETCHED_BLOCKS)) {
         Optional<Blocks> fetched = peers.blocks(source, copyset, slot.address().chunk(), numbers);
         if (fetched.isEmpty()) {
           return;
         }
         put(numbers, fetched.get());
+
         catchUp.received(kind, fetched.get().written().cardinality() * (long) Geometry.BLOCK_BYTES);
       }
     }
@@ -337,24 +341,48 @@ final class Installer {
       Lock guard = guards.changing(slot.address().chunk());
       guard.lock();
       try {
-        for (int i = 0; i < numbers.length; i++) {
-          ByteBuffer block =
-              data.slice(data.position() + i * Geometry.BLOCK_BYTES, Geometry.BLOCK_BYTES);
-          if (fetched.lost().get(i)) {
-            store.lose(slot, numbers[i]);
-          } else if (!fetched.written().get(i)) {
-            store.erase(slot, numbers[i], 1);
-          } else if (BlockChecksum.of(block) == fetched.checksums()[i]) {
-            store.write(slot, numbers[i], block, new int[] {fetched.checksums()[i]});
-            sound.set(numbers[i]);
+        int first = 0;
+        while (first < numbers.length) {
+          int end = first + 1;
+          if (fetched.lost().get(first)) {
+            store.lose(slot, numbers[first]);
+          } else if (!fetched.written().get(first)) {
+            store.erase(slot, numbers[first], 1);
           } else {
-            throw new IOException(
-                "block " + numbers[i] + " of " + slot.address() + " came damaged from " + source);
+            while (end < numbers.length
+                && numbers[end] == numbers[end - 1] + 1
+                && fetched.written().get(end)
+                && !fetched.lost().get(end)) {
+              end++;
+            }
+            write(
+                numbers[first],
+                data.slice(
+                    data.position() + first * Geometry.BLOCK_BYTES,
+                    (end - first) * Geometry.BLOCK_BYTES),
+                Arrays.copyOfRange(fetched.checksums(), first, end));
           }
+          first = end;
         }
+        store.startWriteBack(slot, numbers[0], numbers[numbers.length - 1] - numbers[0] + 1);
       } finally {
         guard.unlock();
       }
+    }
+
+    private void write(int firstBlock, ByteBuffer blocks, int[] checksums) throws IOException {
+      int damaged = Arrays.mismatch(BlockChecksum.ofBlocks(blocks), checksums);
+      if (damaged >= 0) {
+        throw new IOException(
+            "block "
+                + (firstBlock + damaged)
+                + " of "
+                + slot.address()
+                + " came damaged from "
+                + source);
+      }
+      store.write(slot, firstBlock, blocks, checksums);
+      sound.set(firstBlock, firstBlock + checksums.length);
     }
   }
 }

@@ -8,6 +8,7 @@ import io.kurve.chunkserver.service.ReadMode;
 import io.kurve.chunkserver.service.ReplicaDoor;
 import io.kurve.chunkserver.service.ServiceLimits;
 import io.kurve.chunkserver.service.ServiceMetrics;
+import io.kurve.chunkserver.store.ChunkStore;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.chunkserver.store.SlotStore.CopysetControl;
 import io.kurve.consensus.jraft.JraftReplicas;
@@ -46,8 +47,12 @@ final class RunningChunkserver {
   private static final Duration HAND_OVER = Duration.ofSeconds(2);
   private static final Duration CHECKPOINT_LOOK = Duration.ofMillis(100);
 
+  /** At each look: a few milliseconds of a disk (ADR 043). */
+  private static final int WRITTEN_BACK_BLOCKS = 100;
+
   private final ReplicaId self;
   private final DataClient client;
+  private final ChunkStore chunks;
   private final ReplicatedLogs logs;
   private final LastReplica lastReplica;
   private final Copysets copysets;
@@ -74,6 +79,7 @@ final class RunningChunkserver {
       ReadMode reads) {
     this.self = self;
     this.client = client;
+    this.chunks = parts.store().chunks();
     KnownAddresses addresses = new KnownAddresses();
     parts.transport().open(client.peers(addresses));
     this.logs =
@@ -193,6 +199,7 @@ final class RunningChunkserver {
   void checkpoint(CountDownLatch stop) throws InterruptedException {
     while (!stop.await(CHECKPOINT_LOOK.toMillis(), TimeUnit.MILLISECONDS)) {
       checkpointer.run();
+      chunks.writeSomeBack(WRITTEN_BACK_BLOCKS);
     }
   }
 

@@ -12,6 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,6 +43,7 @@ final class WatchedDisk implements Disk {
   private final InstantSource clock;
   private final DiskFaults before;
   private final AtomicReference<@Nullable IOException> broken = new AtomicReference<>();
+  private final ReentrantLock syncing = new ReentrantLock();
   private final CountDownLatch said = new CountDownLatch(2);
   private final AtomicInteger failedReads = new AtomicInteger();
   private volatile String lastFailedRead = "";
@@ -143,20 +145,38 @@ final class WatchedDisk implements Disk {
   }
 
   @Override
+  public void startWriteBack(long offset, long bytes) throws IOException {
+    watched(() -> disk.startWriteBack(offset, bytes));
+  }
+
+  @Override
   public void sync() throws IOException {
-    requireWhole();
-    try {
-      disk.sync();
-    } catch (IOException e) {
-      throw last(e);
-    }
+    syncAlone(disk::sync);
   }
 
   @Override
   public void dropCache() throws IOException {
+    syncAlone(disk::dropCache);
+  }
+
+  private interface Change {
+    void make() throws IOException;
+  }
+
+  /** The kernel tells of lost pages once: a sync beside the one that hears it would succeed. */
+  private void syncAlone(Change sync) throws IOException {
+    syncing.lock();
+    try {
+      watched(sync);
+    } finally {
+      syncing.unlock();
+    }
+  }
+
+  private void watched(Change change) throws IOException {
     requireWhole();
     try {
-      disk.dropCache();
+      change.make();
     } catch (IOException e) {
       throw last(e);
     }
@@ -164,12 +184,7 @@ final class WatchedDisk implements Disk {
 
   @Override
   public void writeDurably(long offset, ByteBuffer source) throws IOException {
-    requireWhole();
-    try {
-      disk.writeDurably(offset, source);
-    } catch (IOException e) {
-      throw last(e);
-    }
+    watched(() -> disk.writeDurably(offset, source));
   }
 
   private void requireWhole() throws IOException {

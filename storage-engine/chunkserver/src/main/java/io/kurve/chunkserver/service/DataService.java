@@ -16,8 +16,6 @@ import io.kurve.protocol.data.DataResponder;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
-import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 
 /** The door for data requests: whether they are for us and make sense, and to which copyset. */
@@ -78,18 +76,27 @@ public final class DataService implements DataHandler {
     serve(
         request,
         replica.get(),
-        responder::room,
-        answer -> {
-          inFlight.leave(bytes);
-          reply(request, responder, answer);
+        new DataResponder() {
+          @Override
+          public void reply(DataReply answer) {
+            inFlight.leave(bytes);
+            DataService.this.reply(request, responder, answer);
+          }
+
+          @Override
+          public ByteBuffer room(int wanted) {
+            return responder.room(wanted);
+          }
+
+          // Beside other requests the thread has better things to do.
+          @Override
+          public boolean nextTurn(Runnable task) {
+            return inFlight.requests() == 1 && responder.nextTurn(task);
+          }
         });
   }
 
-  private void serve(
-      DataRequest request,
-      CopysetReplica replica,
-      IntFunction<ByteBuffer> room,
-      Consumer<DataReply> answer) {
+  private void serve(DataRequest request, CopysetReplica replica, DataResponder responder) {
     DataRequest.Context context = request.context();
     Arrival arrival = new Arrival(nanoTime.getAsLong(), context.remaining(), context.waited());
     Origin origin = new Origin(context.id(), context.answeredBelow(), context.volumeSequence());
@@ -99,7 +106,7 @@ public final class DataService implements DataHandler {
     Optional<Integer> expected = Optional.empty();
     switch (request.operation()) {
       case DataRequest.Read read -> {
-        replica.reads().submit(request, arrival, room, answer);
+        replica.reads().submit(request, arrival, responder);
         return;
       }
       case DataRequest.Write write -> {
@@ -111,7 +118,7 @@ public final class DataService implements DataHandler {
       case DataRequest.Discard discard ->
           change = new Discard(origin, request.address(), first, count);
     }
-    replica.changes().submit(change, expected, arrival, answer);
+    replica.changes().submit(change, expected, arrival, responder::reply);
   }
 
   private Optional<DataReply> nonsense(DataRequest request) {

@@ -9,6 +9,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.RequestId;
 import io.kurve.core.log.ReadPermission;
 import io.kurve.core.unit.Geometry;
+import io.kurve.protocol.data.DataResponder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
@@ -17,7 +18,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.IntFunction;
 
 /**
  * Reads of one copyset at its leader. The proof that it leads is asked for after the read arrived
@@ -33,6 +33,7 @@ final class LeaderReads {
   private final Doorkeeping shared;
   private final BlockRepair repair;
   private final Executor repairs;
+  private final ReadPolling polling = new ReadPolling();
 
   /** One call waits for the repair thread at most: peers that hang hold it for seconds. */
   private final AtomicBoolean repairsAgain = new AtomicBoolean();
@@ -53,23 +54,43 @@ final class LeaderReads {
     this.repairs = repairs;
   }
 
-  void submit(
-      DataRequest request,
-      Arrival arrival,
-      IntFunction<ByteBuffer> room,
-      Consumer<DataReply> answer) {
-    ReadRequest read = new ReadRequest(request, arrival, room, answer);
+  void submit(DataRequest request, Arrival arrival, DataResponder responder) {
+    ReadRequest read = new ReadRequest(request, arrival, responder);
     proof.ask(permission -> {
       switch (permission) {
         case ReadPermission.Refused refused ->
             finish(read, Replies.notLeader(refused.leader(), refused.why()));
         case ReadPermission.Granted _ -> {
-          if (read.blockCount() > MOST_BLOCKS_AT_ONCE || !servedAtOnce(read)) {
+          if (read.blockCount() > MOST_BLOCKS_AT_ONCE) {
             queue(read);
+          } else if (!servedAtOnce(read)) {
+            if (polling.isWorthATry()) {
+              poll(read);
+            } else {
+              queue(read);
+            }
           }
         }
       }
     });
+  }
+
+  /** The kernel reads what was missed; from a fast disk it comes sooner than two threads wake. */
+  private void poll(ReadRequest read) {
+    if (shared.nanoTime().getAsLong() - read.arrivedNanos() > ReadPolling.LONGEST.toNanos()) {
+      polling.wasInVain();
+      queue(read);
+    } else if (!read.responder().nextTurn(() -> lookAgain(read))) {
+      queue(read);
+    }
+  }
+
+  private void lookAgain(ReadRequest read) {
+    if (servedAtOnce(read)) {
+      polling.paid();
+    } else {
+      poll(read);
+    }
   }
 
   /** From the cache, in this thread: handing a short read over costs more than reading it. */
@@ -110,7 +131,8 @@ final class LeaderReads {
     try {
       shared.io().execute(() -> serve(read, true));
     } catch (RejectedExecutionException e) {
-      read.answer().accept(Replies.failed(ErrorCode.OVERLOAD, "too many reads wait for the disk"));
+      read.responder()
+          .reply(Replies.failed(ErrorCode.OVERLOAD, "too many reads wait for the disk"));
     }
   }
 
@@ -248,16 +270,12 @@ final class LeaderReads {
                       read.arrival().waited().toMillis()),
               now);
     }
-    read.answer().accept(reply);
+    read.responder().reply(reply);
   }
 
-  private record ReadRequest(
-      DataRequest request,
-      Arrival arrival,
-      IntFunction<ByteBuffer> room,
-      Consumer<DataReply> answer) {
+  private record ReadRequest(DataRequest request, Arrival arrival, DataResponder responder) {
     ByteBuffer target() {
-      return room.apply(request.operation().length());
+      return responder.room(request.operation().length());
     }
 
     long arrivedNanos() {

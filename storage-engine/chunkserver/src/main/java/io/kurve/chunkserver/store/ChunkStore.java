@@ -58,6 +58,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
   private final SlotHeaders headers;
   private final ChecksumTable table;
   private final SlotAllocator allocator;
+  private final DirtySlots dirty;
   private final int damagedHeaders;
 
   /**
@@ -116,6 +117,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     this.areas = areas;
     headers = new SlotHeaders(disk, layout, found.identity().store());
     table = new ChecksumTable(disk, layout, found.identity().store());
+    dirty = new DirtySlots(layout.slotCount());
     cacheIsInherited = !found.closedCleanly();
     controls = chosen.image().controls();
     newestArea = chosen.area();
@@ -286,8 +288,36 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     try {
       disk.write(layout.blockOffset(slot.number(), firstBlock), blocks);
       table.write(slot, firstBlock, count, checksums);
+      dirty.written(slot.number(), count);
     } catch (IOException e) {
       throw halt("can't write block " + firstBlock + " of " + slot + " to " + disk.name(), e);
+    }
+  }
+
+  @Override
+  public void startWriteBack(Slot slot, int firstBlock, int count) {
+    begin(slot, firstBlock, count);
+    dirty.writtenBack(slot.number(), count);
+    startWriteBack(slot.number(), firstBlock, count);
+  }
+
+  private void startWriteBack(int slot, int firstBlock, int count) {
+    try {
+      disk.startWriteBack(
+          layout.blockOffset(slot, firstBlock), (long) count * Geometry.BLOCK_BYTES);
+    } catch (IOException e) {
+      throw halt("can't write slot " + slot + " back to " + disk.name(), e);
+    }
+  }
+
+  /**
+   * As {@link #startWriteBack}, of the slots in turn, and of so many blocks on average. For one
+   * thread.
+   */
+  public void writeSomeBack(int blocks) {
+    requireAlive();
+    for (int slot : dirty.turn(blocks)) {
+      startWriteBack(slot, 0, Geometry.BLOCKS_PER_CHUNK);
     }
   }
 
@@ -434,6 +464,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     } finally {
       checkpointLock.unlock();
     }
+    dirty.synced();
     try {
       disk.sync();
     } catch (IOException e) {

@@ -65,6 +65,12 @@ public interface SlotStore {
   /** Each checksum must already be that of its block. */
   void write(Slot slot, int firstBlock, ByteBuffer blocks, int[] checksums);
 
+  /**
+   * For who writes much that nobody waits for: else all of it would be in the WAL's way at the next
+   * checkpoint. It makes nothing durable.
+   */
+  void startWriteBack(Slot slot, int firstBlock, int count);
+
   /** No replica has it any more: it is damaged until it is written again. */
   void lose(Slot slot, int block);
 

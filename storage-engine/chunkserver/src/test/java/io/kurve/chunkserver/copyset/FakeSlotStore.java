@@ -42,6 +42,7 @@ public final class FakeSlotStore implements SlotStore {
   long allocations;
   long blocksRead;
   boolean cacheDistrusted;
+  int writtenBack;
 
   /** Runs when blocks are about to be written. */
   volatile Runnable beforeWrite = () -> {};
@@ -191,6 +192,12 @@ public final class FakeSlotStore implements SlotStore {
       blocks(live, slot.number()).put(firstBlock + i, new Block(block, checksums[i], false, false));
       writes++;
     }
+  }
+
+  @Override
+  public synchronized void startWriteBack(Slot slot, int firstBlock, int count) {
+    check(slot);
+    writtenBack += count;
   }
 
   @Override

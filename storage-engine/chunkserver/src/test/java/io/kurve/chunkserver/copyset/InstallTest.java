@@ -99,6 +99,20 @@ class InstallTest {
   }
 
   @Test
+  void blocksComeInRunsAcrossGapsAndAreSentOnToTheDisk() throws Exception {
+    both(Samples.grant(1, 10));
+    both(write(101, 70, 1));
+    for (int block = 0; block < 200; block += block == 100 ? 3 : 2) {
+      leader.apply(write(101, block, block + 2));
+    }
+    leader.apply(new Discard(Samples.origin(holder, nextRequest++), Samples.chunk(101), 70, 1));
+    leader.checkpoint();
+    install();
+    assertThat(follower.machine.digest()).isEqualTo(leader.machine.digest());
+    assertThat(follower.store.writtenBack).isEqualTo(201);
+  }
+
+  @Test
   void aReplicaThatHadNoChunkYetGetsWhatCameSinceAndNoFullCopy() throws Exception {
     both(Samples.grant(1, 10));
     leader.apply(write(101, 0, 1));

@@ -2,16 +2,22 @@ package io.kurve.chunkserver.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.kurve.core.disk.Disk;
+import io.kurve.testkit.disk.ForwardedDisk;
 import io.kurve.testkit.disk.VolatileDisk;
+import io.kurve.testkit.log.Patience;
 import io.kurve.testkit.time.SeededRandom;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 class WatchedDiskTest {
@@ -39,6 +45,37 @@ class WatchedDiskTest {
         .isInstanceOf(IOException.class);
     assertThat(raw.mutations()).isEqualTo(mutations);
     assertThat(disk.failure()).isPresent();
+  }
+
+  /** The kernel tells of lost pages once, to one of those who sync. */
+  @Test
+  void rule02ASyncBesideOneThatFailsFailsToo() throws Exception {
+    CompletableFuture<Void> inside = new CompletableFuture<>();
+    CompletableFuture<Void> returns = new CompletableFuture<>();
+    WatchedDisk disk =
+        new WatchedDisk(
+            new ForwardedDisk(raw) {
+              @Override
+              public void sync() throws IOException {
+                if (inside.complete(null)) {
+                  returns.join();
+                  throw new IOException("pages are lost");
+                }
+              }
+            },
+            () -> NOW);
+    FutureTask<Throwable> first = new FutureTask<>(() -> catchThrowable(disk::sync));
+    FutureTask<Throwable> second = new FutureTask<>(() -> catchThrowable(disk::sync));
+    Thread.ofPlatform().start(first);
+    inside.get();
+    Thread beside = Thread.ofPlatform().start(second);
+    Patience.await(
+        "the second waits, or is through",
+        Duration.ofSeconds(10),
+        () -> second.isDone() || beside.getState() == Thread.State.WAITING);
+    returns.complete(null);
+    assertThat(first.get()).hasMessage("pages are lost");
+    assertThat(second.get()).hasMessageContaining("an earlier write failed");
   }
 
   @Test

@@ -19,6 +19,7 @@ import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ChunkserverCommands.Authority;
 import io.kurve.core.metadata.ChunkserverReport.Seen;
 import io.kurve.core.unit.Geometry;
+import io.kurve.protocol.data.DataResponder;
 import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.kurve.testkit.log.FakeReplicatedLog;
 import io.kurve.testkit.log.FakeReplicatedLogs;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /** One chunkserver's service with one copyset, on fakes; everything runs on the test's thread. */
 final class ServiceWorld {
@@ -43,6 +45,10 @@ final class ServiceWorld {
   static final Membership MEMBERS = Membership.ofVoters(List.of(SELF, SECOND, THIRD));
 
   final ManualEventLoop loop = new ManualEventLoop();
+
+  /** Takes tasks for the next turn of the thread that brings requests. */
+  Predicate<Runnable> network = _ -> false;
+
   final FakeSlotStore store = new FakeSlotStore(16);
   final FakeReplicatedLogs logs = new FakeReplicatedLogs();
   final CollectorRegistry registry = new CollectorRegistry();
@@ -135,7 +141,19 @@ final class ServiceWorld {
 
   Answer send(DataRequest request) {
     Answer answer = new Answer();
-    data.handle(request, answer.replies::add);
+    data.handle(
+        request,
+        new DataResponder() {
+          @Override
+          public void reply(DataReply reply) {
+            answer.replies.add(reply);
+          }
+
+          @Override
+          public boolean nextTurn(Runnable task) {
+            return network.test(task);
+          }
+        });
     return answer;
   }
 

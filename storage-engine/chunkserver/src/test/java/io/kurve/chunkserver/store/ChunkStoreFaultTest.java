@@ -18,10 +18,12 @@ import io.kurve.core.checksum.BlockChecksum;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.unit.Geometry;
+import io.kurve.testkit.disk.ForwardedDisk;
 import io.kurve.testkit.disk.StallingDisk;
 import io.kurve.testkit.disk.VolatileDisk;
 import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.kurve.testkit.failure.HaltingFaultHandler.Halted;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -78,6 +80,26 @@ final class ChunkStoreFaultTest {
     disk.restart();
     assertThat(open(disk).controls().get(COPYSET_A))
         .isEqualTo(control(COPYSET_A, 1, List.of(slot)));
+  }
+
+  @Test
+  void rule02AFailedWriteBackHalts() throws Exception {
+    ChunkStore store =
+        ChunkStore.open(
+            new ForwardedDisk(disk) {
+              @Override
+              public void startWriteBack(long offset, long bytes) throws IOException {
+                throw new IOException("input/output error");
+              }
+            },
+            StoreFixture.CLUSTER,
+            faults);
+    Slot slot = store.allocate(chunk(101), COPYSET_A);
+    write(store, slot, 0, blocks(1, 1));
+    store.checkpoint(List.of(control(COPYSET_A, 1, List.of(slot))), Set.of());
+    store.writeSomeBack(100);
+    write(store, slot, 0, blocks(1, 1));
+    assertThatThrownBy(() -> store.writeSomeBack(100)).isInstanceOf(Halted.class);
   }
 
   @Test

@@ -35,6 +35,12 @@ public interface Disk extends AutoCloseable {
    */
   void write(long offset, ByteBuffer source) throws IOException;
 
+  /**
+   * What is in the cache of these bytes begins to go to the disk, so that the next {@link #sync}
+   * has less to do at once. It makes nothing durable, and what fails later fails that sync.
+   */
+  void startWriteBack(long offset, long bytes) throws IOException;
+
   /** All writes that returned before the call are durable when it returns. */
   void sync() throws IOException;
 

@@ -175,6 +175,11 @@ public final class FileDisk implements Disk {
   }
 
   @Override
+  public void startWriteBack(long offset, long bytes) throws IOException {
+    cached.startWriteBack(offset, bytes);
+  }
+
+  @Override
   public void sync() throws IOException {
     cached.syncData();
   }

@@ -61,6 +61,19 @@ final class NativeFile implements AutoCloseable {
   private static final MethodHandle PWRITE = transfer("pwrite");
   private static final MethodHandle FDATASYNC =
       function("fdatasync", FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
+  private static final MethodHandle SYNC_RANGE =
+      function(
+          "sync_file_range",
+          FunctionDescriptor.of(
+              ValueLayout.JAVA_INT,
+              ValueLayout.JAVA_INT,
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_INT));
+
+  /** Without the flags that wait: those would take an error away from the next sync. */
+  private static final int START_WRITING = 2;
+
   private static final MethodHandle FALLOCATE =
       function(
           "fallocate",
@@ -281,6 +294,19 @@ final class NativeFile implements AutoCloseable {
       throw new IOException(
           "can't write %s at %d: only %d of %d bytes were taken"
               .formatted(path, offset, written, wanted));
+    }
+  }
+
+  void startWriteBack(long offset, long bytes) throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment state = arena.allocate(STATE);
+      if ((int) SYNC_RANGE.invokeExact(state, descriptor, offset, bytes, START_WRITING) != 0
+          && errno(state) != ENOSYS
+          && errno(state) != EOPNOTSUPP) {
+        throw new NativeException("can't write back " + path + " at " + offset, errno(state));
+      }
+    } catch (Throwable e) {
+      throw asThrown(e);
     }
   }
 

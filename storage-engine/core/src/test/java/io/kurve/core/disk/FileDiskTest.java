@@ -53,6 +53,21 @@ final class FileDiskTest {
   }
 
   @Test
+  void whatIsBeingWrittenBackCanBeReadAndSynced() throws IOException {
+    try (Disk disk = FileDisk.open(file)) {
+      ByteBuffer written = ByteBuffer.allocate(8192);
+      fill(written, 5);
+      disk.write(4096, written);
+      disk.startWriteBack(4096, 8192);
+      disk.dropCache();
+      ByteBuffer read = ByteBuffer.allocate(8192);
+      disk.read(4096, read);
+      assertThat(read.flip()).isEqualTo(written.flip());
+      assertThatThrownBy(() -> disk.startWriteBack(-1, 1)).hasMessageContaining("can't write back");
+    }
+  }
+
+  @Test
   void aReadThatMayNotWaitGetsAllOrSaysNo() throws IOException {
     try (Disk disk = FileDisk.open(file)) {
       ByteBuffer written = ByteBuffer.allocate(8192);

@@ -13,6 +13,16 @@ public interface DataResponder {
   void reply(DataReply reply);
 
   /**
+   * Runs the task on the thread that brought the request, once that has looked for other messages,
+   * and without letting it sleep.
+   *
+   * @return false when it will not run
+   */
+  default boolean nextTurn(Runnable task) {
+    return false;
+  }
+
+  /**
    * Memory for the blocks that a read is answered with, as many bytes as it asked for, of undefined
    * content. It is lent until {@link #reply}, whatever that says; a second call may give the same.
    */

@@ -27,6 +27,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,6 +45,7 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
   record Services(DataHandler data, Optional<PeerServices> peers, StoreGenerations generations) {}
 
   private final FrameConnection connection;
+  private final EventLoop loop;
   private final Outbox outbox;
   private final Peer peer;
   private final Identity self;
@@ -63,6 +66,7 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
       WireMetrics metrics) {
     this.connection = connection;
     this.outbox = new Outbox(loop, connection::flush);
+    this.loop = loop;
     this.peer = peer;
     this.self = self;
     this.config = config;
@@ -140,6 +144,17 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
         lent = memory;
       }
       return memory == null ? ByteBuffer.allocate(wanted) : memory.nioBuffer(0, wanted).slice();
+    }
+
+    @Override
+    public boolean nextTurn(Runnable task) {
+      try {
+        // What is executed instead would run before the sockets are looked at.
+        var _ = loop.schedule(task, 0, TimeUnit.NANOSECONDS);
+        return true;
+      } catch (RejectedExecutionException shutDown) {
+        return false;
+      }
     }
 
     @Override

@@ -29,6 +29,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -75,6 +76,32 @@ class DataPlaneTest {
         assertThat(reply).isEqualTo(new DataReply.Done());
       }
     }
+  }
+
+  @Test
+  void aRequestThatAsksForTurnAfterTurnKeepsNoOtherOneOut() throws Exception {
+    AtomicInteger arrived = new AtomicInteger();
+    CompletableFuture<Void> polls = new CompletableFuture<>();
+    DataServer server =
+        plane.server((request, responder) -> {
+          arrived.incrementAndGet();
+          new Runnable() {
+            @Override
+            public void run() {
+              if (arrived.get() == 2) {
+                responder.reply(DataPlane.echo(request));
+              } else if (responder.nextTurn(this)) {
+                polls.complete(null);
+              }
+            }
+          }.run();
+        });
+    DataClient client = plane.client(plane.client());
+    CompletableFuture<DataReply> first = new CompletableFuture<>();
+    client.send(server.address(), request(new DataRequest.Read(0, blocks(1))), first::complete);
+    polls.get(10, TimeUnit.SECONDS);
+    client.send(server.address(), request(new DataRequest.Read(0, blocks(1))), _ -> {});
+    assertThat(first.get(10, TimeUnit.SECONDS)).isInstanceOf(DataReply.Data.class);
   }
 
   @Test

@@ -38,6 +38,11 @@ public class ForwardedDisk implements Disk {
   }
 
   @Override
+  public void startWriteBack(long offset, long bytes) throws IOException {
+    disk.startWriteBack(offset, bytes);
+  }
+
+  @Override
   public void sync() throws IOException {
     disk.sync();
   }

@@ -130,6 +130,11 @@ public final class VolatileDisk implements Disk {
   }
 
   @Override
+  public void startWriteBack(long offset, long bytes) {
+    // Any of the cache may have reached the disk at a crash, with or without this.
+  }
+
+  @Override
   public void sync() throws IOException {
     lock.lock();
     try {
