@@ -48,10 +48,7 @@ public final class ChunkBlocks {
         address.chunk(),
         slot -> {
           if (slot == null) {
-            while (target.hasRemaining()) {
-              target.putLong(0);
-            }
-            Arrays.fill(checksums, BlockChecksum.ZERO_BLOCK);
+            zeros(target, checksums);
             return new BitSet();
           }
           return store.read(slot, firstBlock, count, target, checksums);
@@ -71,10 +68,21 @@ public final class ChunkBlocks {
     }
     try {
       Slot slot = shown(address.chunk());
-      return slot != null && store.readIfCached(slot, firstBlock, count, target, checksums);
+      if (slot == null) {
+        zeros(target, checksums);
+        return true;
+      }
+      return store.readIfCached(slot, firstBlock, count, target, checksums);
     } finally {
       guard.unlock();
     }
+  }
+
+  private static void zeros(ByteBuffer target, int[] checksums) {
+    while (target.hasRemaining()) {
+      target.putLong(0);
+    }
+    Arrays.fill(checksums, BlockChecksum.ZERO_BLOCK);
   }
 
   /** The checksum that the own table holds for a block; empty when that entry is damaged. */

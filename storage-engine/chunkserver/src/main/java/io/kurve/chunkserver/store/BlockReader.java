@@ -41,17 +41,15 @@ final class BlockReader {
     return verify(kinds, count, checksums);
   }
 
-  /**
-   * As {@link #read}; false when that would wait for the disk, or not all are written and right.
-   */
+  /** As {@link #read}; false when that would wait for the disk, or not all are right. */
   boolean readIfCached(byte[] kinds, int count, int[] checksums) {
+    boolean written = false;
     for (int n = 0; n < count; n++) {
-      if (kinds[n] != ChecksumTable.WRITTEN) {
-        return false;
-      }
+      written |= kinds[n] == ChecksumTable.WRITTEN;
     }
     select(0, count);
-    return disk.readIfCached(offset, target) && verify(kinds, count, checksums).isEmpty();
+    return (!written || disk.readIfCached(offset, target))
+        && verify(kinds, count, checksums).isEmpty();
   }
 
   private BitSet verify(byte[] kinds, int count, int[] checksums) {

@@ -6,6 +6,7 @@ import io.kurve.chunkserver.copyset.Samples;
 import io.kurve.chunkserver.service.ServiceWorld.Answer;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import org.junit.jupiter.api.Test;
 
@@ -47,6 +48,23 @@ final class ReadPollingTest {
     world.loop.runUntilIdle();
     assertRight(first);
     assertRight(second);
+  }
+
+  @Test
+  void aChunkThatIsNotThereIsNotWaitedFor() {
+    Answer read = world.send(ServiceWorld.id(2), 102, new DataRequest.Read(0, 4096));
+    assertThat(((DataReply.Data) read.get()).data()).isEqualTo(ByteBuffer.allocate(4096));
+  }
+
+  @Test
+  void oneTryThatPaysEndsTheReluctance() {
+    ReadPolling polling = new ReadPolling();
+    for (int n = 0; n < 4; n++) {
+      polling.wasInVain();
+    }
+    assertThat(polling.isWorthATry()).isFalse();
+    polling.paid();
+    assertThat(polling.isWorthATry()).isTrue();
   }
 
   @Test

@@ -65,7 +65,7 @@ final class ChunkStoreTest {
   }
 
   @Test
-  void theCacheGivesOnlyBlocksThatAreWrittenAndRight() throws Exception {
+  void theCacheGivesOnlyBlocksThatAreRight() throws Exception {
     ChunkStore store = open(disk);
     Slot slot = store.allocate(chunk(101), COPYSET_A);
     write(store, slot, 0, blocks(1, 5));
@@ -78,7 +78,11 @@ final class ChunkStoreTest {
     assertThat(store.readIfCached(slot, 0, 2, target, checksums)).isTrue();
     assertThat(target.flip()).isEqualTo(read(store, slot, 0, 2));
     assertThat(checksums).isEqualTo(BlockChecksum.ofBlocks(target));
-    for (int block = 2; block <= 4; block++) {
+    assertThat(store.readIfCached(slot, 1, 2, target.clear(), checksums)).isTrue();
+    assertThat(target.flip()).isEqualTo(read(store, slot, 1, 2));
+    assertThat(store.readIfCached(slot, 5, 2, target.clear(), checksums)).isTrue();
+    assertThat(target.flip()).isEqualTo(zeros(2));
+    for (int block = 3; block <= 4; block++) {
       assertThat(store.readIfCached(slot, block, 1, zeros(1), checksums))
           .as("block %d", block)
           .isFalse();

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
  * answers, no more than messages may be unanswered. Threads end by themselves when they are idle.
  */
 final class CatchUpThreads {
-  private static final int THREADS = 4;
+  static final int THREADS = 4;
   private static final int IDLE_SECONDS = 2;
 
   private final List<Executor> threads =

@@ -18,15 +18,24 @@ final class JraftProcess {
 
   private static final Map<String, String> PROPERTIES =
       Map.of(
-          "jraft.closure.threadpool.size.max", String.valueOf(MAXIMUM_THREADS),
-          "jraft.internal.closure.threadpool.size.max", String.valueOf(MAXIMUM_THREADS),
-          "jraft.rpc.closure.threadpool.size.max", String.valueOf(MAXIMUM_THREADS),
+          "jraft.closure.threadpool.size.max",
+          String.valueOf(MAXIMUM_THREADS),
+          "jraft.internal.closure.threadpool.size.max",
+          String.valueOf(MAXIMUM_THREADS),
+          "jraft.rpc.closure.threadpool.size.max",
+          String.valueOf(MAXIMUM_THREADS),
           // Each may wait for a log thread, so that elections of other groups need others.
-          "jraft.timer.global_election_timer_workers", "4",
-          "jraft.timer.global_vote_timer_workers", "1",
-          "jraft.timer.global_step_down_timer_workers", "1",
-          "jraft.timer.global_snapshot_timer_workers", "1",
-          "jraft.timer.global_scheduler_workers", "2");
+          "jraft.timer.global_election_timer_workers",
+          "4",
+          "jraft.timer.global_vote_timer_workers",
+          "1",
+          "jraft.timer.global_step_down_timer_workers",
+          "1",
+          "jraft.timer.global_snapshot_timer_workers",
+          "1",
+          // A heartbeat's timer waits for whoever reads the log for that follower.
+          "jraft.timer.global_scheduler_workers",
+          String.valueOf(CatchUpThreads.THREADS + 2));
 
   private static final ThreadPoolExecutor CLOSURES = new Closures();
 

@@ -139,6 +139,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
             lease,
             candidacy,
             this::mayStand,
+            caller::applied,
             follower -> followers.catchesUp(follower, caller.applied()),
             this::installSoon,
             context.executors().tasks(),

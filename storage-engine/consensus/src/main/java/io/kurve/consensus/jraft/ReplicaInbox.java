@@ -45,6 +45,7 @@ final class ReplicaInbox {
   private final JraftReplica<?> replica;
   private final NodeImpl node;
   private final String self;
+  private final RefusedEntries refused = new RefusedEntries();
   private final Map<ReplicaId, String> senders = new ConcurrentHashMap<>();
 
   ReplicaInbox(JraftReplica<?> replica, NodeImpl node) {
@@ -146,6 +147,7 @@ final class ReplicaInbox {
       }
       long bytes = request.getData().size();
       if (!replica.room().enter(bytes)) {
+        refused.note(request);
         refuse(responder, RaftError.EBUSY, "the log is full");
         return;
       }
@@ -154,6 +156,10 @@ final class ReplicaInbox {
             replica.room().leave(bytes);
             responder.reply(reply);
           };
+    } else if (request.hasData() && refused.wouldFollow(request, replica.room())) {
+      // A probe; heartbeats have no data at all, and go on telling what is committed.
+      refuse(responder, RaftError.EBUSY, "the log is still full");
+      return;
     }
     RpcRequestClosure done =
         new RpcRequestClosure(

@@ -7,6 +7,7 @@ import io.kurve.core.id.ReplicaId;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -26,6 +27,7 @@ record ReplicaLink(
     LeaderLease lease,
     Candidacy candidacy,
     BooleanSupplier mayStand,
+    LongSupplier applied,
     Predicate<ReplicaId> catchesUp,
     Consumer<ReplicaId> lacksInstall,
     Executor tasks,

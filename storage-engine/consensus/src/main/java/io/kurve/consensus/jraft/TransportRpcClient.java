@@ -37,6 +37,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class TransportRpcClient implements RpcClient {
   private final Map<Endpoint, ReplicaId> replicas = new ConcurrentHashMap<>();
+
+  /** The index after which each follower's next message begins. */
+  private final Map<ReplicaId, Long> sentUpTo = new ConcurrentHashMap<>();
+
   private volatile @Nullable ReplicaLink link;
   private volatile @Nullable ReplicatorGroup replicators;
 
@@ -115,6 +119,9 @@ final class TransportRpcClient implements RpcClient {
               target,
               new SharedHeartbeats.Heartbeat(open.copyset(), bytes.getFirst(), deadline, call));
     } else {
+      if (request instanceof AppendEntriesRequest append) {
+        sentUpTo.put(target, append.getPrevLogIndex() + append.getEntriesCount());
+      }
       open.transport().send(target, open.copyset(), kind.number(), bytes, deadline, call);
     }
     call.sent();
@@ -145,15 +152,13 @@ final class TransportRpcClient implements RpcClient {
   }
 
   /** One request under way. */
-  private static final class Call implements RaftTransport.Answer {
+  private final class Call implements RaftTransport.Answer {
     private final ReplicaLink link;
     private final MessageKind kind;
     private final ReplicaId target;
     private final long term;
 
-    /** Not so heartbeats and votes, which must not wait behind the reading of other groups. */
-    private final boolean movesFollower;
-
+    private final boolean heartbeat;
     private final InvokeCallback callback;
     private final long sentAt;
     private final AtomicBoolean answered = new AtomicBoolean();
@@ -169,9 +174,7 @@ final class TransportRpcClient implements RpcClient {
       this.kind = kind;
       this.target = target;
       this.term = request instanceof AppendEntriesRequest append ? append.getTerm() : -1;
-      this.movesFollower =
-          request instanceof InstallSnapshotRequest
-              || (request instanceof AppendEntriesRequest append && !isHeartbeat(append));
+      this.heartbeat = request instanceof AppendEntriesRequest append && isHeartbeat(append);
       this.callback = callback;
       this.sentAt = link.lease().now();
     }
@@ -210,7 +213,7 @@ final class TransportRpcClient implements RpcClient {
       if (Thread.currentThread().equals(sender)) {
         // Still inside jraft's call, which expects no answer before it returns.
         link.failures().execute(() -> callback.complete(message, error));
-      } else if (movesFollower && link.catchesUp().test(target)) {
+      } else if (beginsLongRead(message)) {
         link.catchUp().execute(() -> callback.complete(message, error));
       } else if (mayWait(message)) {
         link.tasks().execute(() -> callback.complete(message, error));
@@ -225,6 +228,16 @@ final class TransportRpcClient implements RpcClient {
      */
     private boolean mayWait(@Nullable Message message) {
       return !isPlain(message) || link.catchesUp().test(target);
+    }
+
+    /**
+     * Nothing else must wait behind other groups' reading: not the slower of two sound followers.
+     */
+    private boolean beginsLongRead(@Nullable Message message) {
+      return kind == MessageKind.INSTALL_SNAPSHOT
+          || (!heartbeat
+              && isPlain(message)
+              && sentUpTo.getOrDefault(target, 0L) < link.applied().getAsLong());
     }
 
     private boolean isPlain(@Nullable Message message) {

@@ -239,17 +239,45 @@ final class JraftAdapterTest {
                 .followers()
                 .getOrDefault(dead, new ReplicaStatus.Follower(0, false))
                 .answers());
-    int before = readWhileProposing(leader);
+    int before = readToBeSent();
     for (int n = 0; n < 20; n++) {
       applied("missed " + n);
     }
-    assertThat(readWhileProposing(leader)).isEqualTo(before);
+    assertThat(readToBeSent()).isEqualTo(before);
     cluster.start(dead);
+    wal(dead).space(0, 1 << 20);
     awaitCaughtUp(awaitLeader(), dead);
   }
 
-  private int readWhileProposing(ReplicaId leader) {
-    return wal(leader).readers().getOrDefault("JRaft-NodeImpl-Disruptor-0", 0);
+  /** By all replicas, but for what they apply. */
+  private int readToBeSent() {
+    return wals.values().stream()
+        .flatMap(wal -> wal.logs().readers().entrySet().stream())
+        .filter(reader -> !reader.getKey().contains("FSMCaller"))
+        .mapToInt(Map.Entry::getValue)
+        .sum();
+  }
+
+  @Test
+  void whatAFullLogHasRefusedIsNotReadAgainAtEachProbe() throws Exception {
+    ReplicaId leader = startAll();
+    ReplicaId full = others(leader).getFirst();
+    applied("all have it");
+    awaitCaughtUp(leader, full);
+    wal(full).space(100, 100);
+    for (int n = 0; n < 20; n++) {
+      applied("refused " + n);
+    }
+    Patience.await(
+        "nothing is read for five probes",
+        DEADLINE,
+        () -> {
+          int before = readToBeSent();
+          return !Patience.becomesTrue(
+              LoopbackCluster.ELECTION_TIMEOUT, () -> readToBeSent() > before);
+        });
+    wal(full).space(0, 1 << 20);
+    awaitCaughtUp(awaitLeader(), full);
   }
 
   @Test
