@@ -70,9 +70,10 @@ class SlowRequestTest {
       write.join();
       ChunkserverWorld.await(
           "lines of both followers", () -> linesWithId(lines, "to become durable").size() == 2);
-      assertThat(linesWithId(lines, "done after")).hasSize(1);
       ChunkserverWorld.await(
           "what the leader tells them", () -> linesWithId(lines, "at its leader").size() == 2);
+      // A leader answers first, then logs, then tells them.
+      assertThat(linesWithId(lines, "done after")).hasSize(1);
     }
   }
 
