@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * What a measurement has made and must take away: once, the last thing first, when it is over, or
@@ -33,6 +34,26 @@ final class CleanUp implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(hook);
   }
 
+  /** An end that comes meanwhile waits for it: else it would be made and never taken away. */
+  <T> T make(Supplier<T> maker, String what, Consumer<T> step) {
+    return uninterrupted(() -> {
+      T made = maker.get();
+      steps.push(new Named(what, () -> step.accept(made)));
+      return made;
+    });
+  }
+
+  /** No step runs before the work, which has a deadline of its own, is over. */
+  <T> T uninterrupted(Supplier<T> work) {
+    lock.lock();
+    try {
+      requireRunning();
+      return work.get();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Done at the end, before what was added earlier. */
   void add(String what, Step step) {
     lock.lock();
@@ -53,7 +74,7 @@ final class CleanUp implements AutoCloseable {
     }
   }
 
-  private void interrupted() {
+  void interrupted() {
     interrupted = true;
     lock.lock();
     try {

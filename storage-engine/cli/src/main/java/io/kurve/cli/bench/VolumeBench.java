@@ -115,7 +115,9 @@ public final class VolumeBench {
     leftovers.clear(Instant.EPOCH);
     try (CleanUp cleanUp = new CleanUp(progress)) {
       cleanUp.add("deleting " + name, () -> delete(name));
-      Volume own = create(new NewVolume(name, plan.volumeBytes(), Geometry.BLOCK_BYTES, false));
+      Volume own =
+          cleanUp.uninterrupted(
+              () -> create(new NewVolume(name, plan.volumeBytes(), Geometry.BLOCK_BYTES, false)));
       leftovers.clear(own.created());
       return measure(name, plan, true, cleanUp);
     }
@@ -218,8 +220,8 @@ public final class VolumeBench {
       throws IOException, InterruptedException {
     Connections.Client client = cluster.client("bench");
     cleanUp.add("closing the client", client::close);
-    BlockVolume volume = settled(client.open(name));
-    cleanUp.add("detaching " + name, () -> detach(volume));
+    BlockVolume volume =
+        cleanUp.make(() -> settled(client.open(name)), "detaching " + name, VolumeBench::detach);
     // Until it was open here somebody else could write to it.
     refuseData(volume.volume(), overwrite);
     fill(volume);

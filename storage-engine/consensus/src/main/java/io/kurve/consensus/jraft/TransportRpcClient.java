@@ -230,9 +230,7 @@ final class TransportRpcClient implements RpcClient {
       return !isPlain(message) || link.catchesUp().test(target);
     }
 
-    /**
-     * Nothing else must wait behind other groups' reading: not the slower of two sound followers.
-     */
+    /** Who was sent all that is applied does not wait behind other groups' reading. */
     private boolean beginsLongRead(@Nullable Message message) {
       return kind == MessageKind.INSTALL_SNAPSHOT
           || (!heartbeat

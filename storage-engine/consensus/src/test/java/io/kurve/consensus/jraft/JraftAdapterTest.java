@@ -234,7 +234,7 @@ final class JraftAdapterTest {
         DEADLINE,
         () ->
             !cluster
-                .log(leader)
+                .log(awaitLeader())
                 .status()
                 .followers()
                 .getOrDefault(dead, new ReplicaStatus.Follower(0, false))
@@ -269,12 +269,12 @@ final class JraftAdapterTest {
       applied("refused " + n);
     }
     Patience.await(
-        "nothing is read for five probes",
+        "nothing is read for many probes",
         DEADLINE,
         () -> {
           int before = readToBeSent();
           return !Patience.becomesTrue(
-              LoopbackCluster.ELECTION_TIMEOUT, () -> readToBeSent() > before);
+              LoopbackCluster.ELECTION_TIMEOUT.multipliedBy(3), () -> readToBeSent() > before);
         });
     wal(full).space(0, 1 << 20);
     awaitCaughtUp(awaitLeader(), full);
