@@ -93,9 +93,9 @@ final class CarrierWatch implements AutoCloseable {
     int late = 0;
     try {
       while (!closed.await(BETWEEN.toMillis(), TimeUnit.MILLISECONDS)) {
-        if (oneRuns(
-            late == 0 || late > URGENT_ROUNDS ? 1 : QUEUE << (late - 1),
-            now == usual ? FIRST_PATIENCE : PATIENCE)) {
+        boolean calm = now == usual && late == 0;
+        int askedFor = late == 0 || late > URGENT_ROUNDS ? 1 : QUEUE << (late - 1);
+        if (calm ? oneRuns() : oneRuns(askedFor)) {
           quiet++;
           late = 0;
         } else {
@@ -122,16 +122,23 @@ final class CarrierWatch implements AutoCloseable {
     return wanted;
   }
 
+  /** While all is well: a thread for each question would be a tenth of an idle server's work. */
+  private static boolean oneRuns() throws InterruptedException {
+    CountDownLatch ran = new CountDownLatch(1);
+    ask(1, ran);
+    return ran.await(FIRST_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
   /**
    * Asked by a new thread each time, because threads are spread over the scheduler's queues. The
    * scheduler starts a carrier only when work comes into a queue that was empty, or that has to
    * grow: where all queues hold work already, one thread more would start none.
    */
-  private static boolean oneRuns(int askedFor, Duration patience) throws InterruptedException {
+  private static boolean oneRuns(int askedFor) throws InterruptedException {
     CountDownLatch ran = new CountDownLatch(1);
     var unused =
         Thread.ofPlatform().name("carrier-question").daemon().start(() -> ask(askedFor, ran));
-    return ran.await(patience.toMillis(), TimeUnit.MILLISECONDS);
+    return ran.await(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private static void ask(int askedFor, CountDownLatch ran) {

@@ -3,8 +3,15 @@ package io.kurve.consensus.jraft;
 import com.alipay.sofa.jraft.core.Scheduler;
 import com.alipay.sofa.jraft.util.SPI;
 import com.alipay.sofa.jraft.util.timer.DefaultRaftTimerFactory;
+import com.alipay.sofa.jraft.util.timer.Timeout;
+import com.alipay.sofa.jraft.util.timer.Timer;
+import com.alipay.sofa.jraft.util.timer.TimerTask;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongBinaryOperator;
 
 /**
  * Has what groups do now and then happen at the same moments: a process wakes up ten times a second
@@ -22,6 +29,21 @@ public final class AlignedTimers extends DefaultRaftTimerFactory {
     return new Aligned(super.getRaftScheduler(shared, workers, name));
   }
 
+  @Override
+  public Timer getStepDownTimer(boolean shared, String name) {
+    return new AlignedTimer(super.getStepDownTimer(shared, name), AlignedTimers::aligned);
+  }
+
+  /**
+   * @param name ends with {@code /} and the replica's own name, which is the same in all its groups
+   */
+  @Override
+  public Timer getElectionTimer(boolean shared, String name) {
+    int peer = name.substring(name.lastIndexOf('/') + 1).hashCode();
+    return new AlignedTimer(
+        super.getElectionTimer(shared, name), (now, delay) -> scattered(peer, now, delay));
+  }
+
   /** jraft reckons by another clock. */
   private static final long SLACK_MILLIS = 10;
 
@@ -37,12 +59,53 @@ public final class AlignedTimers extends DefaultRaftTimerFactory {
     return Math.floorDiv(due, GRID_MILLIS) * GRID_MILLIS - nowMillis;
   }
 
+  /**
+   * The first of a peer's own moments at which it is due. Each cell of the grid has one, anywhere
+   * in it: two that stand for election at the same moment would both lose.
+   */
+  static long scattered(int peer, long nowMillis, long delayMillis) {
+    long due = nowMillis + delayMillis;
+    long cell = Math.floorDiv(due, GRID_MILLIS);
+    long moment = moment(peer, cell);
+    return (moment >= due ? moment : moment(peer, cell + 1)) - nowMillis;
+  }
+
+  private static long moment(int peer, long cell) {
+    return cell * GRID_MILLIS + new SplittableRandom((cell << 32) + peer).nextLong(GRID_MILLIS);
+  }
+
+  private static long nowMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+  }
+
+  /**
+   * @param delayMillis from the time and the delay that is asked for
+   */
+  private record AlignedTimer(Timer timer, LongBinaryOperator delayMillis) implements Timer {
+    @Override
+    public Timeout newTimeout(TimerTask task, long delay, TimeUnit unit) {
+      long millis = delayMillis.applyAsLong(nowMillis(), unit.toMillis(delay));
+      return timer.newTimeout(task, millis, TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public Set<Timeout> stop() {
+      return timer.stop();
+    }
+  }
+
   private record Aligned(Scheduler scheduler) implements Scheduler {
     @Override
     public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-      long nowMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
-      return scheduler.schedule(
-          task, aligned(nowMillis, unit.toMillis(delay)), TimeUnit.MILLISECONDS);
+      long millis = aligned(nowMillis(), unit.toMillis(delay));
+      Optional<NextHeartbeat> heartbeat = NextHeartbeat.beingSet();
+      return heartbeat.isPresent()
+          ? heartbeat.get().schedule(millis, task, this::execute)
+          : scheduler.schedule(task, millis, TimeUnit.MILLISECONDS);
+    }
+
+    private void execute(Runnable task) {
+      var _ = scheduler.schedule(task, 0, TimeUnit.MILLISECONDS);
     }
 
     @Override

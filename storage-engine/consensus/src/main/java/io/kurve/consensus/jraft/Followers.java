@@ -14,8 +14,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -101,6 +103,11 @@ final class Followers {
           });
     }
     return borrowers;
+  }
+
+  Optional<NextHeartbeat> nextHeartbeat(ReplicaId follower, ScheduledExecutorService thread) {
+    return Optional.ofNullable(replicator(names.computeIfAbsent(follower, PeerNames::peer)))
+        .map(lock -> new NextHeartbeat(lock, thread));
   }
 
   @Nullable ThreadId replicator(PeerId follower) {

@@ -1,5 +1,6 @@
 package io.kurve.consensus.jraft;
 
+import com.alipay.sofa.jraft.ReadOnlyService;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.core.NodeImpl;
 import com.alipay.sofa.jraft.entity.PeerId;
@@ -135,6 +136,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
         new ReplicaLink(
             context.transport(),
             context.heartbeats(),
+            follower -> followers.nextHeartbeat(follower, context.executors().heartbeats()),
             copyset,
             lease,
             candidacy,
@@ -167,6 +169,8 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
           name() + " does not start: its log and its checkpoint don't fit together",
           "see raft's lines in the log above; " + KurveException.GO_ON_WITHOUT_IT);
     }
+    // Never used, and its thread, one for each replica, wakes twice a second to find that out.
+    ((ReadOnlyService) PrivateFields.QUORUM_READS.get(node)).shutdown();
     return new ReplicaInbox(this, node);
   }
 

@@ -1,13 +1,14 @@
 package io.kurve.consensus.jraft;
 
+import static io.kurve.consensus.jraft.PrivateFields.NEXT_PROBE;
+import static io.kurve.consensus.jraft.PrivateFields.OPTIONS;
+import static io.kurve.consensus.jraft.PrivateFields.PLACE_ON_LIST;
+
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.core.Replicator;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.option.ReplicatorOptions;
 import com.alipay.sofa.jraft.util.ThreadId;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.util.concurrent.ScheduledFuture;
 
 /**
  * Sends no entries to a follower between a message that failed and the next probe that it answers.
@@ -19,24 +20,12 @@ import java.util.concurrent.ScheduledFuture;
  * to that (ADR 044).
  */
 final class PausedFollowers implements Replicator.ReplicatorStateListener {
-  private static final VarHandle NEXT_PROBE = field("blockTimer", ScheduledFuture.class);
-  private static final VarHandle PLACE_ON_LIST = field("waitId", long.class);
-  private static final VarHandle OPTIONS = field("options", ReplicatorOptions.class);
   private static final long NOT_ON_LIST = -1;
 
   private final Followers followers;
 
   PausedFollowers(Followers followers) {
     this.followers = followers;
-  }
-
-  private static VarHandle field(String name, Class<?> type) {
-    try {
-      return MethodHandles.privateLookupIn(Replicator.class, MethodHandles.lookup())
-          .findVarHandle(Replicator.class, name, type);
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("this version of jraft has no Replicator." + name, e);
-    }
   }
 
   /** Told later and on another thread: the pause may be over. */

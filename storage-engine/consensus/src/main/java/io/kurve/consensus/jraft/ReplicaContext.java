@@ -6,6 +6,7 @@ import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.id.ReplicaId;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ScheduledExecutorService;
 
 /** What all replicas of a chunkserver share. */
 record ReplicaContext(
@@ -21,13 +22,13 @@ record ReplicaContext(
   /**
    * @param persistence writes checkpoints
    * @param tasks runs what may wait, each on a thread of its own
-   * @param heartbeats sends them, a moment later, on a thread that waits for nothing else
+   * @param heartbeats makes them, and sends them a moment later; it waits for nothing else
    * @param failures tells jraft of calls that failed at once
    */
   record Executors(
       Executor persistence,
       ExecutorService tasks,
       CatchUpThreads catchUp,
-      ExecutorService heartbeats,
+      ScheduledExecutorService heartbeats,
       FixedThreadsExecutorGroup failures) {}
 }

@@ -4,9 +4,11 @@ import com.alipay.sofa.jraft.option.NodeOptions;
 import io.kurve.consensus.RaftTransport;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -14,6 +16,7 @@ import java.util.function.Predicate;
  * What a replica's client needs; jraft hands its options, and so this, to each client that it has
  * made.
  *
+ * @param nextHeartbeat empty for one that does not follow this replica
  * @param catchesUp whether what a follower lacks has to be read from the disk
  * @param lacksInstall told of a follower that takes no entry before it has been installed
  * @param tasks where jraft hears of answers for which it may wait for the disk
@@ -23,6 +26,7 @@ import java.util.function.Predicate;
 record ReplicaLink(
     RaftTransport transport,
     SharedHeartbeats heartbeats,
+    Function<ReplicaId, Optional<NextHeartbeat>> nextHeartbeat,
     CopysetKey copyset,
     LeaderLease lease,
     Candidacy candidacy,

@@ -5,8 +5,8 @@ import java.time.Duration;
 /**
  * What an operator may change.
  *
- * @param electionTimeout followers wait this long, and up to half as long again, before they stand;
- *     reads need a lease of half of it
+ * @param electionTimeout followers wait this long, and up to half as long again and 200 ms, before
+ *     they stand; reads need a lease of half of it
  * @param heartbeats in one election timeout; more of them cost idle CPU, fewer the lease
  * @param proposals that one replica has in flight at most, in number and in bytes
  * @param fullPercent of the WAL; above it nothing new is taken

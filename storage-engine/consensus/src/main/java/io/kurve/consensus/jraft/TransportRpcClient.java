@@ -217,6 +217,9 @@ final class TransportRpcClient implements RpcClient {
         link.catchUp().execute(() -> callback.complete(message, error));
       } else if (mayWait(message)) {
         link.tasks().execute(() -> callback.complete(message, error));
+      } else if (heartbeat) {
+        Runnable hear = () -> callback.complete(message, error);
+        link.nextHeartbeat().apply(target).ifPresentOrElse(next -> next.setBy(hear), hear);
       } else {
         callback.complete(message, error);
       }

@@ -2,6 +2,7 @@ package io.kurve.consensus.jraft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.alipay.sofa.jraft.util.ThreadPoolMetricRegistry;
 import io.kurve.consensus.RaftTransport;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
@@ -86,6 +87,7 @@ final class ManyGroupsTest {
         () -> logs().filter(this::leadsWithLease).count() == GROUPS);
     List<Long> terms = leaders().map(ReplicaStatus::term).toList();
     sent.clear();
+    long handedOver = handOvers();
     List<Long> leases = new ArrayList<>();
     boolean wrong =
         Patience.becomesTrue(
@@ -105,5 +107,16 @@ final class ManyGroupsTest {
     assertThat(sent.values().stream().mapToInt(Integer::intValue).sum())
         .as("messages: %s", sent)
         .isLessThan(heartbeats * 3 / 4);
+    assertThat(handOvers() - handedOver).as("threads woken for one").isLessThan(heartbeats / 4);
+    assertThat(Thread.getAllStackTraces().keySet())
+        .as("threads that only one replica has")
+        .noneMatch(thread -> thread.getName().startsWith("ReadOnlyService"));
+  }
+
+  /** To the pool in which jraft would make each heartbeat. */
+  private static long handOvers() {
+    return ThreadPoolMetricRegistry.metricRegistry()
+        .timer("threadPool.JRAFT_RPC_CLOSURE_EXECUTOR")
+        .getCount();
   }
 }

@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -211,5 +212,21 @@ final class SharedHeartbeatsTest {
     assertThat(AlignedTimers.aligned(1080, 200)).isEqualTo(120);
     assertThat(AlignedTimers.aligned(-1080, 200)).isEqualTo(180);
     assertThat(AlignedTimers.aligned(1090, 60)).as("short ones keep their time").isEqualTo(60);
+  }
+
+  @Test
+  void electionsOfOnePeerBeginTogetherNeverEarlyAndHardlyEverWithAnotherPeers() {
+    Set<Long> moments = new HashSet<>();
+    Set<Long> others = new HashSet<>();
+    for (long now = -5000; now < 5000; now++) {
+      long delay = AlignedTimers.scattered(1, now, 1234);
+      assertThat(delay).isBetween(1234L, 1434L);
+      moments.add(now + delay);
+      others.add(now + AlignedTimers.scattered(2, now, 1234));
+    }
+
+    assertThat(moments).hasSizeBetween(100, 102);
+    moments.retainAll(others);
+    assertThat(moments).hasSizeLessThan(5);
   }
 }
