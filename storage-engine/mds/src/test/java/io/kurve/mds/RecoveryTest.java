@@ -34,6 +34,8 @@ import org.junit.jupiter.api.Test;
 
 /** A cluster goes on from a copy that is not the newest. */
 class RecoveryTest {
+  private static final Duration UNTIL_OFFLINE = Duration.ofSeconds(10);
+
   private final TestCluster cluster = TestCluster.started(3, 4);
 
   private MetadataCopy export() {
@@ -236,12 +238,32 @@ class RecoveryTest {
   }
 
   @Test
+  void rule23ADiskThatIsSecondsLateIsNeitherCalledLostNorGivenUp() {
+    MetadataCopy copy = export();
+    TestCluster.Disk late = cluster.disk(3);
+    cluster.run(Duration.ofSeconds(10));
+    cluster.stop(late);
+    goBackTo(copy);
+
+    assertThat(cluster.refusal(cluster.mds.recovery().recover(Set.of())).code())
+        .isEqualTo(ErrorCode.UNAVAILABLE);
+    assertThat(
+            cluster.refusal(cluster.mds.recovery().recover(Set.of(late.id.orElseThrow()))).code())
+        .isEqualTo(ErrorCode.UNAVAILABLE);
+
+    cluster.restart(late);
+    recover();
+    cluster.until(() -> codes().isEmpty());
+  }
+
+  @Test
   void rule23ADiskThatWasNotHeardOfMayHaveSeenMoreUnlessItIsLost() {
     MetadataCopy copy = export();
     TestCluster.Disk silent = cluster.disk(3);
     cluster.run(Duration.ofSeconds(10));
     cluster.stop(silent);
     goBackTo(copy);
+    cluster.run(UNTIL_OFFLINE);
     assertThat(cluster.refusal(cluster.mds.recovery().recover(Set.of())).text()).contains("disk-3");
     ChunkserverId lost = silent.id.orElseThrow();
     assertThat(
@@ -283,6 +305,7 @@ class RecoveryTest {
     cluster.stop(cluster.disk(2));
     cluster.stop(cluster.disk(3));
     goBackTo(copy);
+    cluster.run(UNTIL_OFFLINE);
     order(second, third);
     assertThat(cluster.await(cluster.mds.recovery().recoverCopysets(Set.of(), true)).copysets())
         .hasSize(4);
@@ -325,6 +348,7 @@ class RecoveryTest {
     cluster.stop(cluster.disk(3));
     cluster.stop(joined);
     goBackTo(copy);
+    cluster.run(UNTIL_OFFLINE);
     order(lost);
     cluster.killMdsAndRestart();
     cluster.run(Duration.ofSeconds(4));

@@ -163,18 +163,18 @@ public final class Recovery {
   private Decision<Boolean> decide(Set<ChunkserverId> lost) {
     if (behind.found().isEmpty()) {
       if (!office.image().isRecovering() && !presence.heardOfAll()) {
-        throw new KurveException(
-            ErrorCode.UNAVAILABLE,
-            "not all chunkservers have been heard of yet",
-            "try again in some seconds");
+        throw notHeardYet();
       }
       return Decision.reply(false);
     }
+    List<ChunkserverRecord> unheard =
+        disks().filter(disk -> !behind.heardOf(disk.id()) && !presence.isForgotten(disk)).toList();
+    // The first heartbeat shows that the store is old; nobody is given up for being the second.
+    if (unheard.stream().anyMatch(disk -> !presence.isOffline(disk.id()))) {
+      throw notHeardYet();
+    }
     List<ChunkserverRecord> silent =
-        disks()
-            .filter(disk -> !lost.contains(disk.id()) && !behind.heardOf(disk.id()))
-            .filter(disk -> !presence.isForgotten(disk))
-            .toList();
+        unheard.stream().filter(disk -> !lost.contains(disk.id())).toList();
     if (!silent.isEmpty()) {
       throw new KurveException(
           ErrorCode.REFUSED,
@@ -188,6 +188,13 @@ public final class Recovery {
           ErrorCode.REFUSED, names(alive) + " is not lost: it was heard of", "leave it away");
     }
     return new Decision<>(raise(given), () -> true);
+  }
+
+  private static KurveException notHeardYet() {
+    return new KurveException(
+        ErrorCode.UNAVAILABLE,
+        "not all chunkservers have been heard of yet",
+        "try again in some seconds");
   }
 
   private Stream<ChunkserverRecord> disks() {
