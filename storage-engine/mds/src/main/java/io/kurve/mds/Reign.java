@@ -133,7 +133,7 @@ final class Reign {
                 presence,
                 behind,
                 pool,
-                new Inspection.Work(moves, leases, fencing, purge, bin, recovery)),
+                new Inspection.Work(moves, permits, leases, fencing, purge, bin, recovery)),
             recovery,
             lostMajorities,
             permits,

@@ -139,6 +139,21 @@ class StopPermitsTest {
   }
 
   @Test
+  void theStatusSaysWhoIsAwayWithAPermit() {
+    assertPermitted(1);
+    cluster.stop(cluster.disk(1));
+    cluster.stop(cluster.disk(2));
+
+    cluster.run(Duration.ofSeconds(20));
+
+    assertThat(cluster.await(cluster.mds.inspection().status()).reasons())
+        .filteredOn(reason -> reason.code().equals("DISK_OFFLINE"))
+        .satisfiesExactly(
+            first -> assertThat(first.text()).contains("server-1 may be stopped since"),
+            second -> assertThat(second.text()).endsWith(" s ago"));
+  }
+
+  @Test
   void whatMayBeStoppedIsNotRebuiltMeanwhile() {
     assertPermitted(1);
     cluster.stop(cluster.disk(1));

@@ -15,6 +15,7 @@ import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
 import io.kurve.mds.record.StoredRecord.CopysetRecord;
 import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.repair.Moves;
+import io.kurve.mds.repair.StopPermits;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.state.Names;
 import io.kurve.mds.topology.Presence;
@@ -38,13 +39,15 @@ final class Diagnosis {
   private final Presence presence;
   private final SegmentAllocator allocator;
   private final Moves moves;
+  private final StopPermits permits;
   private final List<Reason> reasons = new ArrayList<>();
 
-  Diagnosis(Image image, Presence presence, Moves moves) {
+  Diagnosis(Image image, Presence presence, Moves moves, StopPermits permits) {
     this.image = image;
     this.presence = presence;
     this.allocator = new SegmentAllocator(image, _ -> true, presence::slotsInUse);
     this.moves = moves;
+    this.permits = permits;
   }
 
   List<Reason> find(
@@ -114,14 +117,9 @@ final class Diagnosis {
           add(
               ReasonCode.DISK_UNSTABLE,
               object,
-              object + " was last heard of " + seconds(disk) + " s ago",
+              silence(disk),
               "wait some seconds; if it stays, " + cureProcess);
-      case OFFLINE ->
-          add(
-              ReasonCode.DISK_OFFLINE,
-              object,
-              object + " was last heard of " + seconds(disk) + " s ago",
-              cureProcess);
+      case OFFLINE -> add(ReasonCode.DISK_OFFLINE, object, silence(disk), cureProcess);
       case FAILED ->
           add(
               ReasonCode.DISK_FAILED,
@@ -156,6 +154,18 @@ final class Diagnosis {
                 "stop the copy's chunkserver and take the copied disk away"));
     reports(disk);
     room(disk);
+  }
+
+  /** Who is called because of it learns whether somebody works on that server. */
+  private String silence(ChunkserverRecord disk) {
+    return "%s was last heard of %d s ago%s"
+        .formatted(
+            Names.of(disk),
+            seconds(disk),
+            permits
+                .describe(disk)
+                .map(permit -> "; " + permit + "; meanwhile nothing is rebuilt elsewhere")
+                .orElse(""));
   }
 
   private void reports(ChunkserverRecord disk) {

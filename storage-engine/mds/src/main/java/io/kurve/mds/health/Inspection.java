@@ -15,6 +15,7 @@ import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
 import io.kurve.mds.record.StoredRecord.ClusterRecord;
 import io.kurve.mds.recovery.Recovery;
 import io.kurve.mds.repair.Moves;
+import io.kurve.mds.repair.StopPermits;
 import io.kurve.mds.topology.MetastoreBehind;
 import io.kurve.mds.topology.PoolFounding;
 import io.kurve.mds.topology.Presence;
@@ -47,6 +48,7 @@ public final class Inspection {
   /** What goes on by itself. */
   public record Work(
       Moves moves,
+      StopPermits permits,
       AttachmentLeases leases,
       Fencing fencing,
       Purge purge,
@@ -75,7 +77,7 @@ public final class Inspection {
             .map(Inspection::behindReason)
             .or(() -> work.recovery().waitsFor().map(Inspection::recoveringReason))
             .orElseGet(() ->
-                new Diagnosis(office.image(), presence, work.moves())
+                new Diagnosis(office.image(), presence, work.moves(), work.permits())
                         .find(
                             pool.missing(),
                             work.leases().silentHosts(),

@@ -94,7 +94,16 @@ public final class StopPermits {
 
   /** Whether it is away because somebody works on its server. */
   boolean mayBeStopped(ChunkserverRecord disk) {
-    return held().filter(permit -> permit.server().equals(disk.failureDomain())).isPresent();
+    return heldFor(disk).isPresent();
+  }
+
+  /** For people: that its server has the permit, since when and for how long. */
+  public Optional<String> describe(ChunkserverRecord disk) {
+    return heldFor(disk).map(this::describe);
+  }
+
+  private Optional<StopPermitRecord> heldFor(ChunkserverRecord disk) {
+    return held().filter(permit -> permit.server().equals(disk.failureDomain()));
   }
 
   private Decision<StopAnswer> decide(String server, Duration length) {
