@@ -1,13 +1,19 @@
 package io.kurve.dist.harness;
 
 import java.io.IOException;
+import java.io.Reader;
 import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -22,6 +28,7 @@ final class Server {
   private static final Set<Integer> ENDED_BY_OTHERS = Set.of(128 + 9, 128 + 15);
 
   private static final Duration STOP = Duration.ofSeconds(20);
+  private static final Duration PROBE = Duration.ofSeconds(2);
 
   /** The process whose number comes first is followed into death by the one that this becomes. */
   private static final String WITH_A_WATCH =
@@ -66,8 +73,17 @@ final class Server {
   }
 
   /** Since its last start it has been with the MDS and serves. */
-  boolean isReady() {
-    return Files.exists(readyFile());
+  boolean isReady() throws InterruptedException {
+    try (HttpClient http = HttpClient.newHttpClient();
+        Reader text = Files.newBufferedReader(readyFile())) {
+      Properties listens = new Properties();
+      listens.load(text);
+      URI probe = URI.create("http://" + listens.getProperty("metrics") + "/readyz");
+      HttpRequest request = HttpRequest.newBuilder(probe).timeout(PROBE).build();
+      return http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode() == 200;
+    } catch (IOException doesNotListenYet) {
+      return false;
+    }
   }
 
   Path log() {

@@ -119,11 +119,9 @@ final class KeeperIT {
       Shell.run("dd", "if=" + Shell.ROOT.resolve("README.md"), "of=" + device, "bs=64k").ok();
       detach = playground.start("volume", "detach", "demo");
       Deadline.await(Duration.ofSeconds(30), "it is written out", () -> writesOut(device));
+      long before = handOvers();
       TestPlayground.kill9(host);
-      Deadline.await(
-          Duration.ofSeconds(10),
-          "another host serves it",
-          () -> playground.log("host-1").contains("volume demo goes on"));
+      Deadline.await(Duration.ofSeconds(10), "another host serves it", () -> handOvers() > before);
     } finally {
       for (ProcessHandle chunkserver : away) {
         TestPlayground.signal(chunkserver, "CONT");
@@ -165,6 +163,11 @@ final class KeeperIT {
     assertThat(read.exit()).isNotZero();
     playground.kurve("volume", "attach", "demo").ok();
     Shell.run("dd", "if=" + playground.device(), "of=/dev/null", "count=1", "iflag=direct").ok();
+  }
+
+  /** All tests write to the same log. */
+  private long handOvers() throws Exception {
+    return playground.log("host-1").lines().filter(line -> line.contains("demo goes on")).count();
   }
 
   private static boolean writesOut(String device) {

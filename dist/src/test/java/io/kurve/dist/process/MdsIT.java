@@ -106,14 +106,15 @@ final class MdsIT {
   }
 
   /** From when it was asked to end until a change is made by the next leader. */
-  private Duration timeToNextLeader(JsonNode leader, String volume, Runnable end) {
+  private Duration timeToNextLeader(JsonNode leader, String volume, Runnable end) throws Exception {
+    HostAndPort old = HostAndPort.parse(leader.get("address").asText());
     long begin = System.nanoTime();
     end.run();
+    // A signal takes its time: until then the old one would make the change.
+    Deadline.await(
+        KILLED, "another one leads", () -> !get(mds.inspection().leader()).address().equals(old));
     create(volume);
-    Duration took = Duration.ofNanos(System.nanoTime() - begin);
-    assertThat(get(mds.inspection().leader()).address().toString())
-        .isNotEqualTo(leader.get("address").asText());
-    return took;
+    return Duration.ofNanos(System.nanoTime() - begin);
   }
 
   @Test

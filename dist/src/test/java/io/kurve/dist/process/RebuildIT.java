@@ -50,7 +50,10 @@ final class RebuildIT {
           "chunkserver killed for good: three replicas again after %d ms, %d ms of them grace%n",
           Duration.ofNanos(System.nanoTime() - begin).toMillis(), GRACE.toMillis());
       playground.kurve("disk", "remove", "chunkserver-1").ok();
-      assertThat(reasons(playground)).as("nobody hears of it any more").isEmpty();
+      assertThat(playground.json("cluster", "status").toString())
+          .as("nobody hears of it any more")
+          .doesNotContain("chunkserver-1");
+      playground.awaitHealth("ok", REBUILT);
       written.awaitProgress(Duration.ofSeconds(10));
       fio.close();
 
@@ -61,10 +64,15 @@ final class RebuildIT {
 
       playground.upAgain();
       playground.awaitHealth("ok", REBUILT);
-      assertThat(playground.log("chunkserver-1"))
-          .as("what it held before belongs to nobody")
-          .contains("the replica of copyset-")
-          .contains("is removed");
+      // A disk that was removed is not missed: the cluster is well before it is heard of again.
+      Deadline.await(
+          REBUILT,
+          "what it held before belongs to nobody",
+          () ->
+              playground
+                  .log("chunkserver-1")
+                  .lines()
+                  .anyMatch(line -> line.matches(".*the replica of copyset-.*is removed.*")));
       Shell.run(atRest(device, "--verify_only")).ok();
     }
   }
