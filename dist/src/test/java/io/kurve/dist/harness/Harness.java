@@ -61,7 +61,10 @@ final class Harness implements AutoCloseable {
     Files.createDirectories(folder);
     this.journal = Files.newBufferedWriter(folder.resolve("journal"));
     this.cluster = new Cluster(folder, random.fork(), bug);
-    this.users = new Users(cluster);
+    // Less than a block is compared before it is written: with a bug that may go on for ever,
+    // and nobody would get to look at what was read.
+    this.users =
+        new Users(cluster, bug.isPresent() ? Session.Habit.WHOLE_BLOCKS : Session.Habit.ANYTHING);
     this.onlooker = new Onlooker(cluster, this::note);
   }
 

@@ -35,7 +35,9 @@ final class Nemesis {
     CUT_ONE_WAY,
     SLOW,
     /** A chunkserver hands over what it leads, and stays. */
-    TRANSFER
+    TRANSFER,
+    /** Bits flip on all disks, so on the leaders' too. Never drawn: no product survives it. */
+    ROT_ALL
   }
 
   private static final Set<Kind> LOSSES = Set.of(Kind.EMPTIED, Kind.OLD_IMAGE, Kind.SYNC_FAILS);
@@ -71,7 +73,7 @@ final class Nemesis {
   static Set<Kind> draw(SeededRandom random) {
     Set<Kind> kinds = EnumSet.noneOf(Kind.class);
     int oneIn = 1 + random.nextInt(4);
-    for (Kind kind : Kind.values()) {
+    for (Kind kind : EnumSet.complementOf(EnumSet.of(Kind.ROT_ALL))) {
       if (random.chance(oneIn)) {
         kinds.add(kind);
       }
@@ -110,6 +112,7 @@ final class Nemesis {
           withServer(kind, time, oneOf(cluster.chunkservers()), this::cutPower, Server::start);
       case POWER_CUT_ALL -> all(kind, time, cluster.chunkservers(), this::cutPower);
       case ROT -> rot(cluster.chunkservers().getFirst());
+      case ROT_ALL -> cluster.chunkservers().forEach(this::rot);
       case EMPTIED, OLD_IMAGE, SYNC_FAILS -> lose(kind, oneOf(cluster.chunkservers()));
       case FULL -> {
         Hog hog = new Hog(cluster, random.fork(), journal);

@@ -1,6 +1,7 @@
 package io.kurve.dist.harness;
 
 import io.kurve.dist.planted.WrongLine;
+import java.util.EnumSet;
 import java.util.Set;
 
 /**
@@ -23,7 +24,7 @@ public enum PlantedBug {
       "service/LeaderReads",
       "finish(read, Replies.notLeader(refused.leader(), refused.why()));",
       "queue(read);",
-      Set.of(Nemesis.Kind.PAUSE),
+      EnumSet.of(Nemesis.Kind.CUT, Nemesis.Kind.TRANSFER),
       "can't be explained"),
 
   /** What the disk gives is believed. */
@@ -32,7 +33,7 @@ public enum PlantedBug {
       "store/BlockReader",
       "checksum.update(target);",
       "checksum.update(target); checksums[n] = (int) checksum.getValue();",
-      Set.of(Nemesis.Kind.ROT),
+      Set.of(Nemesis.Kind.ROT_ALL),
       "can't be explained"),
 
   /** What is appended to the log is answered before it is on the disk. */

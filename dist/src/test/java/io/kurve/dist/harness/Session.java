@@ -24,6 +24,14 @@ final class Session {
     FENCED
   }
 
+  /** What a client asks for. */
+  enum Habit {
+    ANYTHING,
+    WHOLE_BLOCKS,
+    /** It stays with whoever answers: no write that fails tells it of another leader. */
+    READS
+  }
+
   private static final long SPREAD = 0x9E3779B97F4A7C15L;
   private static final int WORD = BlockHistory.WORD_BYTES;
 
@@ -49,17 +57,20 @@ final class Session {
    *
    * @param random the caller's alone
    */
-  End request(SeededRandom random) throws InterruptedException {
+  End request(SeededRandom random, Habit habit) throws InterruptedException {
     int[] run =
         VolumeModel.HOT_RUNS.get(
             random.chance(2) ? 0 : random.nextInt(VolumeModel.HOT_RUNS.size()));
     int runBytes = run[1] * Geometry.BLOCK_BYTES;
-    boolean wholeBlocks = !random.chance(5);
+    boolean wholeBlocks = !random.chance(5) || habit == Habit.WHOLE_BLOCKS;
     int unit = wholeBlocks ? Geometry.BLOCK_BYTES : WORD;
     int most = wholeBlocks ? Math.min(3, run[1]) : runBytes / WORD;
     int length = unit * (1 + random.nextInt(most));
     int from = random.nextInt((runBytes - length) / unit + 1) * unit;
     long offset = (long) run[0] * Geometry.BLOCK_BYTES + from;
+    if (habit == Habit.READS) {
+      return read(offset, length);
+    }
     return switch (random.nextInt(20)) {
       case 0 -> change("discard", offset, new byte[length], () -> volume.discard(offset, length));
       case 1 ->

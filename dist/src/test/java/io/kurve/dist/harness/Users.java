@@ -10,8 +10,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Eight threads with a volume each in hand: five hosts that share one, and three threads on one
- * that two hosts take from each other.
+ * Eight threads with a volume each in hand: five hosts that share one, of which one only reads, and
+ * three threads on one that two hosts take from each other.
  */
 final class Users implements AutoCloseable {
   private static final int SHARING = 5;
@@ -27,7 +27,13 @@ final class Users implements AutoCloseable {
   private final AtomicLong stamps = new AtomicLong();
   private final AtomicLong requests = new AtomicLong();
 
-  Users(Cluster cluster) {
+  private final Session.Habit habit;
+
+  /**
+   * @param habit of all that write
+   */
+  Users(Cluster cluster, Session.Habit habit) {
+    this.habit = habit;
     for (int i = 1; i <= SHARING; i++) {
       sharing.add(new Host(cluster, "sharing-" + i));
     }
@@ -61,8 +67,9 @@ final class Users implements AutoCloseable {
       model.joined(volume.attachment());
     }
     Session session = new Session(volume, model, stamps);
+    Session.Habit own = host.equals(sharing.getLast()) ? Session.Habit.READS : habit;
     for (int done = 0; done < LEAST_REQUESTS || !round.isOver(); done++) {
-      if (session.request(random) == Session.End.FENCED) {
+      if (session.request(random, own) == Session.End.FENCED) {
         throw new AssertionError(session.attachment() + " is fenced, and nobody fenced it");
       }
       requests.incrementAndGet();
@@ -105,7 +112,7 @@ final class Users implements AutoCloseable {
       throws InterruptedException {
     int done = 0;
     while ((done < LEAST_REQUESTS || enough.getCount() > 0)
-        && session.request(random) != Session.End.FENCED) {
+        && session.request(random, habit) != Session.End.FENCED) {
       requests.incrementAndGet();
       done++;
     }
