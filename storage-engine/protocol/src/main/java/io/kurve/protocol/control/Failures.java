@@ -112,13 +112,19 @@ final class Failures {
               "no answer from " + server + " in time",
               "see whether it is overloaded or waits for a quorum; then ask again",
               status.getCause());
+      // A server's own faults come with a code of ours: these are the connection's.
+      case UNKNOWN, INTERNAL, UNAUTHENTICATED ->
+          new KurveException(
+              ErrorCode.UNKNOWN_OUTCOME,
+              "the call to " + server + " broke off" + description,
+              "see whether it runs there, and its log; then ask again",
+              status.getCause());
       case UNIMPLEMENTED ->
           new KurveException(
               ErrorCode.UNSUPPORTED,
               server + " does not offer this" + description,
               "run the same release of Kurve on both sides; correct the address");
       case OK,
-          UNKNOWN,
           INVALID_ARGUMENT,
           NOT_FOUND,
           ALREADY_EXISTS,
@@ -127,9 +133,7 @@ final class Failures {
           FAILED_PRECONDITION,
           ABORTED,
           OUT_OF_RANGE,
-          INTERNAL,
-          DATA_LOSS,
-          UNAUTHENTICATED ->
+          DATA_LOSS ->
           new KurveException(
               ErrorCode.INTERNAL,
               server + " failed with " + status.getCode() + description,
