@@ -27,6 +27,8 @@
     <module>storage-engine/blockdev</module>
     <module>storage-engine/simulation</module>
     <module>storage-engine/cli</module>
+    <module>csi-driver</module>
+    <module>operator</module>
     <module>dist</module>
     <module>build/coverage</module>
   </modules>
@@ -39,10 +41,12 @@
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <errorprone.version>2.52.0</errorprone.version>
+    <fabric8.version>7.5.2</fabric8.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <grpc.version>1.83.1</grpc.version>
     <jackson.version>2.22.4</jackson.version>
     <jacoco.version>0.8.14</jacoco.version>
+    <josdk.version>5.2.3</josdk.version>
     <jraft.version>1.4.1</jraft.version>
     <jspecify.version>1.0.0</jspecify.version>
     <junit.version>6.1.3</junit.version>
@@ -161,6 +165,35 @@
         <groupId>io.kurve</groupId>
         <artifactId>kurve-cli</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kurve</groupId>
+        <artifactId>kurve-csi-driver</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kurve</groupId>
+        <artifactId>kurve-operator</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.fabric8</groupId>
+        <artifactId>kubernetes-client-bom</artifactId>
+        <version>${fabric8.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.javaoperatorsdk</groupId>
+        <artifactId>operator-framework-core</artifactId>
+        <version>${josdk.version}</version>
+        <exclusions>
+          <!-- The JDK's client is enough, and brings no second Netty. -->
+          <exclusion>
+            <groupId>io.fabric8</groupId>
+            <artifactId>kubernetes-httpclient-vertx</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.alipay.sofa</groupId>
@@ -462,6 +495,7 @@
             <!-- Generated from the .proto files. -->
             <exclude>io/kurve/protocol/v1/**</exclude>
             <exclude>io/kurve/metastore/etcd/v3/**</exclude>
+            <exclude>io/kurve/csi/v1/**</exclude>
           </excludes>
         </configuration>
         <executions>

@@ -64,6 +64,16 @@
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>
+      <artifactId>kurve-csi-driver</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-operator</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
       <artifactId>kurve-dist</artifactId>
       <version>${project.version}</version>
     </dependency>

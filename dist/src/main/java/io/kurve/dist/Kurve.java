@@ -2,13 +2,20 @@ package io.kurve.dist;
 
 import io.kurve.blockdev.host.VolumeHostMain;
 import io.kurve.blockdev.keeper.KeeperMain;
+import io.kurve.chunkserver.discovery.DiskAgentMain;
 import io.kurve.chunkserver.server.ChunkserverMain;
 import io.kurve.cli.KurveCli;
 import io.kurve.cli.playground.FolderWatch;
+import io.kurve.core.failure.ExitCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.csi.CsiMain;
 import io.kurve.mds.MdsMain;
+import io.kurve.operator.OperatorMain;
 import io.kurve.protocol.observability.GrpcLogs;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 
 /** The one entry: the first argument chooses the server, or it is a command for people. */
 public final class Kurve {
@@ -19,7 +26,8 @@ public final class Kurve {
     String[] rest =
         arguments.length == 0 ? arguments : Arrays.copyOfRange(arguments, 1, arguments.length);
     switch (role) {
-      case "mds", "chunkserver", "volume-host" -> GrpcLogs.intoTheLog();
+      case "mds", "chunkserver", "volume-host", "disk-agent", "csi", "operator" ->
+          GrpcLogs.intoTheLog();
       default -> GrpcLogs.onlyFaults();
     }
     FolderWatch.begin(role);
@@ -28,8 +36,28 @@ public final class Kurve {
       case "chunkserver" -> ChunkserverMain.main(rest);
       case "volume-host" -> VolumeHostMain.main(rest);
       case "keeper" -> KeeperMain.main(rest);
+      case "disk-agent" -> serve(role, DiskAgentMain::run, rest);
+      case "csi" -> serve(role, CsiMain::run, rest);
+      case "operator" -> serve(role, OperatorMain::run, rest);
       case "rehearse" -> System.exit(Rehearsal.run(Path.of(rest[0])));
       default -> System.exit(KurveCli.run(arguments));
+    }
+  }
+
+  private interface Server {
+    void run(List<String> arguments) throws IOException, InterruptedException;
+  }
+
+  private static void serve(String role, Server server, String[] arguments)
+      throws InterruptedException {
+    try {
+      server.run(List.of(arguments));
+    } catch (KurveException refusal) {
+      System.err.println("kurve " + role + ": " + refusal.oneLine());
+      System.exit(ExitCode.of(refusal.code()).number());
+    } catch (IOException failed) {
+      System.err.println("kurve " + role + ": it can't start: " + failed);
+      System.exit(ExitCode.of(failed).number());
     }
   }
 }

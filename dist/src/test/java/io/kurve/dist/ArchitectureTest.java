@@ -80,7 +80,7 @@ final class ArchitectureTest {
   static final ArchRule nettyStaysInProtocol =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.kurve.protocol..")
+          .resideOutsideOfPackages("io.kurve.protocol..", "io.kurve.csi.call..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.netty..")
@@ -91,11 +91,13 @@ final class ArchitectureTest {
   static final ArchRule grpcStaysInProtocolAndWithEtcd =
       noClasses()
           .that()
-          .resideOutsideOfPackages("io.kurve.protocol..", "io.kurve.metastore.etcd..")
+          .resideOutsideOfPackages(
+              "io.kurve.protocol..", "io.kurve.metastore.etcd..", "io.kurve.csi..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.grpc..")
-          .because("our own wire formats change in one place; etcd's API is gRPC (ADR 023)");
+          .because(
+              "our own wire formats change in one place; etcd's API and CSI are gRPC (ADRs 023, 051)");
 
   @ArchTest
   static final ArchRule etcdStaysBehindItsPort =
@@ -113,7 +115,10 @@ final class ArchitectureTest {
       noClasses()
           .that()
           .resideOutsideOfPackages(
-              "io.kurve.protocol..", "io.kurve.consensus.jraft..", "io.kurve.metastore.etcd..")
+              "io.kurve.protocol..",
+              "io.kurve.consensus.jraft..",
+              "io.kurve.metastore.etcd..",
+              "io.kurve.csi..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("com.google.protobuf..", "io.kurve.protocol.v1..")
@@ -124,11 +129,36 @@ final class ArchitectureTest {
   static final ArchRule commandLineLibrariesStayInCli =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.kurve.cli..")
+          .resideOutsideOfPackages("io.kurve.cli..", "io.kurve.operator..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("picocli..", "com.fasterxml..")
           .because("servers have few options and no JSON");
+
+  @ArchTest
+  static final ArchRule kubernetesStaysInTheOperator =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.kurve.operator..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("io.fabric8..", "io.javaoperatorsdk..")
+          .because("no pod that touches a device has a client of the API server (ADR 051)");
+
+  @ArchTest
+  static final ArchRule operatorAndDriverSeeNoServer =
+      noClasses()
+          .that()
+          .resideInAnyPackage("io.kurve.operator..", "io.kurve.csi..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
+              "io.kurve.mds..",
+              "io.kurve.metastore..",
+              "io.kurve.chunkserver..",
+              "io.kurve.consensus..",
+              "io.kurve.cli..")
+          .because("they talk to servers over the protocol only");
 
   @ArchTest
   static final ArchRule theMdsSeesNoOtherServer =
@@ -246,7 +276,8 @@ final class ArchitectureTest {
           .areStatic()
           .and()
           .areDeclaredInClassesThat()
-          .resideOutsideOfPackages("io.kurve.protocol.v1..", "io.kurve.metastore.etcd.v3..")
+          .resideOutsideOfPackages(
+              "io.kurve.protocol.v1..", "io.kurve.metastore.etcd.v3..", "io.kurve.csi.v1..")
           .should()
           .beFinal()
           .because("state belongs to an instance that somebody wired");

@@ -121,7 +121,7 @@ final class SafetyTableTest {
   private static List<MatchResult> rows() throws IOException {
     List<MatchResult> rows =
         ROW.matcher(Files.readString(ROOT.resolve("docs/SAFETY.md"))).results().toList();
-    assertThat(rows).hasSize(31);
+    assertThat(rows).hasSize(35);
     return rows;
   }
 
@@ -164,7 +164,7 @@ final class SafetyTableTest {
     Map<String, String> sources = new TreeMap<>();
     try (Stream<Path> rooms = Files.list(ROOT.resolve("storage-engine"))) {
       for (Path file :
-          Stream.concat(rooms, Stream.of(ROOT.resolve("dist")))
+          Stream.concat(rooms, Stream.of("csi-driver", "operator", "dist").map(ROOT::resolve))
               .flatMap(SafetyTableTest::java)
               .toList()) {
         String name = file.getFileName().toString();

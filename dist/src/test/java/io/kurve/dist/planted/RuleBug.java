@@ -276,6 +276,42 @@ enum RuleBug {
       "rule29ASuccessorGetsNothingBeforeTheHostBeforeHasEnded",
       "not expected: [Give"),
 
+  KEEPER_LEAVES_WHILE_ITS_HOST_IS_AWAY(
+      "blockdev",
+      "keeper/KeeperCore",
+      "isSupervised() && stopping && activeStays",
+      "isSupervised() && stopping",
+      "keeper/SupervisedKeeperTest",
+      "rule31ItDoesNotStopBeforeTheHostThatIsAwayIsBack",
+      "not expected: [End"),
+
+  WHOLE_FILE_SYSTEM_IS_BEGUN_AGAIN(
+      "mds",
+      "volume/Publications",
+      "!whole && !record.fileSystemBegun()",
+      "false",
+      "ProvisioningTest",
+      "rule32AFileSystemThatIsWholeIsNeverBegunAgain",
+      "what is to be refused"),
+
+  HOST_OPENS_AFTER_ITS_UNPUBLISH(
+      "mds",
+      "volume/Succession",
+      "provision.epoch() > 0",
+      "false",
+      "ProvisioningTest",
+      "rule33OnlyWhomItIsPublishedToOpensItHoweverLongAfter",
+      "what is to be refused"),
+
+  EPOCH_IS_NOT_COMPARED(
+      "mds",
+      "volume/Publications",
+      "record.epoch() != epoch",
+      "false",
+      "ProvisioningTest",
+      "rule34APublishThatAnUnpublishHasOvertakenIsRefused",
+      "what is to be refused"),
+
   FLUSH_OVERTAKES_WRITES(
       "blockdev",
       "fuse/FlushBarrier",

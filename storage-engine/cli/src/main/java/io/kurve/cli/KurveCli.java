@@ -15,6 +15,7 @@ import io.kurve.cli.command.VolumeCommand;
 import io.kurve.cli.config.ClusterFile;
 import io.kurve.cli.output.Console;
 import io.kurve.cli.output.ShownCommands;
+import io.kurve.core.Release;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.KurveException;
@@ -50,12 +51,13 @@ public final class KurveCli {
       },
       synopsisSubcommandLabel = "COMMAND",
       mixinStandardHelpOptions = true,
-      version = "kurve 0.1.0",
+      version = "kurve " + Release.VERSION,
       exitCodeListHeading = "%nExit codes:%n",
       footer = {
         "",
         "Servers: kurve mds, kurve chunkserver, kurve volume-host and kurve keeper, each with"
             + " --help.",
+        "In Kubernetes also: kurve operator, kurve csi and kurve disk-agent.",
         "A cluster is found by --cluster FILE, by --dir D of a playground, or by this folder's"
             + " kurve.yaml."
       })

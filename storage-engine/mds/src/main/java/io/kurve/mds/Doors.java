@@ -5,16 +5,34 @@ import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverRegistry;
+import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
+import io.kurve.core.metadata.ChunkserverRegistry.Newcomer;
+import io.kurve.core.metadata.ChunkserverRegistry.Registration;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ClusterInspection;
+import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
+import io.kurve.core.metadata.ClusterInspection.DiskInfo;
+import io.kurve.core.metadata.ClusterInspection.Leader;
 import io.kurve.core.metadata.ClusterRecovery;
+import io.kurve.core.metadata.ClusterRecovery.Losses;
+import io.kurve.core.metadata.ClusterRecovery.Progress;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.Maintenance;
+import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.MetadataService.AccessMode;
+import io.kurve.core.metadata.MetadataService.Opened;
+import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Provisioning.Access;
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
+import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.mds.Mds.Needs;
 import java.time.Duration;
@@ -57,7 +75,14 @@ final class Doors {
           "recoverCopysets",
           "permitStop",
           "endStop",
-          "removeDisk");
+          "removeDisk",
+          "provision",
+          "provisioned",
+          "allProvisioned",
+          "room",
+          "publish",
+          "unpublish",
+          "recordFileSystem");
 
   private final Mds mds;
 
@@ -96,6 +121,10 @@ final class Doors {
       return mds.serve(
           "recoverCopysets", Needs.TRUSTED, s -> s.lostMajorities().recover(copysets, confirmed));
     }
+  }
+
+  Provisioning provisioning() {
+    return new ProvisioningDoor();
   }
 
   Maintenance maintenance() {
@@ -255,6 +284,56 @@ final class Doors {
           "leader",
           Needs.LEADER,
           s -> CompletableFuture.completedFuture(new Leader(mds.address(), s.term())));
+    }
+  }
+
+  private final class ProvisioningDoor implements Provisioning {
+    @Override
+    public CompletionStage<Volume> provision(
+        String requestId, VolumeAdmin.NewVolume volume, Optional<Duration> retention) {
+      return mds.serve(
+          "provision",
+          Needs.GATHERED,
+          s -> s.publications().provision(requestId, volume, retention));
+    }
+
+    @Override
+    public CompletionStage<Provisioned> provisioned(VolumeId volume) {
+      return mds.serve("provisioned", Needs.GATHERED, s -> s.publications().provisioned(volume));
+    }
+
+    @Override
+    public CompletionStage<List<Provisioned>> allProvisioned() {
+      return mds.serve("allProvisioned", Needs.GATHERED, s -> s.publications().allProvisioned());
+    }
+
+    @Override
+    public CompletionStage<Long> room() {
+      return mds.serve("room", Needs.GATHERED, s -> s.publications().room());
+    }
+
+    @Override
+    public CompletionStage<Publication> publish(
+        VolumeId volume, long epoch, String host, Access access, int hostLimit) {
+      return mds.serve(
+          "publish",
+          Needs.GATHERED,
+          s -> s.publications().publish(volume, epoch, host, access, hostLimit));
+    }
+
+    @Override
+    public CompletionStage<Void> unpublish(VolumeId volume, long epoch, Optional<String> host) {
+      return mds.serve(
+          "unpublish", Needs.GATHERED, s -> s.publications().unpublish(volume, epoch, host));
+    }
+
+    @Override
+    public CompletionStage<Void> recordFileSystem(
+        VolumeId volume, AttachmentId attachment, Volume.Formatted fileSystem, boolean whole) {
+      return mds.serve(
+          "recordFileSystem",
+          Needs.GATHERED,
+          s -> s.publications().recordFileSystem(volume, attachment, fileSystem, whole));
     }
   }
 }

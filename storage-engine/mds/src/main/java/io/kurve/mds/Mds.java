@@ -8,6 +8,7 @@ import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.core.metastore.MetaStore;
@@ -156,6 +157,10 @@ public final class Mds implements AutoCloseable {
 
   public ClusterRecovery recovery() {
     return doors.recovery();
+  }
+
+  public Provisioning provisioning() {
+    return doors.provisioning();
   }
 
   public Maintenance maintenance() {

@@ -3,6 +3,7 @@ package io.kurve.mds;
 import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.core.time.ThreadEventLoop;
@@ -24,7 +25,6 @@ import java.nio.file.StandardCopyOption;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -95,7 +95,8 @@ public final class MdsMain {
                 mds.registry(),
                 mds.inspection(),
                 mds.recovery(),
-                mds.maintenance()));
+                mds.maintenance(),
+                mds.provisioning()));
     ObservabilityServer observability =
         ObservabilityServer.start(
             arguments.place().metrics(),
@@ -116,7 +117,7 @@ public final class MdsMain {
                 "mds-stop"));
     mds.start();
     LOG.info("listening on {}, metrics on {}", control.address(), observability.address());
-    join(mds.inPlace());
+    Stages.await(mds.inPlace());
     if (arguments.readyFile().isPresent()) {
       writeReady(
           arguments.readyFile().get(),
@@ -129,17 +130,6 @@ public final class MdsMain {
               + "metrics="
               + observability.address()
               + "\n");
-    }
-  }
-
-  private static <T> T join(CompletionStage<T> stage) {
-    try {
-      return stage.toCompletableFuture().join();
-    } catch (CompletionException failed) {
-      if (failed.getCause() instanceof KurveException known) {
-        throw known;
-      }
-      throw failed;
     }
   }
 

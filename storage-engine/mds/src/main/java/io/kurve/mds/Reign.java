@@ -29,6 +29,7 @@ import io.kurve.mds.volume.AttachmentLeases;
 import io.kurve.mds.volume.Attachments;
 import io.kurve.mds.volume.Fencing;
 import io.kurve.mds.volume.Grants;
+import io.kurve.mds.volume.Publications;
 import io.kurve.mds.volume.Purge;
 import io.kurve.mds.volume.RecycleBin;
 import io.kurve.mds.volume.SegmentAllocator;
@@ -137,6 +138,7 @@ final class Reign {
             recovery,
             lostMajorities,
             permits,
+            new Publications(office, volumes),
             office.term());
   }
 
@@ -148,6 +150,7 @@ final class Reign {
       Recovery recovery,
       LostMajorities lostMajorities,
       StopPermits permits,
+      Publications publications,
       MdsTerm term) {}
 
   interface Listener {

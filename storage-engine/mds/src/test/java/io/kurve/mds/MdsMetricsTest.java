@@ -44,7 +44,8 @@ class MdsMetricsTest {
                 io.kurve.core.metadata.ChunkserverRegistry.class,
                 io.kurve.core.metadata.ClusterInspection.class,
                 io.kurve.core.metadata.ClusterRecovery.class,
-                io.kurve.core.metadata.Maintenance.class)
+                io.kurve.core.metadata.Maintenance.class,
+                io.kurve.core.metadata.Provisioning.class)
             .flatMap(service -> Stream.of(service.getDeclaredMethods()))
             .map(Method::getName)
             .filter(name -> !name.startsWith("$"))

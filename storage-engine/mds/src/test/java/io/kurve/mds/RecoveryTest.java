@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
@@ -13,6 +14,8 @@ import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.ClusterRecovery.Progress;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
+import io.kurve.core.metadata.Provisioning.Access;
+import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
@@ -87,6 +90,27 @@ class RecoveryTest {
                 copyset.replicas.contains(joined.replica())
                     && !copyset.replicas.contains(cluster.disk(1).replica())));
     return joined;
+  }
+
+  @Test
+  void whatAnOlderCopyHasPublishedOrBegunCountsNoMore() {
+    Volume volume = cluster.create("v", TestCluster.GIB);
+    cluster.await(
+        cluster.mds.provisioning().publish(volume.id(), 0, "a", new Access(false, false), 1));
+    AttachmentId holder = cluster.open("v", "a").attachment();
+    cluster.await(
+        cluster
+            .mds
+            .provisioning()
+            .recordFileSystem(volume.id(), holder, new Volume.Formatted("ext4", "0-1"), false));
+    MetadataCopy copy = export();
+    cluster.await(cluster.mds.provisioning().unpublish(volume.id(), 1, Optional.empty()));
+    goBackTo(copy);
+
+    recover();
+    Provisioned now = cluster.await(cluster.mds.provisioning().provisioned(volume.id()));
+    assertThat(now.publications()).isEmpty();
+    assertThat(now.fileSystemBegun()).isFalse();
   }
 
   /** Begins a recovery that has to wait for something. */

@@ -149,8 +149,12 @@ final class KeeperLink implements Keeping {
    * @param handOver runs when another process is to go on
    * @param stop runs when all is to be detached
    */
-  void serve(Runnable handOver, Runnable stop) throws PosixException {
-    connected().orElseThrow().send(new KeeperMessage.Serving());
+  void serve(Runnable handOver, Runnable stop) {
+    try {
+      connected().orElseThrow().send(new KeeperMessage.Serving());
+    } catch (PosixException e) {
+      LOG.warn("the keeper does not hear that this host serves: the next one will", e);
+    }
     listening = true;
     Thread.ofPlatform().daemon().name("keeper").start(() -> listen(handOver, stop));
   }
@@ -160,6 +164,20 @@ final class KeeperLink implements Keeping {
     Optional<KeeperChannel> present = connected();
     if (present.isPresent()) {
       present.get().send(new KeeperMessage.Replace());
+    }
+  }
+
+  boolean isListening() {
+    return listening;
+  }
+
+  /** Whether there is a device that would die with this host and its keeper. */
+  boolean holdsAny() {
+    lock.lock();
+    try {
+      return !deposited.isEmpty();
+    } finally {
+      lock.unlock();
     }
   }
 
@@ -261,8 +279,22 @@ final class KeeperLink implements Keeping {
       LOG.info("another keeper holds {} attachments", deposited.size());
     } catch (PosixException e) {
       LOG.debug("no keeper: {}", e.getMessage());
+      hangUp();
     } finally {
       lock.unlock();
+    }
+  }
+
+  /**
+   * Under the lock. A keeper that lacks something is not to be relied on: all is deposited anew.
+   */
+  private void hangUp() {
+    try {
+      if (channel != null) {
+        channel.end();
+      }
+    } catch (PosixException e) {
+      LOG.warn("the keeper's connection was not ended", e);
     }
   }
 
@@ -278,6 +310,7 @@ final class KeeperLink implements Keeping {
       }
     } catch (PosixException e) {
       LOG.warn("{} was not deposited", kept.attachment(), e);
+      hangUp();
     } finally {
       lock.unlock();
     }

@@ -59,11 +59,23 @@ public final class Leftovers {
                 attachment -> below.startsWith(mountsDirectory.resolve(attachment.toString())));
   }
 
+  /**
+   * Of a mount namespace that has ended with its container, the kernel tells the file's name alone.
+   */
+  private boolean isLeftOver(Path backingFile) {
+    if (backingFile.getNameCount() == 1) {
+      Path directory = mountsDirectory.resolve(backingFile.getFileName());
+      // A dead mount is not known to exist, but it is not missing.
+      return !isKept(directory) && !Files.notExists(directory);
+    }
+    return backingFile.startsWith(mountsDirectory) && !isKept(backingFile);
+  }
+
   /** Devices, links and mounts; what {@link #attachments} tells stays until it is forgotten. */
   public void clear() throws IOException {
     // The loop devices first: once its mount is detached, nobody can tell whose a backing file was.
-    for (BoundLoop leftover : loops.boundBelow(mountsDirectory)) {
-      if (isKept(leftover.backingFile())) {
+    for (BoundLoop leftover : loops.boundBelow(Path.of("/"))) {
+      if (!isLeftOver(leftover.backingFile())) {
         continue;
       }
       if (!links.clearLeftover(leftover)) {

@@ -1,5 +1,6 @@
 package io.kurve.blockdev.host;
 
+import io.kurve.blockdev.keeper.RestartedBy;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
@@ -28,12 +29,13 @@ public record VolumeHostArguments(
     String host,
     Places places,
     HostAndPort metrics,
-    Path readyFile) {
+    Path readyFile,
+    RestartedBy restartedBy) {
   static final String HELP =
       """
       Usage: kurve volume-host --mds HOST:PORT[,...] --cluster-id ID --key-file FILE --host NAME
                --run-dir DIR --socket FILE --metrics HOST:PORT --ready-file FILE [--link-dir DIR]
-               [--keeper FILE]
+               [--keeper FILE [--restarted-by keeper|supervisor]]
         --mds HOST:PORT,...  all MDS
         --cluster-id ID      the cluster's UUID
         --key-file FILE      the cluster's key
@@ -45,6 +47,8 @@ public record VolumeHostArguments(
         --link-dir DIR       where the devices get stable names (/dev/kurve)
         --keeper FILE        socket of the keeper that starts this host and holds its devices; without
                              one they die with it
+        --restarted-by WHO   supervisor: not the keeper starts it. Asked to stop, it then leaves its
+                             devices to the keeper, and waits for one if none is there (keeper)
       """;
 
   private static final String DEFAULT_LINK_DIRECTORY = "/dev/kurve";
@@ -52,6 +56,7 @@ public record VolumeHostArguments(
       Set.of("mds", "cluster-id", "key-file", "host", "run-dir", "socket", "metrics", "ready-file");
   private static final String LINK_DIRECTORY = "link-dir";
   private static final String KEEPER = "keeper";
+  private static final String RESTARTED_BY = "restarted-by";
 
   /**
    * @param run this host's own; two hosts can't share one
@@ -69,7 +74,8 @@ public record VolumeHostArguments(
     List<String> problems = new ArrayList<>();
     for (int i = 0; i < arguments.length; i += 2) {
       String name = arguments[i].startsWith("--") ? arguments[i].substring(2) : arguments[i];
-      if (!REQUIRED.contains(name) && !name.equals(LINK_DIRECTORY) && !name.equals(KEEPER)) {
+      if (!REQUIRED.contains(name)
+          && !List.of(LINK_DIRECTORY, KEEPER, RESTARTED_BY).contains(name)) {
         problems.add("unknown: " + arguments[i]);
       } else if (i + 1 == arguments.length) {
         problems.add("no value: " + arguments[i]);
@@ -102,7 +108,8 @@ public record VolumeHostArguments(
             Path.of(values.getOrDefault(LINK_DIRECTORY, DEFAULT_LINK_DIRECTORY)),
             Optional.ofNullable(values.get(KEEPER)).map(Path::of)),
         HostAndPort.parse(value(values, "metrics")),
-        Path.of(value(values, "ready-file")));
+        Path.of(value(values, "ready-file")),
+        RestartedBy.parse(values.getOrDefault(RESTARTED_BY, KEEPER)));
   }
 
   private static String value(Map<String, String> values, String name) {

@@ -1,11 +1,14 @@
 package io.kurve.blockdev.host;
 
+import io.kurve.blockdev.keeper.RestartedBy;
 import io.kurve.blockdev.posix.Posix;
 import io.kurve.blockdev.posix.ProcessProtection;
 import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.KurveException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,8 +29,7 @@ public final class VolumeHostMain {
       VolumeHostArguments wanted = VolumeHostArguments.parse(arguments);
       Posix posix = new Posix();
       new ProcessProtection(posix).apply(); // before any other thread is there
-      VolumeHostProcess process = VolumeHostProcess.start(wanted, posix, VolumeHostMain::halt);
-      Runtime.getRuntime().addShutdownHook(new Thread(process::close, "shut-down"));
+      start(wanted, posix);
     } catch (KurveException refusal) {
       System.err.println("kurve volume-host: " + refusal.oneLine());
       System.exit(ExitCode.of(refusal.code()).number());
@@ -36,6 +38,28 @@ public final class VolumeHostMain {
       System.exit(ExitCode.of(failed).number());
     }
     new CountDownLatch(1).await();
+  }
+
+  private static void start(VolumeHostArguments wanted, Posix posix)
+      throws IOException, InterruptedException {
+    CompletableFuture<Optional<VolumeHostProcess>> started = new CompletableFuture<>();
+    Thread shutDown =
+        new Thread(() -> started.join().ifPresent(VolumeHostProcess::close), "shut-down");
+    // A keeper that a supervisor stops leaves as soon as this host has the devices: from before
+    // that
+    // moment on, no signal may simply end it (rule 31).
+    boolean early = wanted.restartedBy() == RestartedBy.SUPERVISOR;
+    if (early) {
+      Runtime.getRuntime().addShutdownHook(shutDown);
+    }
+    try {
+      started.complete(Optional.of(VolumeHostProcess.start(wanted, posix, VolumeHostMain::halt)));
+    } finally {
+      started.complete(Optional.empty());
+    }
+    if (!early) {
+      Runtime.getRuntime().addShutdownHook(shutDown);
+    }
   }
 
   private static Error halt(String what, Throwable cause) {

@@ -1,6 +1,7 @@
 package io.kurve.blockdev.host;
 
 import io.kurve.blockdev.keeper.KeptAttachment;
+import io.kurve.blockdev.keeper.RestartedBy;
 import io.kurve.blockdev.posix.DescriptorOwner;
 import io.kurve.blockdev.posix.Posix;
 import io.kurve.blockdev.posix.PosixException;
@@ -52,6 +53,7 @@ final class VolumeHostProcess implements AutoCloseable {
   private static final Duration PATIENT_HAND_OVER = Duration.ofSeconds(25);
 
   private static final Duration SUCCESSOR = Duration.ofSeconds(10);
+  private static final Duration ASK_AGAIN = Duration.ofSeconds(1);
 
   /** Not 0: another one is wanted. */
   private static final int EXIT_HANDED_OVER = 75;
@@ -115,7 +117,11 @@ final class VolumeHostProcess implements AutoCloseable {
     VolumeHost host =
         new VolumeHost(
             openings, kernel.devices(), givingUp, operations, VolumeHost.Patience.STANDARD);
-    part(() -> shutDown(host, link));
+    if (link.isPresent() && arguments.restartedBy() == RestartedBy.SUPERVISOR) {
+      part(() -> leaveToKeeper(host, link.get()));
+    } else {
+      part(() -> shutDown(host, link));
+    }
     goOn(left, run.otherCluster(arguments.clusterId()).isEmpty(), kernel, link, client, host);
     kernel.leftovers().clear();
     link.ifPresent(this::serveUnder);
@@ -177,20 +183,16 @@ final class VolumeHostProcess implements AutoCloseable {
   }
 
   private void serveUnder(KeeperLink link) {
-    try {
-      link.serve(
-          () -> {
-            asked.complete(null);
-            exit("hand-over", EXIT_HANDED_OVER);
-          },
-          () -> {
-            stopAsked = true;
-            asked.complete(null);
-            exit("stop", 0);
-          });
-    } catch (PosixException e) {
-      LOG.warn("the keeper does not hear that this host serves", e);
-    }
+    link.serve(
+        () -> {
+          asked.complete(null);
+          exit("hand-over", EXIT_HANDED_OVER);
+        },
+        () -> {
+          stopAsked = true;
+          asked.complete(null);
+          exit("stop", 0);
+        });
   }
 
   /** On a thread of its own: exiting waits for the shut-down. */
@@ -209,6 +211,28 @@ final class VolumeHostProcess implements AutoCloseable {
       host.shutDown();
       return;
     }
+    handOver(host);
+  }
+
+  /**
+   * Serves on until a keeper says that it holds all and stays; the supervisor ends the waiting, by
+   * a kill, if none ever does (rule 31).
+   */
+  private void leaveToKeeper(VolumeHost host, KeeperLink link) throws InterruptedException {
+    // One that failed to start hears nothing; the keeper has what it had.
+    while (link.isListening() && !asked.isDone() && link.holdsAny()) {
+      try {
+        link.askForSuccessor();
+        asked.get(ASK_AGAIN.toMillis(), TimeUnit.MILLISECONDS);
+      } catch (PosixException | TimeoutException | ExecutionException e) {
+        LOG.warn(
+            "not stopping before a keeper holds the devices: they would die ({})", e.toString());
+      }
+    }
+    handOver(host);
+  }
+
+  private static void handOver(VolumeHost host) throws InterruptedException {
     host.handOver(host.allResend() ? HAND_OVER : PATIENT_HAND_OVER);
     LOG.info("handed over");
     // At once: what is still open here, nobody needs, and I/O stands still until this process ends.

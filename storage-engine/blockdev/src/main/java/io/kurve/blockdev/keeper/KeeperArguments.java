@@ -14,38 +14,52 @@ import java.util.TreeMap;
  *
  * @param run the volume host's
  * @param output where what the volume host prints goes
- * @param command that starts the volume host
+ * @param command that starts the volume host; none when a supervisor does
  */
 record KeeperArguments(
     Path socket, Path run, Path readyFile, Optional<Path> output, List<String> command) {
   static final String HELP =
       """
       Usage: kurve keeper --socket FILE --run-dir DIR --ready-file FILE [--output FILE] -- COMMAND...
+             kurve keeper --socket FILE --run-dir DIR --ready-file FILE --restarted-by supervisor
              kurve keeper --replace --socket FILE
         --socket FILE      unix socket for the volume host: it needs `--keeper FILE`
         --run-dir DIR      the volume host's
         --ready-file FILE  written when the socket is there
         --output FILE      gets what the volume host prints
         COMMAND...         starts the volume host: kurve volume-host ...
+        --restarted-by supervisor
+                           somebody else starts the volume host, which is told so too; then
+                           neither stops while the other is away and there are devices
         --replace          puts a new process, of the files as they are now, in the volume host's
                            place, under I/O; ends when it serves
       """;
 
   static final String REPLACE = "--replace";
-  private static final Set<String> KNOWN = Set.of("socket", "run-dir", "ready-file", "output");
+  private static final Set<String> KNOWN =
+      Set.of("socket", "run-dir", "ready-file", "output", "restarted-by");
 
   static KeeperArguments parse(List<String> arguments) {
     int end = arguments.indexOf("--");
-    if (end < 0 || end == arguments.size() - 1) {
-      throw wrong("no command of a volume host after --");
+    List<String> command = end < 0 ? List.of() : arguments.subList(end + 1, arguments.size());
+    Map<String, String> values = values(end < 0 ? arguments : arguments.subList(0, end));
+    String starter = values.getOrDefault("restarted-by", "keeper");
+    if (!starter.equals(command.isEmpty() ? "supervisor" : "keeper")) {
+      throw wrong(
+          command.isEmpty()
+              ? "no command of a volume host after --"
+              : "a command of a volume host, and --restarted-by " + starter);
     }
-    Map<String, String> values = values(arguments.subList(0, end));
     return new KeeperArguments(
         path(values, "socket"),
         path(values, "run-dir"),
         path(values, "ready-file"),
         Optional.ofNullable(values.get("output")).map(Path::of),
-        List.copyOf(arguments.subList(end + 1, arguments.size())));
+        List.copyOf(command));
+  }
+
+  RestartedBy restartedBy() {
+    return command.isEmpty() ? RestartedBy.SUPERVISOR : RestartedBy.KEEPER;
   }
 
   /** Of a keeper that is to replace its host. */

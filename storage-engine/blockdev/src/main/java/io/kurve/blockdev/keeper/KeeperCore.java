@@ -44,6 +44,9 @@ final class KeeperCore {
     record NotReplaced(String why) implements Action {}
 
     record End(int code) implements Action {}
+
+    /** End as soon as nothing is held: till then a host must serve first. */
+    record EndWhenEmpty() implements Action {}
   }
 
   /** A host that lived so long had started well. */
@@ -70,6 +73,11 @@ final class KeeperCore {
   /** No process has this number. */
   private static final long NOBODY = -1;
 
+  private final RestartedBy restartedBy;
+
+  /** The active one has said that it has all descriptors, and was not asked to hand over since. */
+  private boolean activeStays;
+
   private OptionalLong active = OptionalLong.empty();
   private OptionalLong next = OptionalLong.empty();
   private boolean nextWaits;
@@ -81,12 +89,20 @@ final class KeeperCore {
   /** Alive when the keeper began, and not heard of yet. */
   private boolean strangerLives;
 
+  KeeperCore(RestartedBy restartedBy) {
+    this.restartedBy = restartedBy;
+  }
+
+  private boolean isSupervised() {
+    return restartedBy == RestartedBy.SUPERVISOR;
+  }
+
   /**
    * @param hostLives another keeper's host holds the run directory: it will say that it serves
    */
   List<Action> begin(boolean hostLives) {
     strangerLives = hostLives;
-    return hostLives ? List.of() : List.of(new Action.Start());
+    return hostLives || isSupervised() ? List.of() : List.of(new Action.Start());
   }
 
   /** The run directory has become free without a word from who held it. */
@@ -119,7 +135,7 @@ final class KeeperCore {
   }
 
   List<Action> succeeds(long pid) {
-    if (stopping) {
+    if (stopping && !isSupervised()) {
       return List.of(new Action.Refuse(pid, "the keeper is stopping"));
     }
     if ((next.isPresent() && next.getAsLong() != pid) || isActive(pid)) {
@@ -128,7 +144,7 @@ final class KeeperCore {
     next = OptionalLong.of(pid);
     nextWaits = true;
     if (active.isPresent()) {
-      return List.of(new Action.AskHandOver(active.getAsLong()));
+      return askHandOver();
     }
     return strangerLives ? List.of() : give();
   }
@@ -136,7 +152,10 @@ final class KeeperCore {
   List<Action> serving(long pid) {
     if (isActive(pid)) {
       everServed = true;
-      return List.of(new Action.Replaced());
+      activeStays = !nextWaits;
+      return mayLeave()
+          ? List.of(new Action.Replaced(), new Action.End(0))
+          : List.of(new Action.Replaced());
     }
     if (active.isPresent()) {
       return List.of(new Action.Refuse(pid, "another volume host is active"));
@@ -145,7 +164,21 @@ final class KeeperCore {
     strangerLives = false;
     everServed = true;
     active = OptionalLong.of(pid);
-    return nextWaits ? List.of(new Action.AskHandOver(pid)) : List.of();
+    activeStays = true;
+    if (nextWaits) {
+      return askHandOver();
+    }
+    return mayLeave() ? List.of(new Action.End(0)) : List.of();
+  }
+
+  private List<Action> askHandOver() {
+    activeStays = false;
+    return List.of(new Action.AskHandOver(active.getAsLong()));
+  }
+
+  /** A host that stays has all descriptors, and gives them to the next keeper. */
+  private boolean mayLeave() {
+    return isSupervised() && stopping && activeStays;
   }
 
   List<Action> tookTooLong(long pid) {
@@ -157,11 +190,14 @@ final class KeeperCore {
     if (stopping || active.isEmpty() || next.isPresent()) {
       return List.of(new Action.NotReplaced("a volume host is coming or going already"));
     }
-    return List.of(new Action.Start());
+    return isSupervised() ? askHandOver() : List.of(new Action.Start());
   }
 
   List<Action> stop() {
     stopping = true;
+    if (isSupervised()) {
+      return List.of(mayLeave() ? new Action.End(0) : new Action.EndWhenEmpty());
+    }
     if (active.isEmpty() && next.isEmpty()) {
       return List.of(new Action.End(0));
     }
@@ -179,6 +215,7 @@ final class KeeperCore {
   List<Action> ended(long pid, int code, long nowNanos) {
     if (isActive(pid)) {
       active = OptionalLong.empty();
+      activeStays = false;
       boolean settled = nowNanos - startedNanos >= SETTLED.toNanos();
       shortLives = settled ? 0 : shortLives + 1;
       if (code == 0 && next.isEmpty()) {
@@ -192,7 +229,7 @@ final class KeeperCore {
       shortLives++;
       List<Action> told =
           List.of(new Action.NotReplaced("the new volume host ended, code " + code));
-      if (!everServed) {
+      if (!everServed && !isSupervised()) {
         return List.of(new Action.End(code));
       }
       return active.isPresent() ? told : goOn(told);
@@ -202,7 +239,11 @@ final class KeeperCore {
 
   private List<Action> goOn(List<Action> before) {
     List<Action> actions = new ArrayList<>(before);
-    if (stopping) {
+    if (isSupervised()) {
+      if (nextWaits && !strangerLives) {
+        actions.addAll(give());
+      }
+    } else if (stopping) {
       if (active.isEmpty() && next.isEmpty()) {
         actions.add(new Action.End(0));
       }

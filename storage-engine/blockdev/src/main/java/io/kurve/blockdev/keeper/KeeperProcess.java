@@ -60,7 +60,7 @@ final class KeeperProcess {
   /** Guards all below. */
   private final ReentrantLock lock = new ReentrantLock();
 
-  private final KeeperCore core = new KeeperCore();
+  private final KeeperCore core;
   private final Deposits deposits;
   private final Map<Long, KeeperChannel> hosts = new TreeMap<>();
   private final Map<Long, Integer> watched = new TreeMap<>();
@@ -69,6 +69,7 @@ final class KeeperProcess {
   private KeeperProcess(
       KeeperArguments arguments, Posix posix, int listener, FileChannel lockFile) {
     this.arguments = arguments;
+    this.core = new KeeperCore(arguments.restartedBy());
     this.processes = new PosixProcesses(posix);
     this.deposits = new Deposits(posix);
     this.listener = listener;
@@ -137,11 +138,15 @@ final class KeeperProcess {
     }
   }
 
-  /** Lets the host detach all and end. */
+  /** Lets its own host detach all and end; a supervised one goes on. */
   void stop() throws IOException {
     tell(core::stop);
     try {
-      var unused = end.get(STOP.toMillis(), TimeUnit.MILLISECONDS);
+      // A supervisor has a deadline of its own, and kills then.
+      var unused =
+          arguments.restartedBy() == RestartedBy.SUPERVISOR
+              ? end.get()
+              : end.get(STOP.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {
       LOG.warn("the volume host did not end within {}", STOP, e);
     } catch (InterruptedException e) {
@@ -239,7 +244,10 @@ final class KeeperProcess {
   private void tell(Supplier<List<Action>> event) {
     lock.lock();
     try {
-      event.get().forEach(this::perform);
+      // It holds nothing any more: no host may be let go on its word.
+      if (!end.isDone()) {
+        event.get().forEach(this::perform);
+      }
     } finally {
       lock.unlock();
     }
@@ -274,6 +282,15 @@ final class KeeperProcess {
           answer(hosts.get(refuse.pid()), new KeeperMessage.Refused(refuse.why()));
       case Action.Replaced replaced -> answerAskers(new KeeperMessage.Done());
       case Action.NotReplaced not -> answerAskers(new KeeperMessage.Refused(not.why()));
+      case Action.EndWhenEmpty _ -> {
+        if (deposits.all().isEmpty()) {
+          perform(new Action.End(0));
+        } else {
+          LOG.warn(
+              "not stopping before a volume host serves: {} devices would die",
+              deposits.all().size());
+        }
+      }
       case Action.End ended -> {
         deposits.closeAll();
         end.complete(ended.code());

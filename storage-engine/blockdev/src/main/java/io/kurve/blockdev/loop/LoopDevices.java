@@ -74,7 +74,10 @@ public final class LoopDevices {
             .findFirst()
             .orElseThrow(() -> new IllegalStateException(attachment + " has no loop device"));
     LoopDevice device = new LoopDevice(posix, control, descriptors, owned, number);
-    if (!backingFile(number).equals(Optional.of(backingFile)) || !device.isDirect()) {
+    // Of a mount namespace that has ended with its container, the kernel tells the file's name
+    // alone.
+    if (backingFile(number).filter(file -> file.endsWith(backingFile.getFileName())).isEmpty()
+        || !device.isDirect()) {
       throw new KurveException(
           ErrorCode.INTERNAL,
           device.path() + " is not the device that serves " + backingFile + " directly",

@@ -18,8 +18,10 @@ import java.util.List;
 public record MountTable(List<Mount> mounts) {
   /**
    * @param device major and minor number with a colon between them
+   * @param root what of the file system is mounted
    */
-  public record Mount(String device, String point, String type, String source) {}
+  public record Mount(
+      String device, String point, String type, String source, String root, boolean readOnly) {}
 
   public MountTable {
     mounts = List.copyOf(mounts);
@@ -39,8 +41,15 @@ public record MountTable(List<Mount> mounts) {
       }
       String[] mount = line.substring(0, separator).split(" ", -1);
       String[] source = line.substring(separator + " - ".length()).split(" ", -1);
-      if (mount.length > 4 && source.length > 1) {
-        mounts.add(new Mount(mount[2], unescape(mount[4]), source[0], unescape(source[1])));
+      if (mount.length > 5 && source.length > 1) {
+        mounts.add(
+            new Mount(
+                mount[2],
+                unescape(mount[4]),
+                source[0],
+                unescape(source[1]),
+                unescape(mount[3]),
+                mount[5].startsWith("ro")));
       }
     }
     return new MountTable(mounts);

@@ -12,6 +12,7 @@ import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
@@ -62,7 +63,8 @@ final class OneVolumeMds implements MetadataService {
             absent(ChunkserverRegistry.class),
             absent(ClusterInspection.class),
             absent(ClusterRecovery.class),
-            absent(Maintenance.class)));
+            absent(Maintenance.class),
+            absent(Provisioning.class)));
   }
 
   private static <T> T absent(Class<T> service) {

@@ -15,7 +15,7 @@ class KeeperCoreTest {
   private static final long SECOND = 102;
   private static final long LONG_AFTER = TimeUnit.MINUTES.toNanos(1);
 
-  private final KeeperCore core = new KeeperCore();
+  private final KeeperCore core = new KeeperCore(RestartedBy.KEEPER);
 
   @Test
   void theFirstHostGetsWhatThereIsAtOnce() {
@@ -168,7 +168,7 @@ class KeeperCoreTest {
 
   /** Processes are born, ask, hang and die; who got descriptors has them until it has died. */
   private static final class RandomRun {
-    private final KeeperCore core = new KeeperCore();
+    private final KeeperCore core = new KeeperCore(RestartedBy.KEEPER);
     private final Random random;
     private final List<Long> living = new ArrayList<>();
     private final List<Long> asked = new ArrayList<>();
@@ -208,6 +208,7 @@ class KeeperCoreTest {
         case Action.Replaced replaced -> {}
         case Action.NotReplaced not -> {}
         case Action.End end -> {}
+        case Action.EndWhenEmpty _ -> throw new AssertionError("only under a supervisor");
       }
     }
 

@@ -1,10 +1,13 @@
 package io.kurve.chunkserver.server;
 
 import io.kurve.chunkserver.service.ServiceMetrics;
+import io.kurve.chunkserver.store.DiskContent;
 import io.kurve.consensus.wal.WalMetrics;
 import io.kurve.core.disk.Disk;
 import io.kurve.core.disk.FileDisk;
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.FaultHandler;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
@@ -84,6 +87,7 @@ public final class Chunkserver implements AutoCloseable {
     this.config = config;
     this.faults = faults;
     ClusterKey key = ClusterKey.load(config.keyFile());
+    requireExpected(config, disk);
     this.store = OpenStore.open(disk, config.cluster(), faults, new WalMetrics(registry));
     this.memory = new StoreMemory(store.chunks());
     StoreId storeId = store.chunks().identity().store();
@@ -110,6 +114,24 @@ public final class Chunkserver implements AutoCloseable {
     StoreGauges.register(registry, store);
     this.mds = new MdsClient(config.mds(), identity, MdsClientConfig.defaults());
     this.enrolment = new Enrolment(mds.chunkservers(), new SystemRandom());
+  }
+
+  /** Before the store is opened, which writes to it (rule 28). */
+  private static void requireExpected(ChunkserverConfig config, Disk disk) throws IOException {
+    Optional<StoreId> expected = config.expected();
+    if (expected.isPresent()
+        && !DiskContent.store(disk).map(store -> store.identity().store()).equals(expected)) {
+      try (disk) {
+        throw new KurveException(
+            ErrorCode.REFUSED,
+            "disk %s is to be store %s, but holds %s"
+                .formatted(
+                    config.diskName(),
+                    expected.get(),
+                    DiskContent.describe(disk).orElse("nothing")),
+            "see whether disks or their names were swapped; nothing is formatted");
+      }
+    }
   }
 
   public Addresses addresses() {

@@ -4,6 +4,7 @@ import io.kurve.chunkserver.service.ReadMode;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.HostAndPort;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ import java.util.function.Function;
  * @param failureDomain what must differ between the replicas of a copyset: the server's name
  * @param diskName as people call the disk
  * @param reads how its leaders make sure that they lead
+ * @param expected the store that the disk must hold
  */
 public record ChunkserverConfig(
     Path store,
@@ -29,7 +31,8 @@ public record ChunkserverConfig(
     Ports ports,
     String failureDomain,
     String diskName,
-    ReadMode reads) {
+    ReadMode reads,
+    Optional<StoreId> expected) {
 
   /**
    * Where it listens; port 0 takes a free one.
@@ -48,6 +51,7 @@ public record ChunkserverConfig(
   private static final List<String> KEYS =
       List.of(
           "store",
+          "store-id",
           "cluster-id",
           "key-file",
           "mds",
@@ -66,6 +70,7 @@ public record ChunkserverConfig(
       kurve chunkserver --store PATH --cluster-id UUID --key-file FILE --mds HOST:PORT[,HOST:PORT...]
         --failure-domain NAME   the server's name: replicas of a copyset are on different ones
         --disk-name NAME        as people call the disk; the name of the store's file if not given
+        --store-id UUID         the store that the disk must hold; any other is left untouched
         --reads lease|quorum    whether a leader answers reads under its lease (if not given) or asks
                                 a majority first, for machines whose clocks can't be trusted
         --bind HOST             127.0.0.1 if not given
@@ -87,6 +92,7 @@ public record ChunkserverConfig(
     Optional<List<HostAndPort>> mds = in.required("mds", ChunkserverConfig::addresses);
     Optional<String> domain = in.required("failure-domain", ChunkserverConfig::name);
     Optional<String> disk = in.optional("disk-name", ChunkserverConfig::name);
+    Optional<StoreId> expected = in.optional("store-id", StoreId::parse);
     Optional<ReadMode> reads = in.optional("reads", ChunkserverConfig::readMode);
     Ports ports =
         new Ports(
@@ -108,7 +114,8 @@ public record ChunkserverConfig(
         ports,
         domain.orElseThrow(),
         disk.orElseGet(() -> String.valueOf(store.orElseThrow().getFileName())),
-        reads.orElse(ReadMode.LEASE));
+        reads.orElse(ReadMode.LEASE),
+        expected);
   }
 
   private static Map<String, String> pairs(String[] arguments, List<String> errors) {

@@ -4,16 +4,32 @@ import io.kurve.chunkserver.store.Superblock.Copy;
 import io.kurve.core.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Comparator;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Finds out whose data a disk holds, from its first and last mebibyte. Reads only. */
-final class DiskContent {
+public final class DiskContent {
   static final int EDGE_BYTES = 1 << 20;
 
   private DiskContent() {}
 
+  /**
+   * @param everOpened by a chunkserver: before that it holds nothing
+   */
+  public record Store(StoreIdentity identity, boolean everOpened) {}
+
+  /** The store of which a superblock can be read. */
+  public static Optional<Store> store(Disk disk) {
+    return Superblocks.read(disk).stream()
+        .flatMap(copy ->
+            copy instanceof Copy.Valid valid ? Stream.of(valid.superblock()) : Stream.empty())
+        .max(Comparator.comparingLong(Superblock::generation))
+        .map(newest -> new Store(newest.identity(), newest.generation() > 0));
+  }
+
   /** What is there, in words; empty when both edges are zeros. */
-  static Optional<String> describe(Disk disk) throws IOException {
+  public static Optional<String> describe(Disk disk) throws IOException {
     for (Copy copy : Superblocks.read(disk)) {
       switch (copy) {
         case Copy.Valid(_, Superblock found) -> {

@@ -24,6 +24,7 @@ import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
@@ -100,7 +101,8 @@ final class ChunkserverWorld implements AutoCloseable {
                 mds,
                 nobody(ClusterInspection.class),
                 nobody(ClusterRecovery.class),
-                nobody(Maintenance.class)));
+                nobody(Maintenance.class),
+                nobody(Provisioning.class)));
     client =
         new DataClient(
             DataClientConfig.defaults(), identity, new WireMetrics(new CollectorRegistry()));

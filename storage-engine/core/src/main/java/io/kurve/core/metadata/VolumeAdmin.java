@@ -32,7 +32,8 @@ public interface VolumeAdmin {
    * another volume then. Given again it ends well and touches nothing: the id is never another
    * volume's.
    *
-   * @param retention how long it can be had back; empty: as the cluster's policy says
+   * @param retention how long it can be had back; empty: as was said when it was made, else as the
+   *     cluster's policy says
    */
   CompletionStage<Void> delete(VolumeId volume, Optional<Duration> retention);
 

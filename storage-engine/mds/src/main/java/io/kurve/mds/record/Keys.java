@@ -28,6 +28,7 @@ import java.util.Locale;
  *   kurve/retired/COPYSET/CHUNKSERVER      RetiredRecord      until the replica is removed
  *   kurve/volume/ID                        VolumeRecord
  *   kurve/attachments/VOLUME               AttachmentsRecord  its modify revision orders grants
+ *   kurve/provision/VOLUME                 ProvisionRecord    of volumes that an orchestrator uses
  *   kurve/segment/VOLUME/INDEX             SegmentRecord
  * </pre>
  */
@@ -88,6 +89,10 @@ public final class Keys {
 
   static String attachments(VolumeId id) {
     return ALL + "attachments/" + hex(id.value());
+  }
+
+  static String provision(VolumeId id) {
+    return ALL + "provision/" + hex(id.value());
   }
 
   static String segment(VolumeId id, long index) {

@@ -18,6 +18,8 @@ import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.MetadataService.AccessMode;
+import io.kurve.core.metadata.Provisioning.Access;
+import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumePolicy;
@@ -36,6 +38,7 @@ import io.kurve.mds.record.StoredRecord.IdKind;
 import io.kurve.mds.record.StoredRecord.MoveRecord;
 import io.kurve.mds.record.StoredRecord.MoveStep;
 import io.kurve.mds.record.StoredRecord.PolicyRecord;
+import io.kurve.mds.record.StoredRecord.ProvisionRecord;
 import io.kurve.mds.record.StoredRecord.RecoveryRecord;
 import io.kurve.mds.record.StoredRecord.RetentionClockRecord;
 import io.kurve.mds.record.StoredRecord.RetiredRecord;
@@ -107,6 +110,7 @@ public final class RecordCodec {
   private static final int REVISIONS = 14;
   private static final int RECOVERY = 15;
   private static final int STOP_PERMIT = 16;
+  private static final int PROVISION = 17;
 
   private static final int HEAD_BYTES = 3;
   private static final int CRC_BYTES = 4;
@@ -156,6 +160,12 @@ public final class RecordCodec {
         replica(out, r.replica());
       }
       case VolumeRecord r -> volume(out, r);
+      case ProvisionRecord r ->
+          out.i64(r.volume().value())
+              .optional(r.retention(), (w, time) -> w.i64(time.toMillis()))
+              .flag(r.fileSystemBegun())
+              .i64(r.epoch())
+              .list(r.publications(), RecordCodec::publication);
       case AttachmentsRecord r ->
           out.i64(r.volume().value()).list(r.holdings(), RecordCodec::holding);
       case SegmentRecord r ->
@@ -243,6 +253,13 @@ public final class RecordCodec {
           new DrainRecord(
               new ChunkserverId(in.i64()), in.instant(), version >= DRAIN_VERSION && in.flag());
       case VOLUME -> readVolume(key, version, in);
+      case PROVISION ->
+          new ProvisionRecord(
+              new VolumeId(in.i64()),
+              in.optional(r -> Duration.ofMillis(r.i64())),
+              in.flag(),
+              in.i64(),
+              in.list(r -> new Publication(r.i64(), r.text(), new Access(r.flag(), r.flag()))));
       case ATTACHMENTS ->
           new AttachmentsRecord(new VolumeId(in.i64()), in.list(r -> readHolding(key, r)));
       case SEGMENT ->
@@ -273,6 +290,7 @@ public final class RecordCodec {
       case DrainRecord _ -> DRAIN;
       case StopPermitRecord _ -> STOP_PERMIT;
       case VolumeRecord _ -> VOLUME;
+      case ProvisionRecord _ -> PROVISION;
       case AttachmentsRecord _ -> ATTACHMENTS;
       case SegmentRecord _ -> SEGMENT;
       case PolicyRecord _ -> POLICY;
@@ -366,6 +384,10 @@ public final class RecordCodec {
         version < VOLUME_VERSION
             ? Optional.empty()
             : in.optional(r -> new Binned(r.instant(), r.i64(), Duration.ofMillis(r.i64()))));
+  }
+
+  private static void publication(RecordWriter out, Publication p) {
+    out.i64(p.id()).text(p.host()).flag(p.access().readOnly()).flag(p.access().manyHosts());
   }
 
   private static void holding(RecordWriter out, Holding h) {

@@ -12,6 +12,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
 import io.kurve.core.metadata.MetadataService.AccessMode;
+import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumePolicy;
@@ -330,6 +331,21 @@ public sealed interface StoredRecord {
       return with(name, newSizeBytes, state, binned);
     }
 
+    public VolumeRecord withFileSystem(Volume.Formatted fileSystem) {
+      return new VolumeRecord(
+          id,
+          name,
+          sizeBytes,
+          logicalBlockBytes,
+          shared,
+          sequence,
+          state,
+          created,
+          Optional.of(fileSystem),
+          requestId,
+          binned);
+    }
+
     public VolumeRecord deleted(Binned since) {
       return with(name, sizeBytes, Volume.State.DELETED, Optional.of(since));
     }
@@ -399,6 +415,47 @@ public sealed interface StoredRecord {
       boolean fencing) {
     public Holding nowFencing() {
       return new Holding(id, host, requestId, mode, since, true);
+    }
+  }
+
+  /**
+   * What an orchestrator keeps of a volume; see {@link io.kurve.core.metadata.Provisioning}.
+   *
+   * @param epoch above 0 only the hosts of its publications may open the volume
+   */
+  record ProvisionRecord(
+      VolumeId volume,
+      Optional<Duration> retention,
+      boolean fileSystemBegun,
+      long epoch,
+      List<Publication> publications)
+      implements StoredRecord {
+
+    public ProvisionRecord {
+      publications = List.copyOf(publications);
+    }
+
+    /** Of a volume that never had a publication. */
+    public static ProvisionRecord first(VolumeId volume, Optional<Duration> retention) {
+      return new ProvisionRecord(volume, retention, false, 0, List.of());
+    }
+
+    @Override
+    public String key() {
+      return Keys.provision(volume);
+    }
+
+    public Optional<Publication> publicationOf(String host) {
+      return publications.stream().filter(one -> one.host().equals(host)).findFirst();
+    }
+
+    /** In the next epoch. */
+    public ProvisionRecord published(List<Publication> now) {
+      return new ProvisionRecord(volume, retention, fileSystemBegun, epoch + 1, now);
+    }
+
+    public ProvisionRecord withFileSystemBegun(boolean begun) {
+      return new ProvisionRecord(volume, retention, begun, epoch, publications);
     }
   }
 

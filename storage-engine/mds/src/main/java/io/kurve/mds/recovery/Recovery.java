@@ -374,14 +374,22 @@ public final class Recovery {
   private List<Change> holders(Collection<VolumeId> admitted) {
     Set<VolumeId> volumes = new TreeSet<>(office.image().volumes().keySet());
     volumes.addAll(admitted);
-    return volumes.stream()
-        .filter(volume -> {
-          Versioned<AttachmentsRecord> known = office.image().attachments(volume);
-          return !known.record().holdings().isEmpty()
-              || (known.revision() == 0 && admitted.contains(volume));
-        })
-        .<Change>map(volume -> new Change.Put(new AttachmentsRecord(volume, List.of())))
-        .toList();
+    // The orchestrator may have moved a volume since, and would never take the old publication
+    // back;
+    // and a file system that was begun may have been used.
+    Stream<Change> unpublished =
+        office.image().provisions().values().stream()
+            .filter(known -> !known.publications().isEmpty() || known.fileSystemBegun())
+            .map(known -> new Change.Put(known.published(List.of()).withFileSystemBegun(false)));
+    Stream<Change> detached =
+        volumes.stream()
+            .filter(volume -> {
+              Versioned<AttachmentsRecord> known = office.image().attachments(volume);
+              return !known.record().holdings().isEmpty()
+                  || (known.revision() == 0 && admitted.contains(volume));
+            })
+            .map(volume -> new Change.Put(new AttachmentsRecord(volume, List.of())));
+    return Stream.concat(unpublished, detached).toList();
   }
 
   private CompletionStage<Void> fence(Map<VolumeId, Set<CopysetId>> admitting) {

@@ -21,6 +21,7 @@ import io.kurve.mds.record.StoredRecord.IdCounterRecord;
 import io.kurve.mds.record.StoredRecord.IdKind;
 import io.kurve.mds.record.StoredRecord.MoveRecord;
 import io.kurve.mds.record.StoredRecord.PolicyRecord;
+import io.kurve.mds.record.StoredRecord.ProvisionRecord;
 import io.kurve.mds.record.StoredRecord.RecoveryRecord;
 import io.kurve.mds.record.StoredRecord.RetentionClockRecord;
 import io.kurve.mds.record.StoredRecord.RetiredRecord;
@@ -67,6 +68,7 @@ public final class Image {
   private final Map<VolumeId, Versioned<AttachmentsRecord>> attachments = new TreeMap<>();
   private final Map<AttachmentId, VolumeId> volumeOfAttachment = new TreeMap<>();
   private final Map<VolumeId, NavigableMap<Long, SegmentRecord>> segments = new TreeMap<>();
+  private final NavigableMap<VolumeId, ProvisionRecord> provisions = new TreeMap<>();
   private final Map<CopysetId, Long> promisedChunks = new TreeMap<>();
   private long revision;
   private long loads;
@@ -93,6 +95,7 @@ public final class Image {
     attachments.clear();
     volumeOfAttachment.clear();
     segments.clear();
+    provisions.clear();
     promisedChunks.clear();
     loads++;
   }
@@ -135,6 +138,7 @@ public final class Image {
       case MoveRecord r -> moves.put(r.copyset(), r);
       case RetiredRecord r -> retired.put(r.key(), new Versioned<>(r, atRevision));
       case VolumeRecord r -> putVolume(r, atRevision);
+      case ProvisionRecord r -> provisions.put(r.volume(), r);
       case AttachmentsRecord r -> putAttachments(r, atRevision);
       case SegmentRecord r -> {
         segments.computeIfAbsent(r.map().volume(), v -> new TreeMap<>()).put(r.map().index(), r);
@@ -163,6 +167,7 @@ public final class Image {
       case DrainRecord r -> drains.remove(r.chunkserver());
       case StopPermitRecord _ -> stopPermit = null;
       case MoveRecord r -> moves.remove(r.copyset());
+      case ProvisionRecord r -> provisions.remove(r.volume());
       case RetiredRecord r -> retired.remove(r.key());
       case VolumeRecord r -> {
         volumes.remove(r.id());
@@ -354,6 +359,22 @@ public final class Image {
   public Versioned<AttachmentsRecord> attachments(VolumeId volume) {
     Versioned<AttachmentsRecord> found = attachments.get(volume);
     return found == null ? new Versioned<>(new AttachmentsRecord(volume, List.of()), 0) : found;
+  }
+
+  /** Also of a volume that has no such record. */
+  public ProvisionRecord provision(VolumeId volume) {
+    ProvisionRecord found = provisions.get(volume);
+    return found == null ? ProvisionRecord.first(volume, Optional.empty()) : found;
+  }
+
+  /** Those that are there. */
+  public NavigableMap<VolumeId, ProvisionRecord> provisions() {
+    return Collections.unmodifiableNavigableMap(provisions);
+  }
+
+  /** How many volumes are published to a host. */
+  public long publicationsOf(String host) {
+    return provisions.values().stream().filter(one -> one.publicationOf(host).isPresent()).count();
   }
 
   public Optional<VolumeId> volumeOf(AttachmentId attachment) {

@@ -199,6 +199,8 @@ public final class Purge {
     if (last) {
       changes.add(new Change.Remove(office.image().attachments(volume).record()));
       changes.add(new Change.Remove(record.get()));
+      Optional.ofNullable(office.image().provisions().get(volume))
+          .ifPresent(provision -> changes.add(new Change.Remove(provision)));
     }
     return new Decision<>(changes, () -> !last);
   }

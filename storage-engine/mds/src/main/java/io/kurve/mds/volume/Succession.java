@@ -13,6 +13,7 @@ import io.kurve.mds.leadership.Patience;
 import io.kurve.mds.record.StoredRecord.AttachmentsRecord;
 import io.kurve.mds.record.StoredRecord.Holding;
 import io.kurve.mds.record.StoredRecord.IdKind;
+import io.kurve.mds.record.StoredRecord.ProvisionRecord;
 import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Ids;
@@ -98,6 +99,7 @@ public final class Succession {
       }
       return Decision.reply(opened(volume, own.get().id()));
     }
+    refuseUnpublished(volume, asked.host());
     List<Holding> holdings = new ArrayList<>();
     for (Holding holding : record.holdings()) {
       boolean inTheWay = isInTheWay(holding, asked.mode());
@@ -121,6 +123,20 @@ public final class Succession {
               .forEach(holding -> logTakeOver(volume, holding, attachment, asked.host()));
           return opened(volume, attachment);
         });
+  }
+
+  /** An open that comes after its host's unpublish would give the volume back to it (rule 33). */
+  private void refuseUnpublished(VolumeRecord volume, String host) {
+    ProvisionRecord provision = office.image().provision(volume.id());
+    if (provision.epoch() > 0 && provision.publicationOf(host).isEmpty()) {
+      throw new KurveException(
+          ErrorCode.ATTACHED_ELSEWHERE,
+          "volume "
+              + volume.name()
+              + " is Kubernetes' to hand out, and is not published to "
+              + host,
+          "use it through its PersistentVolume");
+    }
   }
 
   private static boolean isInTheWay(Holding holding, AccessMode mode) {

@@ -23,6 +23,14 @@ import io.kurve.mds.state.Versioned;
 final class VolumeSpace {
   private VolumeSpace() {}
 
+  /** Of the largest volume that would not be refused; none before the pool is founded. */
+  static long roomBytes(Image image) {
+    long capacity = SegmentAllocator.capacity(image).map(ByteSize::bytes).orElse(0L);
+    long most =
+        Math.clamp(image.policy().limitBytes(capacity) - committedBytes(image), 0, capacity);
+    return most - most % Geometry.VOLUME_GRANULE_BYTES;
+  }
+
   /** What the sizes of all volumes come to. */
   private static long committedBytes(Image image) {
     return bytes(image, Volume.State.ACTIVE) + binnedBytes(image);

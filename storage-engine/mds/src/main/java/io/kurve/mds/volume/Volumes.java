@@ -7,6 +7,7 @@ import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Attachment;
+import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumePolicy;
@@ -20,6 +21,7 @@ import io.kurve.mds.record.StoredRecord.DrainRecord;
 import io.kurve.mds.record.StoredRecord.Holding;
 import io.kurve.mds.record.StoredRecord.IdKind;
 import io.kurve.mds.record.StoredRecord.PolicyRecord;
+import io.kurve.mds.record.StoredRecord.ProvisionRecord;
 import io.kurve.mds.record.StoredRecord.SegmentRecord;
 import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Change;
@@ -62,8 +64,12 @@ public final class Volumes implements VolumeAdmin {
 
   @Override
   public CompletionStage<Volume> create(String requestId, NewVolume volume) {
+    return create(requestId, volume, Optional.empty());
+  }
+
+  CompletionStage<Volume> create(String requestId, NewVolume volume, Optional<Duration> retention) {
     VolumeRules.check(requestId, volume);
-    return office.gate().write(() -> decideCreate(requestId, volume));
+    return office.gate().write(() -> decideCreate(requestId, volume, retention));
   }
 
   @Override
@@ -90,7 +96,12 @@ public final class Volumes implements VolumeAdmin {
     retention.ifPresent(VolumeRules::retention);
     return office
         .gate()
-        .write(() -> decideDelete(id, retention.orElse(office.image().policy().retention())))
+        .write(() ->
+            decideDelete(
+                id,
+                retention
+                    .or(() -> office.image().provision(id).retention())
+                    .orElse(office.image().policy().retention())))
         .thenAccept(_ -> {
           bin.resume();
           purge.resume();
@@ -206,7 +217,8 @@ public final class Volumes implements VolumeAdmin {
         .orElseThrow(() -> VolumeRules.notFound(id.toString()));
   }
 
-  private Decision<Volume> decideCreate(String requestId, NewVolume wanted) {
+  private Decision<Volume> decideCreate(
+      String requestId, NewVolume wanted, Optional<Duration> retention) {
     Optional<VolumeRecord> same =
         office.image().volumes().values().stream()
             .map(Versioned::record)
@@ -238,6 +250,9 @@ public final class Volumes implements VolumeAdmin {
             Optional.empty());
     List<Change> changes = new ArrayList<>(id.changes());
     changes.add(new Change.Put(record));
+    if (retention.isPresent()) {
+      changes.add(new Change.Put(ProvisionRecord.first(record.id(), retention)));
+    }
     return new Decision<>(changes, () -> office.image().describe(record));
   }
 
@@ -377,6 +392,13 @@ public final class Volumes implements VolumeAdmin {
   }
 
   private void refuseAttached(VolumeRecord volume) {
+    List<Publication> published = office.image().provision(volume.id()).publications();
+    if (!published.isEmpty()) {
+      throw new KurveException(
+          ErrorCode.IN_USE,
+          "volume " + volume.name() + " is published to " + published.getFirst().host(),
+          "end what uses it there first");
+    }
     List<Attachment> attached = use(volume).attachments();
     if (!attached.isEmpty()) {
       throw new KurveException(
@@ -398,7 +420,7 @@ public final class Volumes implements VolumeAdmin {
         : new Decision<>(List.of(new Change.Put(new PolicyRecord(wanted))), () -> wanted);
   }
 
-  private VolumeUse use(VolumeRecord volume) {
+  VolumeUse use(VolumeRecord volume) {
     List<Holding> holdings = office.image().attachments(volume.id()).record().holdings();
     Optional<String> progress =
         volume.state() == Volume.State.DELETING

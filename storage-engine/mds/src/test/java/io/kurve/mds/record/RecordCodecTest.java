@@ -21,6 +21,8 @@ import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.MetadataService.AccessMode;
+import io.kurve.core.metadata.Provisioning.Access;
+import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumePolicy;
@@ -39,6 +41,7 @@ import io.kurve.mds.record.StoredRecord.IdKind;
 import io.kurve.mds.record.StoredRecord.MoveRecord;
 import io.kurve.mds.record.StoredRecord.MoveStep;
 import io.kurve.mds.record.StoredRecord.PolicyRecord;
+import io.kurve.mds.record.StoredRecord.ProvisionRecord;
 import io.kurve.mds.record.StoredRecord.RecoveryRecord;
 import io.kurve.mds.record.StoredRecord.RetentionClockRecord;
 import io.kurve.mds.record.StoredRecord.RetiredRecord;
@@ -145,6 +148,14 @@ class RecordCodecTest {
         Arguments.of(
             "move-v1.hex",
             new MoveRecord(COPYSET.id(), replica, learner, MoveStep.LEARN, "disk-1 is gone", WHEN)),
+        Arguments.of(
+            "provision-v1.hex",
+            new ProvisionRecord(
+                new VolumeId(20),
+                Optional.of(Duration.ofHours(2)),
+                true,
+                5,
+                List.of(new Publication(4, "node-ä", new Access(true, false))))),
         Arguments.of("retired-v1.hex", new RetiredRecord(COPYSET, replica)),
         Arguments.of(
             "stop-permit-v1.hex",

@@ -127,6 +127,7 @@ public final class ControlServer implements AutoCloseable {
           case MdsServices mds -> mds.bindable();
           case ChunkserverServices chunkserver -> List.of(chunkserver.bindable());
           case VolumeHostServices host -> List.of(host.bindable());
+          case DiskAgentServices agent -> List.of(agent.bindable());
         };
     bindable.forEach(builder::addService);
     return builder

@@ -10,6 +10,7 @@ import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.protocol.handshake.Identity;
 import java.time.Duration;
@@ -70,6 +71,10 @@ public final class MdsClient implements AutoCloseable {
 
   public ClusterInspection inspection() {
     return new RemoteInspection(this::call);
+  }
+
+  public Provisioning provisioning() {
+    return new RemoteProvisioning(this::call);
   }
 
   public Maintenance maintenance() {

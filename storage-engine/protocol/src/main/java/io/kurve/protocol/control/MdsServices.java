@@ -11,6 +11,7 @@ import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.protocol.convert.ChunkserverMessages;
 import io.kurve.protocol.convert.Ids;
@@ -74,7 +75,8 @@ public record MdsServices(
     ChunkserverRegistry chunkservers,
     ClusterInspection inspection,
     ClusterRecovery recovery,
-    Maintenance maintenance)
+    Maintenance maintenance,
+    Provisioning provisioning)
     implements ControlServices {
 
   @Override
@@ -89,7 +91,8 @@ public record MdsServices(
         new Chunkservers(chunkservers),
         new Inspection(inspection),
         new Recovery(recovery),
-        new Servers(maintenance));
+        new Servers(maintenance),
+        new ProvisioningService(provisioning));
   }
 
   private static final class Metadata extends MetadataGrpc.MetadataImplBase {

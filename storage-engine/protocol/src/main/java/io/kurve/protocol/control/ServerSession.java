@@ -27,10 +27,12 @@ import io.kurve.protocol.v1.ChunkserverCommandsGrpc;
 import io.kurve.protocol.v1.ChunkserverRegistryGrpc;
 import io.kurve.protocol.v1.ClusterInspectionGrpc;
 import io.kurve.protocol.v1.ClusterRecoveryGrpc;
+import io.kurve.protocol.v1.DiskAgentGrpc;
 import io.kurve.protocol.v1.Hello;
 import io.kurve.protocol.v1.MaintenanceGrpc;
 import io.kurve.protocol.v1.MetadataGrpc;
 import io.kurve.protocol.v1.Proof;
+import io.kurve.protocol.v1.ProvisioningGrpc;
 import io.kurve.protocol.v1.SessionGrpc;
 import io.kurve.protocol.v1.VolumeAdminGrpc;
 import io.kurve.protocol.v1.VolumeHostGrpc;
@@ -66,14 +68,26 @@ final class ServerSession {
   /** By the full name of the service; what is not named here is for nobody. */
   private static final Map<String, Purpose> PURPOSES =
       Map.of(
-          MetadataGrpc.SERVICE_NAME, Purpose.METADATA,
-          VolumeAdminGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION,
-          ChunkserverRegistryGrpc.SERVICE_NAME, Purpose.CHUNKSERVER_REGISTRY,
-          ClusterInspectionGrpc.SERVICE_NAME, Purpose.CLUSTER_INSPECTION,
-          ClusterRecoveryGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION,
-          MaintenanceGrpc.SERVICE_NAME, Purpose.MAINTENANCE,
-          ChunkserverCommandsGrpc.SERVICE_NAME, Purpose.CHUNKSERVER_COMMANDS,
-          VolumeHostGrpc.SERVICE_NAME, Purpose.VOLUME_HOST);
+          MetadataGrpc.SERVICE_NAME,
+          Purpose.METADATA,
+          VolumeAdminGrpc.SERVICE_NAME,
+          Purpose.VOLUME_ADMINISTRATION,
+          ChunkserverRegistryGrpc.SERVICE_NAME,
+          Purpose.CHUNKSERVER_REGISTRY,
+          ClusterInspectionGrpc.SERVICE_NAME,
+          Purpose.CLUSTER_INSPECTION,
+          ClusterRecoveryGrpc.SERVICE_NAME,
+          Purpose.VOLUME_ADMINISTRATION,
+          MaintenanceGrpc.SERVICE_NAME,
+          Purpose.MAINTENANCE,
+          ProvisioningGrpc.SERVICE_NAME,
+          Purpose.VOLUME_ADMINISTRATION,
+          DiskAgentGrpc.SERVICE_NAME,
+          Purpose.MAINTENANCE,
+          ChunkserverCommandsGrpc.SERVICE_NAME,
+          Purpose.CHUNKSERVER_COMMANDS,
+          VolumeHostGrpc.SERVICE_NAME,
+          Purpose.VOLUME_HOST);
 
   private static final Context.Key<ServerSession> OF_CALL = Context.key("kurve-session");
 

@@ -51,6 +51,7 @@ public final class Ids {
       case MDS -> io.kurve.protocol.v1.Role.ROLE_MDS;
       case VOLUME_HOST -> io.kurve.protocol.v1.Role.ROLE_VOLUME_HOST;
       case CLI -> io.kurve.protocol.v1.Role.ROLE_CLI;
+      case DISK_AGENT -> io.kurve.protocol.v1.Role.ROLE_DISK_AGENT;
     };
   }
 
@@ -61,6 +62,7 @@ public final class Ids {
       case ROLE_MDS -> Role.MDS;
       case ROLE_VOLUME_HOST -> Role.VOLUME_HOST;
       case ROLE_CLI -> Role.CLI;
+      case ROLE_DISK_AGENT -> Role.DISK_AGENT;
       case ROLE_UNSPECIFIED, UNRECOGNIZED -> throw new BadMessage("unknown role");
     };
   }

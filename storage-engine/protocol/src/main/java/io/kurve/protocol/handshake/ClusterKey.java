@@ -22,7 +22,6 @@ import java.util.HexFormat;
 import java.util.Set;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The secret that all processes of a cluster share: 32 random bytes, in a file as one line of hex
@@ -61,22 +60,16 @@ public final class ClusterKey {
             "chmod 600 " + file);
       }
       if (Files.size(file) > MAX_FILE_BYTES) {
-        throw notAKey(file, null);
+        throw notAKey("key file " + file);
       }
-      String text = Files.readString(file, StandardCharsets.ISO_8859_1).strip();
-      byte[] secret = HexFormat.of().parseHex(text);
-      if (secret.length != KEY_BYTES) {
-        throw notAKey(file, null);
-      }
-      return new ClusterKey(secret);
+      return parse(Files.readString(file, StandardCharsets.ISO_8859_1), "key file " + file);
     } catch (NoSuchFileException missing) {
       throw new KurveException(
           ErrorCode.NOT_FOUND,
           "key file " + file + " is not there",
           "copy it from where the cluster was made, or name another file",
           missing);
-    } catch (IllegalArgumentException notHex) {
-      throw notAKey(file, notHex);
+
     } catch (IOException unreadable) {
       throw new KurveException(
           ErrorCode.REFUSED,
@@ -92,9 +85,8 @@ public final class ClusterKey {
    * @throws KurveException ALREADY_EXISTS when there is such a file
    */
   public static ClusterKey create(Path file) {
-    byte[] secret = new byte[KEY_BYTES];
-    new SecureRandom().nextBytes(secret);
-    byte[] text = (HexFormat.of().formatHex(secret) + "\n").getBytes(StandardCharsets.US_ASCII);
+    String secret = draw();
+    byte[] text = (secret + "\n").getBytes(StandardCharsets.US_ASCII);
     Path directory = file.toAbsolutePath().getParent();
     try (FileChannel channel =
         FileChannel.open(
@@ -112,7 +104,7 @@ public final class ClusterKey {
           parent.force(true);
         }
       }
-      return new ClusterKey(secret);
+      return parse(secret, "key file " + file);
     } catch (FileAlreadyExistsException exists) {
       throw new KurveException(
           ErrorCode.ALREADY_EXISTS,
@@ -124,12 +116,30 @@ public final class ClusterKey {
     }
   }
 
-  private static KurveException notAKey(Path file, @Nullable Throwable cause) {
+  /** A new key, as its file would have it. */
+  public static String draw() {
+    byte[] secret = new byte[KEY_BYTES];
+    new SecureRandom().nextBytes(secret);
+    return HexFormat.of().formatHex(secret);
+  }
+
+  /**
+   * @param origin names it in errors
+   * @throws KurveException BAD_STORE when it is no key
+   */
+  public static ClusterKey parse(String text, String origin) {
+    String digits = text.strip();
+    if (digits.length() != 2 * KEY_BYTES || !digits.chars().allMatch(HexFormat::isHexDigit)) {
+      throw notAKey(origin);
+    }
+    return new ClusterKey(HexFormat.of().parseHex(digits));
+  }
+
+  private static KurveException notAKey(String origin) {
     return new KurveException(
         ErrorCode.BAD_STORE,
-        "key file " + file + " is not a Kurve key: it must be 64 hex digits",
-        "restore it from where the cluster was made",
-        cause);
+        origin + " is not a Kurve key: it must be 64 hex digits",
+        "restore it from where the cluster was made");
   }
 
   /** Eight hex digits by which people can compare keys; they tell nothing about the key. */

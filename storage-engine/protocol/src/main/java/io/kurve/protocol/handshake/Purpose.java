@@ -13,7 +13,7 @@ public enum Purpose {
   /** To register a store and to report on it. */
   CHUNKSERVER_REGISTRY(Role.CHUNKSERVER),
   CLUSTER_INSPECTION(Role.CLIENT, Role.CHUNKSERVER, Role.MDS, Role.VOLUME_HOST, Role.CLI),
-  /** Permits to stop servers, disks taken away. */
+  /** Permits to stop servers; disks formatted, or taken away. */
   MAINTENANCE(Role.CLI),
   /** Copysets founded, grants, purges. */
   CHUNKSERVER_COMMANDS(Role.MDS),

@@ -6,7 +6,8 @@ public enum Role {
   CHUNKSERVER("chunkserver"),
   MDS("MDS"),
   VOLUME_HOST("volume host"),
-  CLI("command line");
+  CLI("command line"),
+  DISK_AGENT("disk agent");
 
   private final String text;
 

@@ -13,14 +13,17 @@ import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService.AccessMode;
+import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
 import io.kurve.protocol.convert.ChunkserverMessages;
+import io.kurve.protocol.convert.DiskMessages;
 import io.kurve.protocol.convert.InspectionMessages;
 import io.kurve.protocol.convert.MaintenanceMessages;
 import io.kurve.protocol.convert.PlaceMessages;
 import io.kurve.protocol.convert.PolicyMessages;
+import io.kurve.protocol.convert.ProvisionMessages;
 import io.kurve.protocol.convert.VolumeMessages;
 import io.kurve.protocol.v1.AttachRequest;
 import io.kurve.protocol.v1.AttachmentIds;
@@ -34,10 +37,15 @@ import io.kurve.protocol.v1.DetachRequest;
 import io.kurve.protocol.v1.DeviceList;
 import io.kurve.protocol.v1.DiskList;
 import io.kurve.protocol.v1.DrainRequest;
+import io.kurve.protocol.v1.FileSystemRequest;
+import io.kurve.protocol.v1.FormattedRecord;
+import io.kurve.protocol.v1.FoundDiskList;
 import io.kurve.protocol.v1.Nothing;
 import io.kurve.protocol.v1.OpenVolumeRequest;
 import io.kurve.protocol.v1.PermitStopRequest;
 import io.kurve.protocol.v1.PlacementsRequest;
+import io.kurve.protocol.v1.ProvisionedList;
+import io.kurve.protocol.v1.PublishRequest;
 import io.kurve.protocol.v1.PurgeReplicaRequest;
 import io.kurve.protocol.v1.PurgeVolumeRequest;
 import io.kurve.protocol.v1.RecoverCopysetsRequest;
@@ -45,10 +53,12 @@ import io.kurve.protocol.v1.RecoverRequest;
 import io.kurve.protocol.v1.RemoveDiskRequest;
 import io.kurve.protocol.v1.RenewRequest;
 import io.kurve.protocol.v1.ResizeVolumeRequest;
+import io.kurve.protocol.v1.RoomReply;
 import io.kurve.protocol.v1.SegmentRequest;
 import io.kurve.protocol.v1.ServerName;
 import io.kurve.protocol.v1.SucceedRequest;
 import io.kurve.protocol.v1.UndeleteVolumeRequest;
+import io.kurve.protocol.v1.UnpublishRequest;
 import io.kurve.protocol.v1.VolumeList;
 import io.kurve.protocol.v1.VolumeName;
 import io.kurve.protocol.v1.VolumeRef;
@@ -84,7 +94,45 @@ class ControlGoldenTest {
     Map<String, MessageLite> all = new LinkedHashMap<>();
     addVolumes(all);
     addChunkservers(all);
+    addProvisioning(all);
     return all;
+  }
+
+  private static void addProvisioning(Map<String, MessageLite> all) {
+    all.put(
+        "provision",
+        ProvisionMessages.provision(
+            "r-1", new NewVolume("demo", 1 << 30, 4096, true), Optional.of(Duration.ZERO)));
+    all.put(
+        "provisioned-list",
+        ProvisionedList.newBuilder()
+            .addVolumes(ProvisionMessages.provisioned(Samples.PROVISIONED))
+            .build());
+    all.put("room", RoomReply.newBuilder().setBytes(1 << 30).build());
+    all.put(
+        "publish",
+        PublishRequest.newBuilder()
+            .setVolumeId(21)
+            .setEpoch(2)
+            .setHost("node-a")
+            .setAccess(ProvisionMessages.access(new Access(false, true)))
+            .setHostLimit(50)
+            .build());
+    all.put(
+        "unpublish",
+        UnpublishRequest.newBuilder().setVolumeId(21).setEpoch(3).setHost("node-a").build());
+    all.put(
+        "file-system",
+        FileSystemRequest.newBuilder()
+            .setVolumeId(21)
+            .setAttachmentId(31)
+            .setFileSystem(FormattedRecord.newBuilder().setFileSystem("xfs").setUuid("0-1"))
+            .setWhole(true)
+            .build());
+    all.put(
+        "found-disks",
+        FoundDiskList.newBuilder().addDisks(DiskMessages.disk(Samples.FOUND_DISK)).build());
+    all.put("disk-order", DiskMessages.order("S1", Samples.REPLICA.store(), true));
   }
 
   private static void addVolumes(Map<String, MessageLite> all) {

@@ -4,21 +4,30 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.Metadata;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreGeneration;
+import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.metadata.ClusterInspection;
+import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
+import io.kurve.core.metadata.ClusterInspection.DiskInfo;
+import io.kurve.core.metadata.ClusterInspection.Leader;
 import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.CopysetPlacement;
+import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetadataService.AccessMode;
+import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.TakeOver;
+import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
@@ -115,6 +124,60 @@ class ControlPlaneTest {
 
   private List<Object> last() {
     return fake.asked.getLast();
+  }
+
+  @Test
+  void publicationsGoThereAndBack() throws Exception {
+    Provisioning mds = client(identity(Role.CLI), mds()).provisioning();
+    VolumeAdmin.NewVolume wanted = new VolumeAdmin.NewVolume("demo", 4L << 30, 4096, true);
+    for (Optional<Duration> retention :
+        List.of(Optional.of(Duration.ZERO), Optional.<Duration>empty())) {
+      assertThat(get(mds.provision("r-1", wanted, retention))).isEqualTo(Samples.VOLUME);
+      assertThat(last()).containsExactly("r-1", wanted, retention);
+    }
+    assertThat(get(mds.provisioned(Samples.VOLUME_ID))).isEqualTo(Samples.PROVISIONED);
+    assertThat(get(mds.allProvisioned())).containsExactly(Samples.PROVISIONED);
+    assertThat(get(mds.room())).isEqualTo(5L << 30);
+    Access access = new Access(false, true);
+    assertThat(get(mds.publish(Samples.VOLUME_ID, 2, "a", access, 9)))
+        .isEqualTo(Samples.PUBLICATION);
+    assertThat(last()).containsExactly(Samples.VOLUME_ID, 2L, "a", access, 9);
+    for (Optional<String> host : List.of(Optional.of("a"), Optional.<String>empty())) {
+      get(mds.unpublish(Samples.VOLUME_ID, 3, host));
+      assertThat(last()).containsExactly(Samples.VOLUME_ID, 3L, host);
+    }
+    Volume.Formatted xfs = new Volume.Formatted("xfs", "0-1");
+    get(mds.recordFileSystem(Samples.VOLUME_ID, Samples.ATTACHMENT_ID, xfs, true));
+    assertThat(last()).containsExactly(Samples.VOLUME_ID, Samples.ATTACHMENT_ID, xfs, true);
+  }
+
+  @Test
+  void aDiskAgentObeysWhoHasTheKeyAndNobodyElse() throws Exception {
+    HostAndPort address =
+        opened(
+                ControlServer.start(
+                    ANY_PORT, identity(Role.DISK_AGENT), new DiskAgentServices(fake.new Agent())))
+            .address();
+    DiskAgent agent =
+        opened(new DiskAgentClient(address, identity(Role.CLI), Duration.ofSeconds(20)));
+    StoreId store = Samples.REPLICA.store();
+    assertThat(get(agent.disks())).containsExactly(Samples.FOUND_DISK);
+    get(agent.format("S1", store, true));
+    assertThat(last()).containsExactly("S1", store, true);
+    get(agent.wipe("S1", store));
+    assertThat(last()).containsExactly("S1", store);
+
+    ClusterContact other =
+        ClusterContact.parse(
+            new ClusterContact(Samples.CLUSTER, ClusterKey.draw(), List.of(address)).toText(),
+            "a test");
+    DiskAgent stranger =
+        opened(
+            new DiskAgentClient(
+                other.mds().getFirst(), other.identity(Role.CLI), Duration.ofSeconds(20)));
+    assertThat(failure(stranger.format("S1", store, true)).code()).isEqualTo(ErrorCode.REFUSED);
+    assertThat(last()).containsExactly("S1", store);
+    assertThat(other.toString()).doesNotContain(other.key());
   }
 
   @Test
@@ -464,7 +527,8 @@ class ControlPlaneTest {
             fake.new Registry(),
             inspection,
             fake.new Recovery(),
-            fake.new Servers());
+            fake.new Servers(),
+            fake.new Orchestrated());
     return opened(ControlServer.start(ANY_PORT, identity(Role.MDS), services)).address();
   }
 

@@ -7,23 +7,47 @@ import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
+import io.kurve.core.id.StoreId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ChunkserverCommands;
+import io.kurve.core.metadata.ChunkserverCommands.Authority;
+import io.kurve.core.metadata.ChunkserverCommands.Grant;
 import io.kurve.core.metadata.ChunkserverRegistry;
+import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
+import io.kurve.core.metadata.ChunkserverRegistry.Newcomer;
+import io.kurve.core.metadata.ChunkserverRegistry.Registration;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ClusterInspection;
+import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
+import io.kurve.core.metadata.ClusterInspection.DiskInfo;
+import io.kurve.core.metadata.ClusterInspection.Leader;
 import io.kurve.core.metadata.ClusterRecovery;
+import io.kurve.core.metadata.ClusterRecovery.Losses;
+import io.kurve.core.metadata.ClusterRecovery.Progress;
 import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.metadata.CopysetPlacement;
+import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.Maintenance;
+import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.MetadataService.Opened;
+import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Provisioning.Access;
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
+import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHostService;
+import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.protocol.v1.AccessMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -293,7 +317,8 @@ final class FakeControl {
         new Registry(),
         new Inspection(),
         new Recovery(),
-        new Servers());
+        new Servers(),
+        new Orchestrated());
   }
 
   final class Recovery implements ClusterRecovery {
@@ -305,6 +330,63 @@ final class FakeControl {
     @Override
     public CompletionStage<Losses> recoverCopysets(Set<CopysetId> copysets, boolean confirmed) {
       return answer(Samples.LOSSES, copysets, confirmed);
+    }
+  }
+
+  final class Orchestrated implements Provisioning {
+    @Override
+    public CompletionStage<Volume> provision(
+        String requestId, VolumeAdmin.NewVolume volume, Optional<Duration> retention) {
+      return answer(Samples.VOLUME, requestId, volume, retention);
+    }
+
+    @Override
+    public CompletionStage<Provisioned> provisioned(VolumeId volume) {
+      return answer(Samples.PROVISIONED, volume);
+    }
+
+    @Override
+    public CompletionStage<List<Provisioned>> allProvisioned() {
+      return answer(List.of(Samples.PROVISIONED));
+    }
+
+    @Override
+    public CompletionStage<Long> room() {
+      return answer(5L << 30);
+    }
+
+    @Override
+    public CompletionStage<Publication> publish(
+        VolumeId volume, long epoch, String host, Access access, int hostLimit) {
+      return answer(Samples.PUBLICATION, volume, epoch, host, access, hostLimit);
+    }
+
+    @Override
+    public CompletionStage<Void> unpublish(VolumeId volume, long epoch, Optional<String> host) {
+      return done(volume, epoch, host);
+    }
+
+    @Override
+    public CompletionStage<Void> recordFileSystem(
+        VolumeId volume, AttachmentId attachment, Volume.Formatted fileSystem, boolean whole) {
+      return done(volume, attachment, fileSystem, whole);
+    }
+  }
+
+  final class Agent implements DiskAgent {
+    @Override
+    public CompletionStage<List<FoundDisk>> disks() {
+      return answer(List.of(Samples.FOUND_DISK));
+    }
+
+    @Override
+    public CompletionStage<Void> format(String identity, StoreId store, boolean overwrite) {
+      return done(identity, store, overwrite);
+    }
+
+    @Override
+    public CompletionStage<Void> wipe(String identity, StoreId store) {
+      return done(identity, store);
     }
   }
 }

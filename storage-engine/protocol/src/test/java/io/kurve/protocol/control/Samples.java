@@ -32,9 +32,16 @@ import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.metadata.CopysetPlacement;
+import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.DiskAgent.Obstacle;
+import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService.Opened;
+import io.kurve.core.metadata.Provisioning.Access;
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.Volume;
@@ -239,4 +246,16 @@ final class Samples {
                 COPYSET, true, 5, 100, 99, MEMBERSHIP, List.of(OTHER), 2, true, caughtUp, end)),
         List.of(new ChunkserverReport.OutOfService(COPYSET, "its log is damaged", false)));
   }
+
+  static final Publication PUBLICATION = new Publication(3, "node-a", new Access(true, false));
+  static final Provisioned PROVISIONED =
+      new Provisioned(USE, Optional.of(Duration.ofHours(2)), true, 4, List.of(PUBLICATION));
+  static final FoundDisk FOUND_DISK =
+      new FoundDisk(
+          new DiskAgent.Names("/dev/sdb", "S1", "naa.5", List.of("ata-S1"), false),
+          8L << 30,
+          "Model",
+          true,
+          Optional.of(new Obstacle(ObstacleKind.LVM, "it holds LVM")),
+          Optional.of(REPLICA.store()));
 }

@@ -1,0 +1,171 @@
+# Generated from io.kurve.operator.api: change it there.
+---
+apiVersion: "apiextensions.k8s.io/v1"
+kind: "CustomResourceDefinition"
+metadata:
+  name: "kurvepools.kurve.io"
+spec:
+  group: "kurve.io"
+  names:
+    kind: "KurvePool"
+    categories:
+    - "kurve"
+    plural: "kurvepools"
+    shortNames:
+    - "kvp"
+    singular: "kurvepool"
+  scope: "Cluster"
+  versions:
+  - additionalPrinterColumns:
+    - jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
+      name: "Ready"
+      priority: 0
+      type: "string"
+    - jsonPath: ".spec.replicas"
+      name: "Replicas"
+      priority: 0
+      type: "integer"
+    - jsonPath: ".spec.failureDomainLabel"
+      name: "Domain"
+      priority: 0
+      type: "string"
+    - jsonPath: ".status.capacity"
+      name: "Capacity"
+      priority: 0
+      type: "string"
+    - jsonPath: ".status.free"
+      name: "Free"
+      priority: 0
+      type: "string"
+    name: "v1alpha1"
+    schema:
+      openAPIV3Schema:
+        properties:
+          spec:
+            properties:
+              cluster:
+                type: "string"
+              deviceClass:
+                default: "Any"
+                enum:
+                - "Any"
+                - "Hdd"
+                - "Ssd"
+                type: "string"
+              failureDomainLabel:
+                default: "kubernetes.io/hostname"
+                type: "string"
+              replicas:
+                default: 3
+                maximum: 7.0
+                minimum: 1.0
+                type: "integer"
+              volumeDefaults:
+                default:
+                  retention: "24h"
+                  overcommitPercent: 100
+                properties:
+                  overcommitPercent:
+                    default: 100
+                    description: "What the sizes of all volumes may come to, of what\
+                      \ the pool holds."
+                    maximum: 10000.0
+                    minimum: 10.0
+                    type: "integer"
+                  retention:
+                    default: "24h"
+                    description: "How long a deleted volume can be had back, unless\
+                      \ its StorageClass says."
+                    pattern: "^(0|[0-9]{1,4}(s|m|h)|[0-9]{1,3}d)$"
+                    type: "string"
+                type: "object"
+            required:
+            - "cluster"
+            type: "object"
+            x-kubernetes-validations:
+            - message: "of a pool only volumeDefaults can be changed"
+              rule: "self.cluster == oldSelf.cluster && self.replicas == oldSelf.replicas\
+                \ && self.failureDomainLabel == oldSelf.failureDomainLabel && self.deviceClass\
+                \ == oldSelf.deviceClass"
+          status:
+            properties:
+              capacity:
+                type: "string"
+              conditions:
+                items:
+                  properties:
+                    lastTransitionTime:
+                      type: "string"
+                    message:
+                      description: "What is the matter, and the next step."
+                      type: "string"
+                    observedGeneration:
+                      type: "integer"
+                    reason:
+                      enum:
+                      - "AsWanted"
+                      - "ClusterNotReady"
+                      - "Degraded"
+                      - "DiskFailed"
+                      - "DiskMissing"
+                      - "DiskOffline"
+                      - "DuplicateIdentity"
+                      - "EtcdDegraded"
+                      - "EtcdStarting"
+                      - "FileSystem"
+                      - "ForeignSignature"
+                      - "Formatting"
+                      - "GrowthWaits"
+                      - "HostSilent"
+                      - "Joining"
+                      - "Lvm"
+                      - "MdsUnreachable"
+                      - "MetastoreLost"
+                      - "Mounted"
+                      - "NoFailureDomain"
+                      - "NoStableName"
+                      - "NotSelected"
+                      - "OnePoolOnly"
+                      - "PartitionTable"
+                      - "PodNotReady"
+                      - "ReadOnly"
+                      - "Refused"
+                      - "RollWaits"
+                      - "Rolling"
+                      - "SecretLost"
+                      - "Stalled"
+                      - "Stopping"
+                      - "TooFewNodes"
+                      - "TooSmall"
+                      - "Unreadable"
+                      - "VolumeGone"
+                      - "VolumeHostsStarting"
+                      - "VolumesBound"
+                      - "WaitingForDisks"
+                      - "Wiping"
+                      - "WrongContent"
+                      type: "string"
+                    status:
+                      pattern: "^(True|False|Unknown)$"
+                      type: "string"
+                    type:
+                      type: "string"
+                  required:
+                  - "reason"
+                  - "status"
+                  - "type"
+                  type: "object"
+                type: "array"
+                x-kubernetes-list-type: "map"
+                x-kubernetes-list-map-keys:
+                - "type"
+              free:
+                type: "string"
+            type: "object"
+        type: "object"
+        required:
+        - "spec"
+    served: true
+    storage: true
+    subresources:
+      status: {}

@@ -1,0 +1,78 @@
+apiVersion: storage.k8s.io/v1
+kind: CSIDriver
+metadata: {name: csi.kurve.io}
+spec:
+  attachRequired: true
+  podInfoOnMount: false
+  fsGroupPolicy: File
+  volumeLifecycleModes: [Persistent]
+---
+{{ include "kurve.account" (dict "name" "kurve-csi-controller" "namespace" .Release.Namespace) }}
+---
+# All of it is for the side-cars: the driver itself never calls Kubernetes.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: kurve-csi-controller}
+rules:
+  - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, watch, create, patch, delete]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, update]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims/status], verbs: [patch]}
+  - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}
+  - {apiGroups: [""], resources: [events], verbs: [create, patch]}
+  - {apiGroups: [storage.k8s.io], resources: [storageclasses, csinodes, volumeattributesclasses], verbs: [get, list, watch]}
+  - {apiGroups: [storage.k8s.io], resources: [volumeattachments], verbs: [get, list, watch, patch]}
+  - {apiGroups: [storage.k8s.io], resources: [volumeattachments/status], verbs: [patch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: kurve-csi-controller, namespace: {{ .Release.Namespace }}}
+rules:
+  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, update]}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: kurve-csi-controller, namespace: {{ .Release.Namespace }}}
+spec:
+  replicas: {{ .Values.csi.controller.replicas }}
+  selector:
+    matchLabels: {{ include "kurve.labels" "csi-controller" }}
+  template:
+    metadata:
+      labels: {{ include "kurve.labels" "csi-controller" }}
+    spec:
+      serviceAccountName: kurve-csi-controller
+      {{- include "kurve.restrictedPod" . | nindent 6 }}
+      {{- include "kurve.apart" "csi-controller" | nindent 6 }}
+      containers:
+        - name: kurve
+          image: {{ .Values.image | quote }}
+          args:
+            - csi
+            - --socket
+            - /csi/csi.sock
+            - --clusters
+            - /etc/kurve/clusters
+            - --volumes-per-node
+            - {{ .Values.csi.volumesPerNode | quote }}
+            - --metrics
+            - 0.0.0.0:7440
+          resources: {{ toJson .Values.csi.controller.resources }}
+          volumeMounts:
+            - {name: socket, mountPath: /csi}
+            - {name: clusters, mountPath: /etc/kurve/clusters, readOnly: true}
+            - {name: scratch, mountPath: /tmp}
+          {{- include "kurve.restrictedContainer" . | nindent 10 }}
+          {{- include "kurve.probes" . | nindent 10 }}
+        {{- $own := dict "provisioner" "--retry-interval-max=30s" "attacher" "--retry-interval-max=15s" "resizer" "--handle-volume-inuse-error=false" }}
+        {{- range $name, $argument := $own }}
+        - name: {{ $name }}
+          image: {{ list $.Values.csi.sidecars.registry (get $.Values.csi.sidecars $name) | compact | join "/" | quote }}
+          command: [/csi-{{ $name }}, --csi-address=/csi/csi.sock, --leader-election, --timeout=60s, {{ $argument }}]
+          resources:
+            requests: {cpu: 10m, memory: 32Mi}
+          volumeMounts: [{name: socket, mountPath: /csi}]
+          {{- include "kurve.restrictedContainer" $ | nindent 10 }}
+        {{- end }}
+      volumes:
+        - {name: socket, emptyDir: {}}
+        {{- include "kurve.driverVolumes" . | nindent 8 }}

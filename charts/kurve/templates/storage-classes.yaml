@@ -1,0 +1,22 @@
+{{- if .Values.storageClasses.create }}
+{{- range $kind := list "ext4" "xfs" "block" }}
+---
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: kurve-{{ $kind }}
+  {{- if eq $.Values.storageClasses.default (print "kurve-" $kind) }}
+  annotations: {storageclass.kubernetes.io/is-default-class: "true"}
+  {{- end }}
+provisioner: csi.kurve.io
+volumeBindingMode: Immediate
+allowVolumeExpansion: true
+reclaimPolicy: {{ $.Values.storageClasses.reclaimPolicy }}
+parameters:
+  # Of kurve-block for a claim that does not say volumeMode Block.
+  csi.storage.k8s.io/fstype: {{ eq $kind "xfs" | ternary "xfs" "ext4" }}
+  {{- range $name, $value := $.Values.storageClasses.parameters }}
+  {{ $name }}: {{ $value | quote }}
+  {{- end }}
+{{- end }}
+{{- end }}

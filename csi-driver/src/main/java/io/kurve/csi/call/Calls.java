@@ -1,0 +1,68 @@
+package io.kurve.csi.call;
+
+import io.grpc.Context;
+import io.grpc.Deadline;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.kurve.core.failure.KurveException;
+import io.kurve.csi.v1.CallFeatures;
+import java.io.IOException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** From what a method returns or throws to the answer of a call. */
+public final class Calls {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Calls.class);
+
+  private Calls() {}
+
+  /** What may wait for the machine. */
+  public interface Work<T> {
+    T run() throws IOException, InterruptedException;
+  }
+
+  /** This is the top of a call: what is refused is logged here. */
+  public static <T> void answer(StreamObserver<T> out, Work<T> work) {
+    CsiException refusal;
+    try {
+      out.onNext(work.run());
+      out.onCompleted();
+      return;
+    } catch (CsiException e) {
+      refusal = e;
+    } catch (KurveException e) {
+      refusal = CsiException.of(e);
+    } catch (IOException e) {
+      refusal = new CsiException(Status.Code.INTERNAL, e.toString(), "see dmesg on the node");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      refusal = new CsiException(Status.Code.UNAVAILABLE, "the driver stops", "ask again");
+    }
+    LOG.info("{}: {}", refusal.code(), refusal.getMessage());
+    out.onError(refusal.code().toStatus().withDescription(refusal.getMessage()).asException());
+  }
+
+  /**
+   * Between reading and changing: a call whose caller has given up may be older than what it has
+   * read.
+   */
+  public static void requireAwaited(String volume) {
+    Deadline deadline = Context.current().getDeadline();
+    if (Context.current().isCancelled() || (deadline != null && deadline.isExpired())) {
+      throw new CsiException(
+          Status.Code.DEADLINE_EXCEEDED,
+          "nobody waits for this call on volume " + volume,
+          "ask again");
+    }
+  }
+
+  /** The specification's numbers of the calls that a service has. */
+  public static CallFeatures features(int... numbers) {
+    CallFeatures.Builder all = CallFeatures.newBuilder();
+    for (int number : numbers) {
+      all.addFeaturesBuilder().getCallBuilder().setNumber(number);
+    }
+    return all.build();
+  }
+}

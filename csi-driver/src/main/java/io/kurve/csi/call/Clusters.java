@@ -1,0 +1,47 @@
+package io.kurve.csi.call;
+
+import io.grpc.Status;
+import io.kurve.core.metadata.VolumeHandle;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/** The clusters that the driver serves; they come and go while it runs. */
+public interface Clusters {
+
+  /** By id. */
+  List<Cluster> all() throws IOException;
+
+  /** One that is not known may only be not known yet: its volumes are not said to be gone. */
+  default Cluster of(VolumeHandle handle) throws IOException {
+    return all().stream()
+        .filter(cluster -> cluster.id().equals(handle.cluster()))
+        .findFirst()
+        .orElseThrow(() ->
+            new CsiException(
+                Status.Code.UNAVAILABLE,
+                "volume " + handle + " is of a cluster that the driver does not know",
+                "see `kubectl get kurveclusters -o wide`; a new one is known within a minute"));
+  }
+
+  /**
+   * @param name empty: the only one
+   */
+  default Cluster named(Optional<String> name) throws IOException {
+    List<Cluster> meant =
+        all().stream().filter(cluster -> name.map(cluster.name()::equals).orElse(true)).toList();
+    if (meant.isEmpty()) {
+      throw new CsiException(
+          Status.Code.UNAVAILABLE,
+          "there is no KurveCluster" + name.map(text -> " " + text).orElse(""),
+          "apply one; a new one is known within a minute");
+    }
+    if (meant.size() > 1) {
+      throw new CsiException(
+          Status.Code.INVALID_ARGUMENT,
+          "there are several KurveClusters: " + meant.stream().map(Cluster::name).toList(),
+          "name one in the StorageClass, with the parameter cluster");
+    }
+    return meant.getFirst();
+  }
+}

@@ -1,0 +1,88 @@
+package io.kurve.csi.call;
+
+import io.grpc.Status;
+import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.unit.TimeSpan;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * What a StorageClass says. Those that count later travel in the volume's context.
+ *
+ * @param cluster name of a KurveCluster; empty: the only one
+ * @param retention empty: the pool's
+ */
+public record Parameters(
+    Optional<String> cluster,
+    Optional<Duration> retention,
+    boolean allowSharedBlock,
+    String mkfsOptions) {
+
+  private static final String CLUSTER = "cluster";
+  private static final String RETENTION = "retention";
+  private static final String ALLOW_SHARED_BLOCK = "allowSharedBlock";
+  private static final String MKFS_OPTIONS = "mkfsOptions";
+  private static final List<String> KNOWN =
+      List.of(CLUSTER, RETENTION, ALLOW_SHARED_BLOCK, MKFS_OPTIONS);
+
+  /**
+   * @throws CsiException INVALID_ARGUMENT, also for a typo
+   */
+  public static Parameters of(Map<String, String> given) {
+    for (String name : new TreeSet<>(given.keySet())) {
+      // With a slash they are Kubernetes' own.
+      if (!KNOWN.contains(name) && !name.contains("/")) {
+        throw invalid("there is no parameter " + name, "there are " + String.join(", ", KNOWN));
+      }
+    }
+    String shared = given.getOrDefault(ALLOW_SHARED_BLOCK, "false");
+    if (!List.of("true", "false").contains(shared)) {
+      throw invalid(ALLOW_SHARED_BLOCK + " is '" + shared + "'", "say \"true\" or \"false\"");
+    }
+    return new Parameters(
+        Optional.ofNullable(given.get(CLUSTER)),
+        Optional.ofNullable(given.get(RETENTION)).map(Parameters::retention),
+        shared.equals("true"),
+        given.getOrDefault(MKFS_OPTIONS, "").strip());
+  }
+
+  private static Duration retention(String text) {
+    try {
+      Duration retention = TimeSpan.parse(text);
+      VolumePolicy.checkRetention(retention);
+      return retention;
+    } catch (IllegalArgumentException e) {
+      throw invalid(RETENTION + ": " + e.getMessage(), "say 24h, 30m or 0");
+    }
+  }
+
+  public Map<String, String> volumeContext() {
+    Map<String, String> context = new TreeMap<>();
+    if (allowSharedBlock) {
+      context.put(ALLOW_SHARED_BLOCK, "true");
+    }
+    if (!mkfsOptions.isEmpty()) {
+      context.put(MKFS_OPTIONS, mkfsOptions);
+    }
+    return context;
+  }
+
+  /**
+   * @throws CsiException INVALID_ARGUMENT when it is to be written by several and may not
+   */
+  public void allow(Use use) {
+    if (use.manyWriters() && !allowSharedBlock) {
+      throw invalid(
+          "ReadWriteMany is not allowed: nodes that don't know of each other overwrite each other",
+          "if the application takes turns by itself, set " + ALLOW_SHARED_BLOCK + ": \"true\"");
+    }
+  }
+
+  private static CsiException invalid(String text, String cure) {
+    return new CsiException(Status.Code.INVALID_ARGUMENT, "StorageClass: " + text, cure);
+  }
+}

@@ -1,0 +1,78 @@
+package io.kurve.csi.call;
+
+import io.grpc.Status;
+import io.kurve.csi.v1.Capability;
+import io.kurve.csi.v1.Mode;
+import java.util.List;
+
+/**
+ * How a volume is to be used: a capability that this driver can serve.
+ *
+ * @param fileSystem empty for a raw device, and for "whichever it has"
+ */
+public record Use(boolean block, String fileSystem, List<String> mountOptions, Mode mode) {
+
+  public static final String EXT4 = "ext4";
+  public static final String XFS = "xfs";
+
+  public Use {
+    mountOptions = List.copyOf(mountOptions);
+  }
+
+  /**
+   * @throws CsiException INVALID_ARGUMENT
+   */
+  public static Use of(Capability capability) {
+    CsiException.require(capability.hasBlock() || capability.hasFileSystem(), "volume capability");
+    Use use =
+        new Use(
+            capability.hasBlock(),
+            capability.getFileSystem().getType(),
+            capability.getFileSystem().getMountOptionsList(),
+            capability.getSharing().getMode());
+    if (!List.of("", EXT4, XFS).contains(use.fileSystem)) {
+      throw invalid("there is no file system " + use.fileSystem + " on Kurve", "use ext4 or xfs");
+    }
+    return switch (use.mode) {
+      case MODE_UNKNOWN, UNRECOGNIZED, MULTI_NODE_SINGLE_WRITER ->
+          throw invalid(
+              "the access mode " + use.mode + " is not served",
+              "use ReadWriteOnce, ReadWriteOncePod, ReadOnlyMany or ReadWriteMany");
+      case MULTI_NODE_MULTI_WRITER -> {
+        if (!use.block) {
+          throw invalid(
+              "ext4 and xfs are destroyed when several nodes write to them (ReadWriteMany)",
+              "use ReadWriteOnce, or volumeMode Block");
+        }
+        yield use;
+      }
+      case SINGLE_NODE_WRITER,
+          SINGLE_NODE_READER_ONLY,
+          SINGLE_NODE_SINGLE_WRITER,
+          SINGLE_NODE_MULTI_WRITER,
+          MULTI_NODE_READER_ONLY ->
+          use;
+    };
+  }
+
+  public boolean manyNodes() {
+    return mode == Mode.MULTI_NODE_READER_ONLY || manyWriters();
+  }
+
+  public boolean manyWriters() {
+    return mode == Mode.MULTI_NODE_MULTI_WRITER;
+  }
+
+  /** Whether several pods of one node may have it. */
+  public boolean manyPods() {
+    return manyNodes() || mode == Mode.SINGLE_NODE_MULTI_WRITER;
+  }
+
+  public boolean readsOnly() {
+    return mode == Mode.MULTI_NODE_READER_ONLY || mode == Mode.SINGLE_NODE_READER_ONLY;
+  }
+
+  private static CsiException invalid(String text, String cure) {
+    return new CsiException(Status.Code.INVALID_ARGUMENT, text, cure);
+  }
+}

@@ -1,0 +1,356 @@
+package io.kurve.csi.controller;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Provisioning.Access;
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.Provisioning.Publication;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.csi.call.Calls;
+import io.kurve.csi.call.Cluster;
+import io.kurve.csi.call.Clusters;
+import io.kurve.csi.call.CsiException;
+import io.kurve.csi.call.Driver;
+import io.kurve.csi.call.InFlight;
+import io.kurve.csi.call.Parameters;
+import io.kurve.csi.call.Use;
+import io.kurve.csi.v1.CallFeatures;
+import io.kurve.csi.v1.Capability;
+import io.kurve.csi.v1.ControllerGrpc;
+import io.kurve.csi.v1.Count;
+import io.kurve.csi.v1.Creation;
+import io.kurve.csi.v1.Empty;
+import io.kurve.csi.v1.Expanded;
+import io.kurve.csi.v1.Expansion;
+import io.kurve.csi.v1.OneVolume;
+import io.kurve.csi.v1.Page;
+import io.kurve.csi.v1.PageWanted;
+import io.kurve.csi.v1.Published;
+import io.kurve.csi.v1.Publishing;
+import io.kurve.csi.v1.Room;
+import io.kurve.csi.v1.RoomWanted;
+import io.kurve.csi.v1.SizeRange;
+import io.kurve.csi.v1.Unpublishing;
+import io.kurve.csi.v1.Validation;
+import io.kurve.csi.v1.Verdict;
+import io.kurve.csi.v1.VolumeEntry;
+import io.kurve.csi.v1.VolumeFacts;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The controller's calls. None has more than one step that changes anything (rule 34). */
+public final class ControllerService extends ControllerGrpc.ControllerImplBase {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ControllerService.class);
+
+  private static final int CREATE_DELETE_VOLUME = 1;
+  private static final int PUBLISH_UNPUBLISH_VOLUME = 2;
+  private static final int LIST_VOLUMES = 3;
+  private static final int GET_CAPACITY = 4;
+  private static final int PUBLISH_READONLY = 8;
+  private static final int EXPAND_VOLUME = 9;
+  private static final int LIST_VOLUMES_PUBLISHED_NODES = 10;
+  private static final int GET_VOLUME = 12;
+  private static final int SINGLE_NODE_MULTI_WRITER = 13;
+
+  private final Clusters clusters;
+  private final int volumesPerNode;
+  private final InFlight inFlight = new InFlight();
+
+  public ControllerService(Clusters clusters, int volumesPerNode) {
+    this.clusters = clusters;
+    this.volumesPerNode = volumesPerNode;
+  }
+
+  @Override
+  public void controllerGetCapabilities(Empty request, StreamObserver<CallFeatures> out) {
+    Calls.answer(
+        out,
+        () ->
+            Calls.features(
+                CREATE_DELETE_VOLUME,
+                PUBLISH_UNPUBLISH_VOLUME,
+                LIST_VOLUMES,
+                GET_CAPACITY,
+                PUBLISH_READONLY,
+                EXPAND_VOLUME,
+                LIST_VOLUMES_PUBLISHED_NODES,
+                GET_VOLUME,
+                SINGLE_NODE_MULTI_WRITER));
+  }
+
+  @Override
+  public void createVolume(Creation request, StreamObserver<VolumeEntry> out) {
+    Calls.answer(
+        out,
+        () -> {
+          CsiException.require(!request.getName().isEmpty(), "name");
+          VolumeFacts volume =
+              inFlight.alone(request.getName(), () -> Creations.create(clusters, request));
+          LOG.info("{} is volume {}", request.getName(), volume.getHandle());
+          return VolumeEntry.newBuilder().setVolume(volume).build();
+        });
+  }
+
+  @Override
+  public void deleteVolume(OneVolume request, StreamObserver<Empty> out) {
+    Calls.answer(
+        out,
+        () ->
+            unlessGone(
+                request.getHandle(),
+                (cluster, volume) -> {
+                  Stages.await(cluster.volumes().delete(volume.volume().id(), Optional.empty()));
+                  LOG.info("volume {} is deleted", volume.volume().name());
+                }));
+  }
+
+  @Override
+  public void controllerPublishVolume(Publishing request, StreamObserver<Published> out) {
+    Calls.answer(
+        out,
+        () -> {
+          CsiException.require(!request.getNode().isEmpty(), "node id");
+          Use use = Use.of(request.getCapability());
+          VolumeHandle handle = Driver.handle(request.getHandle());
+          Parameters.of(request.getVolumeContextMap()).allow(use);
+          String host =
+              Driver.hostOf(request.getNode()).orElseThrow(() -> noNode(request.getNode()));
+          Access access = new Access(request.getReadOnly() || use.readsOnly(), use.manyNodes());
+          // By node: a volume that is shared is published to many at once.
+          return inFlight.alone(handle + " on " + host, () -> publish(handle, host, access));
+        });
+  }
+
+  private Published publish(VolumeHandle handle, String host, Access access) throws IOException {
+    Provisioning mds = clusters.of(handle).provisioning();
+    Provisioned volume = read(mds, handle);
+    Publication publication =
+        orAborted(
+            mds.publish(handle.volume(), volume.epoch(), host, access, volumesPerNode),
+            Set.of(ErrorCode.REFUSED, ErrorCode.IN_USE));
+    LOG.info("volume {} is published to {}", volume.volume().name(), host);
+    return Published.newBuilder()
+        .putContext(Driver.PUBLICATION, Long.toString(publication.id()))
+        .build();
+  }
+
+  @Override
+  public void controllerUnpublishVolume(Unpublishing request, StreamObserver<Empty> out) {
+    Calls.answer(
+        out,
+        () -> {
+          CsiException.require(!request.getHandle().isEmpty(), "volume id");
+          Optional<String> host = Driver.hostOf(request.getNode());
+          if (host.isEmpty() && !request.getNode().isEmpty()) {
+            return Empty.getDefaultInstance(); // nothing is published to what is no node of ours
+          }
+          return unlessGone(
+              request.getHandle(),
+              host.map(name -> " on " + name).orElse(""),
+              (cluster, volume) -> {
+                orAborted(
+                    cluster.provisioning().unpublish(volume.volume().id(), volume.epoch(), host),
+                    Set.of(ErrorCode.REFUSED, ErrorCode.UNAVAILABLE));
+                LOG.info("volume {} is taken from {}", volume.volume().name(), host.orElse("all"));
+              });
+        });
+  }
+
+  @Override
+  public void validateVolumeCapabilities(Validation request, StreamObserver<Verdict> out) {
+    Calls.answer(
+        out,
+        () -> {
+          CsiException.require(request.getCapabilitiesCount() > 0, "volume capability");
+          VolumeHandle handle = Driver.handle(request.getHandle());
+          return verdict(read(clusters.of(handle).provisioning(), handle).volume(), request);
+        });
+  }
+
+  private static Verdict verdict(Volume volume, Validation request) {
+    Verdict.Builder verdict = Verdict.newBuilder();
+    try {
+      for (Capability capability : request.getCapabilitiesList()) {
+        Use use = Use.of(capability);
+        Parameters.of(request.getVolumeContextMap()).allow(use);
+        if (use.manyNodes() && !volume.shared()) {
+          return verdict.setText("volume " + volume.name() + " was not made to be shared").build();
+        }
+        String has = volume.formatted().map(Volume.Formatted::fileSystem).orElse(use.fileSystem());
+        if (!use.fileSystem().isEmpty() && !use.fileSystem().equals(has)) {
+          return verdict.setText("volume " + volume.name() + " has " + has).build();
+        }
+      }
+    } catch (CsiException notServed) {
+      return verdict.setText(String.valueOf(notServed.getMessage())).build();
+    }
+    verdict
+        .getConfirmedBuilder()
+        .putAllVolumeContext(request.getVolumeContextMap())
+        .addAllCapabilities(request.getCapabilitiesList());
+    return verdict.build();
+  }
+
+  @Override
+  public void listVolumes(PageWanted request, StreamObserver<Page> out) {
+    Calls.answer(out, () -> page(request));
+  }
+
+  /** A token is the handle after which it goes on: volumes that come and go shift nothing. */
+  private Page page(PageWanted request) throws IOException {
+    if (!request.getToken().isEmpty() && VolumeHandle.parse(request.getToken()).isEmpty()) {
+      throw new CsiException(
+          Status.Code.ABORTED, "'" + request.getToken() + "' is no token of a list", "begin anew");
+    }
+    CsiException.require(request.getMostEntries() >= 0, "number of entries that is possible");
+    NavigableMap<String, VolumeEntry> all = new TreeMap<>();
+    for (Cluster cluster : clusters.all()) {
+      for (Provisioned volume : Stages.await(cluster.provisioning().allProvisioned())) {
+        VolumeEntry entry = entry(cluster, volume);
+        all.put(entry.getVolume().getHandle(), entry);
+      }
+    }
+    Collection<VolumeEntry> left = all.tailMap(request.getToken(), false).values();
+    List<VolumeEntry> entries =
+        left.stream()
+            .limit(request.getMostEntries() == 0 ? left.size() : request.getMostEntries())
+            .toList();
+    return Page.newBuilder()
+        .addAllEntries(entries)
+        .setNextToken(entries.size() < left.size() ? entries.getLast().getVolume().getHandle() : "")
+        .build();
+  }
+
+  @Override
+  public void controllerGetVolume(OneVolume request, StreamObserver<VolumeEntry> out) {
+    Calls.answer(
+        out,
+        () -> {
+          VolumeHandle handle = Driver.handle(request.getHandle());
+          Cluster cluster = clusters.of(handle);
+          return entry(cluster, read(cluster.provisioning(), handle));
+        });
+  }
+
+  private static VolumeEntry entry(Cluster cluster, Provisioned volume) {
+    VolumeEntry.Builder entry =
+        VolumeEntry.newBuilder().setVolume(Creations.facts(cluster, volume.volume()));
+    entry
+        .getStateBuilder()
+        .addAllPublishedNodes(
+            volume.publications().stream().map(one -> Driver.nodeId(one.host())).toList());
+    return entry.build();
+  }
+
+  @Override
+  public void getCapacity(RoomWanted request, StreamObserver<Room> out) {
+    Calls.answer(
+        out,
+        () -> {
+          Cluster cluster = clusters.named(Parameters.of(request.getParametersMap()).cluster());
+          boolean reached = !request.hasFrom() || Driver.reaches(request.getFrom());
+          long free = reached ? Stages.await(cluster.provisioning().room()) : 0;
+          return Room.newBuilder()
+              .setFreeBytes(free)
+              .setLargestVolumeBytes(Count.newBuilder().setValue(free))
+              .build();
+        });
+  }
+
+  @Override
+  public void controllerExpandVolume(Expansion request, StreamObserver<Expanded> out) {
+    Calls.answer(
+        out,
+        () -> {
+          CsiException.require(request.hasSize(), "capacity range");
+          VolumeHandle handle = Driver.handle(request.getHandle());
+          long sizeBytes =
+              inFlight.alone(handle.toString(), () -> expand(handle, request.getSize()));
+          // A raw device, too, has to hear of it.
+          return Expanded.newBuilder().setSizeBytes(sizeBytes).setNodeMustFollow(true).build();
+        });
+  }
+
+  private long expand(VolumeHandle handle, SizeRange range) throws IOException {
+    Cluster cluster = clusters.of(handle);
+    Volume volume = read(cluster.provisioning(), handle).volume();
+    if (volume.sizeBytes() >= range.getLeastBytes()) {
+      return volume.sizeBytes();
+    }
+    long sizeBytes = Sizes.within(volume.name(), range, List.of());
+    return Stages.await(cluster.volumes().resize(volume.name(), sizeBytes)).sizeBytes();
+  }
+
+  /** What a call compares later. One whose caller has given up meanwhile goes no further. */
+  private static Provisioned read(Provisioning mds, VolumeHandle handle) {
+    Provisioned volume = Stages.await(mds.provisioned(handle.volume()));
+    Calls.requireAwaited(handle.toString());
+    return volume;
+  }
+
+  private Empty unlessGone(String handle, BiConsumer<Cluster, Provisioned> step)
+      throws IOException, InterruptedException {
+    return unlessGone(handle, "", step);
+  }
+
+  /** For calls whose wish is fulfilled when there is no such volume. */
+  private Empty unlessGone(String text, String where, BiConsumer<Cluster, Provisioned> step)
+      throws IOException, InterruptedException {
+    CsiException.require(!text.isEmpty(), "volume id");
+    Optional<VolumeHandle> handle = VolumeHandle.parse(text);
+    if (handle.isEmpty()) {
+      return Empty.getDefaultInstance();
+    }
+    Cluster cluster = clusters.of(handle.get());
+    return inFlight.alone(
+        text + where,
+        () -> {
+          try {
+            step.accept(cluster, read(cluster.provisioning(), handle.get()));
+          } catch (KurveException e) {
+            if (e.code() != ErrorCode.NOT_FOUND) {
+              throw e;
+            }
+          }
+          return Empty.getDefaultInstance();
+        });
+  }
+
+  /**
+   * @param pending what means that another operation on the volume is under way
+   */
+  private static <T extends @Nullable Object> T orAborted(
+      CompletionStage<T> stage, Set<ErrorCode> pending) {
+    try {
+      return Stages.await(stage);
+    } catch (KurveException e) {
+      if (pending.contains(e.code())) {
+        throw new CsiException(Status.Code.ABORTED, e);
+      }
+      throw e;
+    }
+  }
+
+  private static CsiException noNode(String id) {
+    return new CsiException(
+        Status.Code.NOT_FOUND,
+        "no plug-in of Kurve is node " + id,
+        "`kubectl get csinodes -o yaml` shows their ids");
+  }
+}

@@ -1,0 +1,111 @@
+package io.kurve.csi.node;
+
+import io.kurve.blockdev.loop.HeldDevice;
+import io.kurve.blockdev.posix.MountTable;
+import io.kurve.blockdev.posix.MountTable.Mount;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** What is mounted where, by the kernel's table: no path on a device that may stall is touched. */
+record Mounts(Programs programs) {
+
+  /** The topmost one. */
+  Optional<Mount> at(Path path) throws IOException {
+    String point = real(path).toString();
+    return MountTable.own().mounts().stream()
+        .filter(mount -> mount.point().equals(point))
+        .reduce((_, upper) -> upper);
+  }
+
+  /** Whether it is the file system on the device, or the device's node. */
+  static boolean isOf(Mount mount, HeldDevice device) throws IOException {
+    return mount.device().equals(device.number())
+        || (isNode(mount) && mount.root().equals("/" + device.path().getFileName()));
+  }
+
+  static boolean isNode(Mount mount) {
+    return List.of("devtmpfs", "tmpfs").contains(mount.type());
+  }
+
+  /** Where else the device is mounted. */
+  List<String> besides(HeldDevice device, Path known) throws IOException {
+    List<String> points = new ArrayList<>();
+    for (Mount mount : MountTable.own().mounts()) {
+      if (isOf(mount, device) && !mount.point().equals(real(known).toString())) {
+        points.add(mount.point());
+      }
+    }
+    return points;
+  }
+
+  void mount(HeldDevice device, String type, List<String> options, Path at)
+      throws IOException, InterruptedException {
+    Files.createDirectories(at);
+    programs
+        .run(
+            "mount",
+            "-t",
+            type,
+            "-o",
+            String.join(",", options),
+            device.path().toString(),
+            at.toString())
+        .orThrow();
+  }
+
+  /**
+   * @param target a folder or a file, as the source is; made if it is missing
+   */
+  void bind(Path source, Path target, boolean readOnly) throws IOException, InterruptedException {
+    boolean folder = Files.isDirectory(source);
+    makePlace(target, folder);
+    if (!readOnly) {
+      bind(source, target);
+      return;
+    }
+    // A mount reaches the node as it is made, and no later change does: it is made of one that is
+    // read only already.
+    Path scratch = Files.createTempDirectory("kurve-bind");
+    Path between = scratch.resolve("read-only");
+    try {
+      makePlace(between, folder);
+      bind(source, between);
+      programs.run("mount", "-o", "remount,bind,ro", between.toString()).orThrow();
+      bind(between, target);
+    } finally {
+      unmount(between);
+      Files.deleteIfExists(between);
+      Files.delete(scratch);
+    }
+  }
+
+  private void bind(Path source, Path target) throws IOException, InterruptedException {
+    programs.run("mount", "--bind", source.toString(), target.toString()).orThrow();
+  }
+
+  private static void makePlace(Path place, boolean folder) throws IOException {
+    Files.createDirectories(folder ? place : place.getParent());
+    if (Files.notExists(place)) {
+      Files.createFile(place);
+    }
+  }
+
+  /** All that is stacked there; without effect when nothing is. */
+  void unmount(Path path) throws IOException, InterruptedException {
+    while (at(path).isPresent()) {
+      programs.run("umount", "--no-canonicalize", real(path).toString()).orThrow();
+    }
+  }
+
+  /** As the kernel names it: the kubelet's folder may be a link. */
+  private static Path real(Path path) throws IOException {
+    Path parent = path.toAbsolutePath().getParent();
+    return parent == null || Files.notExists(parent)
+        ? path
+        : parent.toRealPath().resolve(path.getFileName());
+  }
+}

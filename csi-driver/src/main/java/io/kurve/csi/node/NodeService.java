@@ -1,0 +1,304 @@
+package io.kurve.csi.node;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.kurve.blockdev.loop.HeldDevice;
+import io.kurve.blockdev.posix.MountTable.Mount;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
+import io.kurve.core.metadata.VolumeHostService.DeviceState;
+import io.kurve.csi.call.Calls;
+import io.kurve.csi.call.Clusters;
+import io.kurve.csi.call.CsiException;
+import io.kurve.csi.call.Driver;
+import io.kurve.csi.call.InFlight;
+import io.kurve.csi.call.Parameters;
+import io.kurve.csi.call.Use;
+import io.kurve.csi.node.StagedNotes.Note;
+import io.kurve.csi.v1.CallFeatures;
+import io.kurve.csi.v1.Count;
+import io.kurve.csi.v1.Empty;
+import io.kurve.csi.v1.NodeFacts;
+import io.kurve.csi.v1.NodeGrpc;
+import io.kurve.csi.v1.PodMount;
+import io.kurve.csi.v1.Stage;
+import io.kurve.csi.v1.Statistics;
+import io.kurve.csi.v1.VolumeAtPath;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The node's calls. */
+public final class NodeService extends NodeGrpc.NodeImplBase {
+
+  private static final Logger LOG = LoggerFactory.getLogger(NodeService.class);
+
+  private static final int STAGE_UNSTAGE_VOLUME = 1;
+  private static final int GET_VOLUME_STATS = 2;
+  private static final int EXPAND_VOLUME = 3;
+  private static final int VOLUME_CONDITION = 4;
+  private static final int SINGLE_NODE_MULTI_WRITER = 5;
+
+  private final String host;
+  private final int mostVolumes;
+  private final StagedNotes notes;
+  private final Programs programs;
+  private final Mounts mounts;
+  private final Staging staging;
+  private final InFlight inFlight = new InFlight();
+
+  /**
+   * @param host the node's name
+   * @param notes a folder of the node that outlives a reboot
+   */
+  public NodeService(String host, int mostVolumes, Clusters clusters, Path notes) {
+    this(host, mostVolumes, clusters, notes, Programs::onThisMachine);
+  }
+
+  NodeService(String host, int mostVolumes, Clusters clusters, Path notes, Programs programs) {
+    this.host = host;
+    this.mostVolumes = mostVolumes;
+    this.notes = new StagedNotes(notes);
+    this.programs = programs;
+    this.mounts = new Mounts(programs);
+    this.staging = new Staging(host, clusters, this.notes, programs);
+  }
+
+  /**
+   * Before the process ends: a check or growth of a file system must not be cut off. Its pod's
+   * grace ends the wait.
+   */
+  public void finish() {
+    try {
+      inFlight.close();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Returns whether all is looked at; a volume host that is not up yet holds that up. */
+  public boolean repair() throws IOException, InterruptedException {
+    boolean all = true;
+    for (VolumeHandle handle : notes.all()) {
+      try {
+        alone(handle, () -> staging.repair(handle));
+      } catch (CsiException | KurveException | IOException e) {
+        LOG.info("volume {} is not looked at yet: {}", handle, e.getMessage());
+        all = false;
+      }
+    }
+    return all;
+  }
+
+  @Override
+  public void nodeGetCapabilities(Empty request, StreamObserver<CallFeatures> out) {
+    Calls.answer(
+        out,
+        () ->
+            Calls.features(
+                STAGE_UNSTAGE_VOLUME,
+                GET_VOLUME_STATS,
+                EXPAND_VOLUME,
+                VOLUME_CONDITION,
+                SINGLE_NODE_MULTI_WRITER));
+  }
+
+  @Override
+  public void nodeGetInfo(Empty request, StreamObserver<NodeFacts> out) {
+    Calls.answer(
+        out,
+        () ->
+            NodeFacts.newBuilder()
+                .setNode(Driver.nodeId(host))
+                .setMostVolumes(mostVolumes)
+                .setTopology(Driver.REACH)
+                .build());
+  }
+
+  @Override
+  public void nodeStageVolume(Stage request, StreamObserver<Empty> out) {
+    Calls.answer(
+        out,
+        () -> {
+          Staging.Wanted wanted = wanted(request);
+          return alone(wanted.handle(), () -> staging.stage(wanted).close());
+        });
+  }
+
+  private static Staging.Wanted wanted(Stage request) {
+    Path path = path(request.getStagingPath(), "staging path");
+    Use use = Use.of(request.getCapability());
+    return new Staging.Wanted(
+        Driver.handle(request.getHandle()),
+        request.getPublishContextOrDefault(Driver.PUBLICATION, ""),
+        path,
+        use,
+        Parameters.of(request.getVolumeContextMap()).mkfsOptions());
+  }
+
+  @Override
+  public void nodeUnstageVolume(VolumeAtPath request, StreamObserver<Empty> out) {
+    Calls.answer(
+        out,
+        () -> {
+          Path path = path(request.getPath(), "staging path");
+          VolumeHandle handle = Driver.handle(request.getHandle());
+          return alone(handle, () -> staging.unstage(handle, path));
+        });
+  }
+
+  @Override
+  public void nodePublishVolume(PodMount request, StreamObserver<Empty> out) {
+    Calls.answer(
+        out,
+        () -> {
+          Path target = path(request.getTargetPath(), "target path");
+          Staging.Wanted wanted =
+              wanted(
+                  Stage.newBuilder()
+                      .setHandle(request.getHandle())
+                      .putAllPublishContext(request.getPublishContextMap())
+                      .putAllVolumeContext(request.getVolumeContextMap())
+                      .setStagingPath(request.getStagingPath())
+                      .setCapability(request.getCapability())
+                      .build());
+          boolean readOnly = request.getReadOnly() || wanted.use().readsOnly();
+          return alone(wanted.handle(), () -> publish(wanted, target, readOnly));
+        });
+  }
+
+  /** Stages too: the kubelet skips that when something is mounted, be it dead (rule 33). */
+  private void publish(Staging.Wanted wanted, Path target, boolean readOnly)
+      throws IOException, InterruptedException {
+    try (HeldDevice device = staging.stage(wanted)) {
+      Optional<Mount> there = mounts.at(target);
+      if (there.isPresent() && Mounts.isOf(there.get(), device)) {
+        boolean staged = mounts.at(wanted.staging()).filter(Mount::readOnly).isPresent();
+        if (there.get().readOnly() != (readOnly || staged)) {
+          throw new CsiException(
+              Status.Code.ALREADY_EXISTS,
+              "volume %s is at %s, but %s"
+                  .formatted(wanted.handle(), target, readOnly ? "writable" : "read only"),
+              "unpublish it first");
+        }
+        return;
+      }
+      mounts.unmount(target);
+      List<String> others = mounts.besides(device, wanted.staging());
+      if (!wanted.use().manyPods() && !others.isEmpty()) {
+        throw new CsiException(
+            Status.Code.FAILED_PRECONDITION,
+            "volume %s is for one pod, and is at %s".formatted(wanted.handle(), others.getFirst()),
+            "end that pod first");
+      }
+      mounts.bind(wanted.use().block() ? device.path() : wanted.staging(), target, readOnly);
+    }
+  }
+
+  @Override
+  public void nodeUnpublishVolume(VolumeAtPath request, StreamObserver<Empty> out) {
+    Calls.answer(
+        out,
+        () -> {
+          Path target = path(request.getPath(), "target path");
+          return alone(
+              Driver.handle(request.getHandle()),
+              () -> {
+                mounts.unmount(target);
+                Files.deleteIfExists(target);
+              });
+        });
+  }
+
+  @Override
+  public void nodeExpandVolume(VolumeAtPath request, StreamObserver<Count> out) {
+    Calls.answer(
+        out,
+        () -> {
+          Path path = path(request.getPath(), "volume path");
+          VolumeHandle handle = Driver.handle(request.getHandle());
+          long sizeBytes = inFlight.alone(handle.toString(), () -> staging.expand(handle, path));
+          return Count.newBuilder().setValue(sizeBytes).build();
+        });
+  }
+
+  @Override
+  public void nodeGetVolumeStats(VolumeAtPath request, StreamObserver<Statistics> out) {
+    Calls.answer(
+        out,
+        () -> {
+          Path path = path(request.getPath(), "volume path");
+          return statistics(staging.noteOf(Driver.handle(request.getHandle()), path), path);
+        });
+  }
+
+  /** Of what the kernel has in memory: a volume that stalls holds nothing up. */
+  private Statistics statistics(Note note, Path path) throws IOException, InterruptedException {
+    Statistics.Builder statistics = Statistics.newBuilder();
+    Optional<AttachedDevice> device =
+        staging.device(note).filter(one -> one.state() == DeviceState.READY);
+    if (device.isEmpty() || !(note.block() || isOn(path, device.get()))) {
+      statistics
+          .getConditionBuilder()
+          .setAbnormal(true)
+          .setText(
+              "the device of volume "
+                  + note.volumeName()
+                  + " is dead — delete the pod, so that it is staged anew");
+      statistics.addUsageBuilder().setUnit(Statistics.Unit.BYTES);
+      return statistics.build();
+    }
+    statistics.getConditionBuilder().setText("attached as " + device.get().device());
+    if (note.block()) {
+      statistics
+          .addUsageBuilder()
+          .setUnit(Statistics.Unit.BYTES)
+          .setTotal(device.get().sizeBytes());
+      return statistics.build();
+    }
+    String said = programs.run("stat", "-f", "-c", "%S %b %f %a %c %d", path.toString()).orThrow();
+    long[] figures = Stream.of(said.split(" ")).mapToLong(Long::parseLong).toArray();
+    long blockBytes = figures[0];
+    statistics
+        .addUsageBuilder()
+        .setUnit(Statistics.Unit.BYTES)
+        .setTotal(figures[1] * blockBytes)
+        .setUsed((figures[1] - figures[2]) * blockBytes)
+        .setAvailable(figures[3] * blockBytes);
+    statistics
+        .addUsageBuilder()
+        .setUnit(Statistics.Unit.INODES)
+        .setTotal(figures[4])
+        .setUsed(figures[4] - figures[5])
+        .setAvailable(figures[5]);
+    return statistics.build();
+  }
+
+  private boolean isOn(Path path, AttachedDevice device) throws IOException {
+    return mounts.at(path).filter(mount -> mount.source().equals(device.device())).isPresent();
+  }
+
+  private static Path path(String text, String field) {
+    CsiException.require(!text.isEmpty(), field);
+    return Path.of(text).toAbsolutePath().normalize();
+  }
+
+  private interface Step {
+    void run() throws IOException, InterruptedException;
+  }
+
+  private Empty alone(VolumeHandle handle, Step step) throws IOException, InterruptedException {
+    return inFlight.alone(
+        handle.toString(),
+        () -> {
+          step.run();
+          return Empty.getDefaultInstance();
+        });
+  }
+}

@@ -1,0 +1,69 @@
+package io.kurve.csi.node;
+
+import io.grpc.Status;
+import io.kurve.csi.call.CsiException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/** Runs mkfs, fsck, mount and their like. */
+interface Programs {
+
+  /** A check of a large file system takes hours, and one that is killed may leave it worse. */
+  Duration LONGEST = Duration.ofHours(12);
+
+  /**
+   * @param output the end of what it printed
+   */
+  record Result(List<String> command, int exit, String output) {
+
+    /**
+     * @throws CsiException INTERNAL unless it ended well
+     */
+    String orThrow() {
+      if (exit != 0) {
+        throw new CsiException(Status.Code.INTERNAL, toString(), "see dmesg on the node");
+      }
+      return output;
+    }
+
+    @Override
+    public String toString() {
+      return "%s ended with %d: %s".formatted(command.getFirst(), exit, output.replace('\n', ' '));
+    }
+  }
+
+  Result run(List<String> command) throws IOException, InterruptedException;
+
+  default Result run(String... command) throws IOException, InterruptedException {
+    return run(List.of(command));
+  }
+
+  /** Those of this machine. */
+  static Result onThisMachine(List<String> command) throws IOException, InterruptedException {
+    Path printed = Files.createTempFile("kurve-program", ".txt");
+    try {
+      ProcessBuilder builder =
+          new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(printed.toFile());
+      builder.environment().put("LC_ALL", "C");
+      Process process = builder.start();
+      process.getOutputStream().close();
+      if (!process.waitFor(LONGEST)) {
+        process.destroyForcibly();
+        throw new IOException(
+            command.getFirst() + " did not end within " + LONGEST.toHours() + " h");
+      }
+      try (InputStream in = Files.newInputStream(printed)) {
+        in.skipNBytes(Math.max(0, Files.size(printed) - 1000));
+        String output = new String(in.readAllBytes(), StandardCharsets.UTF_8).strip();
+        return new Result(command, process.exitValue(), output);
+      }
+    } finally {
+      Files.delete(printed);
+    }
+  }
+}

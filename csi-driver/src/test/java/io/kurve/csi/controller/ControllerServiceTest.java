@@ -1,0 +1,238 @@
+package io.kurve.csi.controller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.stub.StreamObserver;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
+import io.kurve.core.metadata.VolumeHostService;
+import io.kurve.csi.call.Cluster;
+import io.kurve.csi.call.Driver;
+import io.kurve.csi.v1.Capability;
+import io.kurve.csi.v1.Creation;
+import io.kurve.csi.v1.Empty;
+import io.kurve.csi.v1.Mode;
+import io.kurve.csi.v1.OneVolume;
+import io.kurve.csi.v1.Unpublishing;
+import io.kurve.csi.v1.VolumeEntry;
+import java.lang.reflect.Proxy;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+
+/**
+ * What csi-sanity does not try: retries after a death, calls at once, and the words of refusals.
+ */
+class ControllerServiceTest {
+
+  private static final ClusterId CLUSTER = new ClusterId(new UUID(1, 1));
+
+  /** By request id, as the MDS has them. */
+  private final Map<String, Volume> volumes = new LinkedHashMap<>();
+
+  private final Map<String, Runnable> before = new HashMap<>();
+  private boolean loseAnswer;
+  private final List<Cluster> clusters =
+      new ArrayList<>(
+          List.of(
+              new Cluster(
+                  "kurve",
+                  CLUSTER,
+                  port(Provisioning.class),
+                  port(VolumeAdmin.class),
+                  () -> port(VolumeHostService.class))));
+  private final ControllerService controller = new ControllerService(() -> clusters, 10);
+
+  private <T> T port(Class<T> type) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (_, method, arguments) ->
+                CompletableFuture.supplyAsync(
+                    () -> mds(method.getName(), arguments), Runnable::run)));
+  }
+
+  private Object mds(String call, Object[] arguments) {
+    Optional.ofNullable(before.remove(call)).ifPresent(Runnable::run);
+    return switch (call) {
+      case "info" -> use(volume -> volume.name().equals(arguments[0]));
+      case "provisioned" ->
+          new Provisioned(
+              use(volume -> volume.id().equals(arguments[0])),
+              Optional.empty(),
+              false,
+              0,
+              List.of());
+      case "room" -> 3L << 30;
+      case "provision" -> {
+        NewVolume wanted = (NewVolume) arguments[1];
+        Volume made =
+            volumes.computeIfAbsent(
+                (String) arguments[0],
+                _ ->
+                    volume(
+                        volumes.size() + 1,
+                        wanted.name(),
+                        wanted.sizeBytes(),
+                        Volume.State.ACTIVE));
+        if (loseAnswer) {
+          throw new KurveException(ErrorCode.UNKNOWN_OUTCOME, "the connection broke", "");
+        }
+        yield made;
+      }
+      default -> throw new AssertionError(call + " is not expected");
+    };
+  }
+
+  private static Volume volume(long id, String name, long sizeBytes, Volume.State state) {
+    return new Volume(
+        new VolumeId(id),
+        name,
+        sizeBytes,
+        512,
+        false,
+        1,
+        state,
+        Instant.EPOCH,
+        Optional.empty(),
+        0);
+  }
+
+  private VolumeUse use(Predicate<Volume> which) {
+    return volumes.values().stream()
+        .filter(volume -> volume.state() == Volume.State.ACTIVE && which.test(volume))
+        .map(volume -> new VolumeUse(volume, List.of(), Optional.empty(), Optional.empty()))
+        .findFirst()
+        .orElseThrow(() -> new KurveException(ErrorCode.NOT_FOUND, "no such volume", ""));
+  }
+
+  private void refuse(String call, ErrorCode code) {
+    before.put(
+        call,
+        () -> {
+          throw new KurveException(code, "copyset-4 holds it up", "wait");
+        });
+  }
+
+  /** The answer, or the code and text of the refusal. */
+  private static <T> String said(Consumer<StreamObserver<T>> call) {
+    StringBuilder said = new StringBuilder();
+    call.accept(
+        new StreamObserver<>() {
+          @Override
+          public void onNext(T value) {
+            said.append("OK ").append(value);
+          }
+
+          @Override
+          public void onError(Throwable failure) {
+            said.append(failure.getMessage());
+          }
+
+          @Override
+          public void onCompleted() {}
+        });
+    return said.toString();
+  }
+
+  private String create(Consumer<Creation.Builder> change) {
+    Creation.Builder request = Creation.newBuilder().setName("pvc-1");
+    Capability.Builder capability = request.addCapabilitiesBuilder();
+    capability.getFileSystemBuilder().setType("xfs");
+    capability.getSharingBuilder().setMode(Mode.SINGLE_NODE_WRITER);
+    change.accept(request);
+    return ControllerServiceTest.<VolumeEntry>said(
+        out -> controller.createVolume(request.build(), out));
+  }
+
+  private String create() {
+    return create(_ -> {});
+  }
+
+  @Test
+  void aRetryAfterALostAnswerGetsTheSameVolume() {
+    loseAnswer = true;
+    assertThat(create()).startsWith("UNAVAILABLE");
+    loseAnswer = false;
+    assertThat(create()).contains(CLUSTER + ":1");
+    assertThat(volumes).hasSize(1);
+  }
+
+  @Test
+  void aNameThatLiesInTheRecycleBinGetsANewVolume() {
+    create();
+    volumes.replaceAll(
+        (_, old) -> volume(old.id().value(), old.name(), old.sizeBytes(), Volume.State.DELETED));
+    assertThat(create()).contains(CLUSTER + ":2");
+    assertThat(create()).contains(CLUSTER + ":2");
+  }
+
+  @Test
+  void aSecondCallInFlightIsAborted() {
+    List<String> second = new ArrayList<>();
+    before.put("provision", () -> second.add(create()));
+    assertThat(create()).startsWith("OK");
+    assertThat(second.getFirst()).startsWith("ABORTED");
+  }
+
+  @Test
+  void rule34AnUnpublishThatIsNotCommittedEverywhereIsAbortedAndNamesTheCopyset() {
+    create();
+    refuse("unpublish", ErrorCode.UNAVAILABLE);
+    Unpublishing request =
+        Unpublishing.newBuilder().setHandle(CLUSTER + ":1").setNode(Driver.nodeId("a")).build();
+    assertThat(
+            ControllerServiceTest.<Empty>said(
+                out -> controller.controllerUnpublishVolume(request, out)))
+        .startsWith("ABORTED")
+        .contains("copyset-4");
+  }
+
+  @Test
+  void aVolumeOfAClusterThatIsNotKnownIsNotSaidToBeGone() {
+    clusters.clear();
+    OneVolume request = OneVolume.newBuilder().setHandle(CLUSTER + ":1").build();
+    assertThat(ControllerServiceTest.<Empty>said(out -> controller.deleteVolume(request, out)))
+        .startsWith("UNAVAILABLE");
+  }
+
+  @Test
+  void refusalsSayWhatWouldBeRight() {
+    assertThat(create(request -> request.putParameters("retension", "0")))
+        .startsWith("INVALID_ARGUMENT")
+        .contains("retention");
+    assertThat(create(request -> request.putParameters("retention", "soon")))
+        .startsWith("INVALID_ARGUMENT")
+        .contains("24h");
+    assertThat(create(request -> request.putParameters("cluster", "other")))
+        .contains("no KurveCluster other");
+    assertThat(create(request -> request.getSizeBuilder().setMostBytes(100 << 20)))
+        .startsWith("OUT_OF_RANGE")
+        .contains("304Mi");
+    assertThat(create(request -> request.getSizeBuilder().setLeastBytes(Long.MAX_VALUE)))
+        .startsWith("OUT_OF_RANGE");
+    assertThat(create(request -> request.setSource(Empty.getDefaultInstance())))
+        .contains("not built yet");
+    refuse("provision", ErrorCode.NO_SPACE);
+    assertThat(create()).startsWith("RESOURCE_EXHAUSTED").containsPattern("has 3(.0)? ?GiB free");
+    assertThat(volumes).isEmpty();
+  }
+}

@@ -1,0 +1,354 @@
+package io.kurve.csi.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.kurve.blockdev.posix.MountTable;
+import io.kurve.core.metadata.Provisioning.Access;
+import io.kurve.core.metadata.Provisioning.Publication;
+import io.kurve.core.metadata.Volume;
+import io.kurve.csi.call.Driver;
+import io.kurve.csi.v1.Capability;
+import io.kurve.csi.v1.Empty;
+import io.kurve.csi.v1.Mode;
+import io.kurve.csi.v1.PodMount;
+import io.kurve.csi.v1.Stage;
+import io.kurve.csi.v1.Statistics;
+import io.kurve.csi.v1.VolumeAtPath;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** With real loop devices, mkfs and mounts; as root. */
+@Tag("slow")
+class NodeServiceTest {
+
+  @TempDir Path folder = Path.of("/");
+
+  private LoopVolume volume;
+  private NodeService node;
+  private final List<String> programs = new ArrayList<>();
+
+  /** The program with which the plug-in dies, when that has run. */
+  private String fatal = "";
+
+  private Capability capability = capability("ext4", Mode.SINGLE_NODE_MULTI_WRITER);
+
+  /** Nothing catches it, so nothing is undone. */
+  private static final class Killed extends Error {
+    private static final long serialVersionUID = 1;
+  }
+
+  @BeforeEach
+  void start() {
+    volume = new LoopVolume(folder);
+    node =
+        new NodeService(
+            LoopVolume.HOST,
+            1,
+            volume,
+            folder.resolve("notes"),
+            command -> {
+              programs.add(command.getFirst());
+              Programs.Result result = Programs.onThisMachine(command);
+              if (command.getFirst().equals(fatal)) {
+                throw new Killed();
+              }
+              return result;
+            });
+  }
+
+  @AfterEach
+  void clear() throws Exception {
+    for (String name : List.of("pod", "second", "staging")) {
+      new Mounts(Programs::onThisMachine).unmount(folder.resolve(name));
+    }
+    volume.close();
+  }
+
+  private static Capability capability(String type, Mode mode) {
+    Capability.Builder capability = Capability.newBuilder();
+    capability.getFileSystemBuilder().setType(type);
+    capability.getSharingBuilder().setMode(mode);
+    return capability.build();
+  }
+
+  private static <T> Status call(Consumer<StreamObserver<T>> call, Consumer<T> answer) {
+    AtomicReference<Status> status = new AtomicReference<>(Status.OK);
+    call.accept(
+        new StreamObserver<>() {
+          @Override
+          public void onNext(T value) {
+            answer.accept(value);
+          }
+
+          @Override
+          public void onError(Throwable failure) {
+            status.set(Status.fromThrowable(failure));
+          }
+
+          @Override
+          public void onCompleted() {}
+        });
+    return Objects.requireNonNull(status.get());
+  }
+
+  private static Status call(Consumer<StreamObserver<Empty>> call) {
+    return call(call, _ -> {});
+  }
+
+  private Status stage() {
+    Stage request =
+        Stage.newBuilder()
+            .setHandle(LoopVolume.HANDLE.toString())
+            .putPublishContext(Driver.PUBLICATION, "1")
+            .setStagingPath(folder + "/staging")
+            .setCapability(capability)
+            .build();
+    return call(out -> node.nodeStageVolume(request, out));
+  }
+
+  private Status publish(String target, boolean readOnly) {
+    PodMount request =
+        PodMount.newBuilder()
+            .setHandle(LoopVolume.HANDLE.toString())
+            .setStagingPath(folder + "/staging")
+            .setTargetPath(folder + "/" + target)
+            .setCapability(capability)
+            .setReadOnly(readOnly)
+            .build();
+    return call(out -> node.nodePublishVolume(request, out));
+  }
+
+  private VolumeAtPath at(String name) {
+    return VolumeAtPath.newBuilder()
+        .setHandle(LoopVolume.HANDLE.toString())
+        .setPath(folder + "/" + name)
+        .build();
+  }
+
+  private Status unstage() {
+    return call(out -> node.nodeUnstageVolume(at("staging"), out));
+  }
+
+  private static void ok(Status status) {
+    assertThat(status.isOk()).as(status.toString()).isTrue();
+  }
+
+  private static void is(Status.Code code, String text, Status status) {
+    assertThat(status.getCode()).as(status.toString()).isEqualTo(code);
+    assertThat(status.getDescription()).contains(text);
+  }
+
+  private Optional<String> source(String name) throws IOException {
+    return new Mounts(Programs::onThisMachine)
+        .at(folder.resolve(name))
+        .map(MountTable.Mount::source);
+  }
+
+  private void fill() throws IOException {
+    ok(stage());
+    Files.writeString(folder.resolve("staging/file"), "kept");
+    LoopVolume.run("sync", "-f", folder + "/staging/file");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ext4", "xfs"})
+  void rule32ItIsOnRecordBeforeItIsMadeAndIsMadeOnce(String type) throws IOException {
+    capability = capability(type, Mode.SINGLE_NODE_WRITER);
+    fill();
+    ok(stage());
+    ok(unstage());
+    ok(unstage());
+    ok(stage());
+
+    assertThat(folder.resolve("staging/file")).hasContent("kept");
+    assertThat(volume.steps).containsExactly("attach", "begun", "whole", "detach", "attach");
+    assertThat(programs).containsOnlyOnce("mkfs." + type);
+    assertThat(LoopVolume.run("blkid", "-p", volume.bytes().toString()))
+        .contains(volume.formatted.orElseThrow().uuid());
+  }
+
+  @Test
+  void rule32AVolumeWhoseFirstMebibyteIsZerosIsNotFormattedAgain() throws IOException {
+    fill();
+    ok(unstage());
+    LoopVolume.run(
+        "dd", "if=/dev/zero", "of=" + volume.bytes(), "bs=1M", "count=1", "conv=notrunc");
+
+    is(Status.Code.FAILED_PRECONDITION, "never formatted again", stage());
+    assertThat(programs).containsOnlyOnce("mkfs.ext4");
+  }
+
+  @Test
+  void rule32WhatWasWrittenWithoutAFileSystemIsNotFormatted() {
+    volume.mappedBytes = 1 << 30;
+    is(Status.Code.FAILED_PRECONDITION, "has been written to", stage());
+    volume.mappedBytes = 0;
+    LoopVolume.run(
+        "dd", "if=/dev/urandom", "of=" + volume.bytes(), "bs=4k", "count=1", "seek=81919");
+    is(Status.Code.FAILED_PRECONDITION, "has been written to", stage());
+    assertThat(programs).doesNotContain("mkfs.ext4");
+    assertThat(volume.device).as("what a refused stage has attached").isEmpty();
+  }
+
+  @Test
+  void rule32NoMkfsGoesOnOnceTheRawDeviceWasHandedOut() throws Exception {
+    fatal = "mkfs.ext4";
+    assertThatThrownBy(this::stage).isInstanceOf(Killed.class);
+    fatal = "";
+    ok(unstage());
+    Capability asFileSystem = capability;
+    capability = capability.toBuilder().setBlock(Empty.getDefaultInstance()).build();
+    ok(publish("pod", false));
+    LoopVolume.run("dd", "if=/dev/zero", "of=" + folder + "/pod", "bs=1M", "count=1");
+    ok(call(out -> node.nodeUnpublishVolume(at("pod"), out)));
+    ok(unstage());
+    capability = asFileSystem;
+
+    is(Status.Code.FAILED_PRECONDITION, "never formatted again", stage());
+    assertThat(programs).containsOnlyOnce("mkfs.ext4");
+  }
+
+  @Test
+  void rule32ADeviceThatCanNotBeReadIsNotEmpty() {
+    volume.afterAttach = () -> LoopVolume.run("truncate", "-s", "0", volume.bytes().toString());
+
+    is(Status.Code.INTERNAL, "Input/output error", stage());
+    assertThat(volume.formatted).isEmpty();
+    assertThat(programs).doesNotContain("mkfs.ext4");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"blockdev", "blkid", "mkfs.ext4", "sync", "e2fsck", "mount", "resize2fs"})
+  void rule32KilledAfterAnyStepItGoesOnWithTheSameFileSystem(String program) throws IOException {
+    fatal = program;
+    assertThatThrownBy(this::stage).isInstanceOf(Killed.class);
+    Optional<Volume.Formatted> recorded = volume.formatted;
+    fatal = "";
+
+    ok(stage());
+    assertThat(source("staging")).contains(volume.device.orElseThrow().device());
+    assertThat(volume.steps).containsOnlyOnce("attach", "whole");
+    recorded.ifPresent(first -> assertThat(volume.formatted).contains(first));
+  }
+
+  @Test
+  void aFileSystemThatSomebodyElseMadeIsPutOnRecordAndKept() {
+    LoopVolume.run("mkfs.xfs", "-q", volume.bytes().toString());
+    is(Status.Code.FAILED_PRECONDITION, "has xfs, not ext4", stage());
+    capability = capability("", Mode.SINGLE_NODE_WRITER);
+    ok(stage());
+    assertThat(volume.steps).containsExactly("attach", "detach", "attach", "whole");
+  }
+
+  @Test
+  void rule30ADeviceThatHasBecomeAnotherVolumesIsNotTouched() {
+    Path other = folder.resolve("other");
+    LoopVolume.run("truncate", "-s", "320M", other.toString());
+    volume.afterAttach = () -> volume.giveDeviceTo(other);
+
+    is(Status.Code.FAILED_PRECONDITION, "is not the device of", stage());
+    assertThat(programs).isEmpty();
+  }
+
+  @Test
+  void rule33AMountOfAnAttachmentThatIsFencedIsReplacedBeforeAPodGetsIt() throws IOException {
+    fill();
+    String dead = volume.device.orElseThrow().device();
+    volume.admitted.clear();
+    volume.steps.clear();
+
+    ok(publish("pod", false));
+    assertThat(volume.steps).containsExactly("detach by force", "attach");
+    assertThat(source("pod"))
+        .contains(volume.device.orElseThrow().device())
+        .isNotEqualTo(Optional.of(dead));
+    assertThat(folder.resolve("pod/file")).hasContent("kept");
+  }
+
+  @Test
+  void rule33WhatAnEarlierBootHadIsFencedFirst() throws Exception {
+    fill();
+    new Mounts(Programs::onThisMachine).unmount(folder.resolve("staging"));
+    volume.loseDevice();
+    volume.steps.clear();
+
+    ok(stage());
+    assertThat(volume.steps).containsExactly("fence", "attach");
+  }
+
+  @Test
+  void rule33NothingIsAttachedUnderAnotherPublicationOrNone() {
+    volume.publications = List.of(new Publication(3, LoopVolume.HOST, new Access(false, false)));
+    is(Status.Code.FAILED_PRECONDITION, "not published", stage());
+    volume.publications = List.of();
+    is(Status.Code.FAILED_PRECONDITION, "not published", publish("pod", false));
+    assertThat(volume.steps).isEmpty();
+  }
+
+  @Test
+  void podsGetItAsTheyMay() throws IOException {
+    fill();
+    ok(publish("pod", true));
+    ok(publish("pod", true));
+    is(Status.Code.ALREADY_EXISTS, "read only", publish("pod", false));
+    assertThatThrownBy(() -> Files.writeString(folder.resolve("pod/file"), "no"))
+        .hasMessageContaining("Read-only");
+    capability = capability("ext4", Mode.SINGLE_NODE_SINGLE_WRITER);
+    is(Status.Code.FAILED_PRECONDITION, "for one pod", publish("second", false));
+
+    ok(call(out -> node.nodeUnpublishVolume(at("pod"), out)));
+    assertThat(folder.resolve("pod")).doesNotExist();
+    ok(publish("second", false));
+    Files.writeString(folder.resolve("second/file"), "yes");
+  }
+
+  @Test
+  void statisticsSayWhenTheDeviceIsDead() throws IOException {
+    fill();
+    List<Statistics> said = new ArrayList<>();
+    ok(
+        NodeServiceTest.<Statistics>call(
+            out -> node.nodeGetVolumeStats(at("staging"), out), said::add));
+    volume.loseDevice();
+    ok(
+        NodeServiceTest.<Statistics>call(
+            out -> node.nodeGetVolumeStats(at("staging"), out), said::add));
+
+    assertThat(said.getFirst().getUsage(0).getTotal()).isBetween(256L << 20, 320L << 20);
+    assertThat(said).map(one -> one.getCondition().getAbnormal()).containsExactly(false, true);
+  }
+
+  @Test
+  void atItsStartItLeavesWhatIsWholeAndClearsWhatIsHalf() throws Exception {
+    fill();
+    assertThat(node.repair()).isTrue();
+    assertThat(source("staging")).isPresent();
+
+    new Mounts(Programs::onThisMachine).unmount(folder.resolve("staging"));
+    assertThat(node.repair()).isTrue();
+    assertThat(volume.device).as("an attachment without a mount").isEmpty();
+
+    ok(stage());
+    volume.loseDevice();
+    assertThat(node.repair()).isTrue();
+    assertThat(folder.resolve("staging")).as("a mount without an attachment").doesNotExist();
+    assertThat(folder.resolve("notes")).isEmptyDirectory();
+  }
+}

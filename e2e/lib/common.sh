@@ -1,0 +1,71 @@
+# What all scripts of the test cluster know.
+#
+#   network namespace kurve-e2e          bridge 10.99.0.1: etcd, API server, controllers, scheduler, DNS
+#     kurve-e2e-1, -2, -3                10.99.0.11 ..., pods 10.244.N.0/24; each node has namespaces of
+#                                        processes and mounts too, and its own /var/lib and /dev/disk
+set -euo pipefail
+e2e=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+root=${e2e%/*}
+run=$e2e/.run
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/kurve
+net=kurve-e2e
+gateway=10.99.0.1
+nodes="1 2 3"
+namespace=kurve-system
+kurve_image=kurve:0.1.0
+tools_image=kurve-e2e/tools:1
+export PATH=$run/bin:$PATH:/usr/sbin:/sbin
+
+say() { printf '%s %s\n' "$(date +%T)" "$*" >&2; }
+
+fail() {
+  say "FAILED: $*"
+  exit 1
+}
+
+# Prints the comment at the top of the script that was called.
+usage() {
+  sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0" >&2
+  exit 2
+}
+
+need_root() { [ "$(id -u)" = 0 ] || fail "nodes need namespaces, mounts and loop devices — run it as root"; }
+
+# within SECONDS WHAT COMMAND...: until the command ends well.
+within() {
+  local end=$((SECONDS + $1)) limit=$1 what=$2 said
+  shift 2
+  until said=$("$@" 2>&1); do
+    [ $SECONDS -lt $end ] || fail "not within $limit s: $what${said:+ ($said)}"
+    sleep "${pause:-1}"
+  done
+}
+
+# A process is known by its number and the time of its start: a later one of that number is another.
+stamp() { sed 's/.*) //' "/proc/$1/stat" 2>/dev/null | awk '$1 != "Z" { print $20 }'; }
+
+remember() { echo "$2 $(stamp "$2")" >"$run/pid/$1"; }
+
+# Prints the number of a process that was started here, if it lives.
+pid_of() {
+  local pid start
+  read -r pid start 2>/dev/null <"$run/pid/$1" && [ -n "$start" ] && [ "$(stamp "$pid")" = "$start" ] && echo "$pid"
+}
+
+is_gone() { ! pid_of "$1"; }
+
+end_process() {
+  local pid
+  pid=$(pid_of "$1") || return 0
+  kill -KILL "$pid"
+  pause=0.1 within 60 "$1 ends" is_gone "$1"
+}
+
+cgroups() { findmnt --noheadings --raw --types cgroup,cgroup2 --output TARGET; }
+
+# on N COMMAND...: as a process of that node.
+on() {
+  local pid
+  pid=$(pid_of "node$1") || fail "node $1 is off"
+  nsenter --target "$pid" --mount --uts --ipc --net --pid "${@:2}"
+}

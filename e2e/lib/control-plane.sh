@@ -1,0 +1,79 @@
+# Starts the control plane, as plain processes in a network namespace of its own.
+
+# daemon NAME COMMAND...
+daemon() {
+  setsid nsenter --net=/run/netns/$net "${@:2}" >>"$run/log/$1.log" 2>&1 </dev/null &
+  remember "$1" $!
+}
+
+# account NAME USER GROUP: a token, and a kubeconfig with it.
+account() {
+  local token
+  token=$(openssl rand -hex 16)
+  echo "$token,$2,$1,\"$3\"" >>"$run/keys/tokens.csv"
+  cat >"$run/keys/$1.kubeconfig" <<END
+apiVersion: v1
+kind: Config
+current-context: e2e
+contexts: [{name: e2e, context: {cluster: e2e, user: $1}}]
+clusters: [{name: e2e, cluster: {server: "https://$gateway:6443", certificate-authority: apiserver.crt}}]
+users: [{name: $1, user: {token: "$token"}}]
+END
+}
+
+# wrapper NAME COMMAND...: in .run/bin, to work from anywhere.
+wrapper() {
+  printf '#!/bin/bash\nexport KUBECONFIG=%q\nexec%s "$@"\n' "$run/keys/admin.kubeconfig" "$(printf ' %q' "${@:2}")" >"$run/bin/$1"
+  chmod +x "$run/bin/$1"
+}
+
+start_api_server() {
+  [ ! -e "/run/netns/$net" ] || fail "this machine has a test cluster already — end it with e2e/down, where it was started"
+  [ ! -e "$run" ] || "$e2e/down"
+  mkdir -p "$run"/{bin,log,pid,keys}
+  chmod 700 "$run/keys"
+  ln -s "$tools" "$run/tools"
+  ip netns add $net
+  ip -n $net link set lo up
+  ip -n $net link add bridge type bridge
+  ip -n $net address add $gateway/24 dev bridge
+  ip -n $net link set bridge up
+
+  local node keys=$run/keys
+  openssl genrsa -out "$keys/accounts.key" 2048 2>/dev/null
+  account admin admin system:masters
+  account controllers system:kube-controller-manager ""
+  account scheduler system:kube-scheduler ""
+  account proxy system:kube-proxy ""
+  for node in $nodes; do account "node$node" "system:node:node$node" system:nodes; done
+  wrapper kubectl nsenter --net=/run/netns/$net "$tools/kubectl" --cache-dir "$run/kubectl-cache"
+  wrapper helm nsenter --net=/run/netns/$net "$tools/helm"
+  wrapper csi-sanity "$e2e/lib/csi-sanity"
+
+  daemon etcd etcd --data-dir "$run/etcd" --logger zap --log-level warn
+  daemon api-server "$tools/kube-apiserver" --etcd-servers http://127.0.0.1:2379 --cert-dir "$keys" \
+    --bind-address $gateway --advertise-address $gateway --service-cluster-ip-range 10.96.0.0/16 \
+    --token-auth-file "$keys/tokens.csv" --authorization-mode Node,RBAC --enable-admission-plugins NodeRestriction \
+    --service-account-issuer https://kubernetes.default.svc --service-account-key-file "$keys/accounts.key" \
+    --service-account-signing-key-file "$keys/accounts.key" --allow-privileged \
+    --kubelet-preferred-address-types InternalIP
+  within 120 "the API server is ready" kubectl get --raw /readyz
+}
+
+start_controllers() {
+  local keys=$run/keys
+  daemon controllers "$tools/kube-controller-manager" --kubeconfig "$keys/controllers.kubeconfig" --secure-port 0 \
+    --leader-elect=false --use-service-account-credentials --service-account-private-key-file "$keys/accounts.key" \
+    --root-ca-file "$keys/apiserver.crt" --node-monitor-grace-period 30s --flex-volume-plugin-dir "$run/flex"
+  daemon scheduler "$tools/kube-scheduler" --kubeconfig "$keys/scheduler.kubeconfig" --secure-port 0 --leader-elect=false
+  cat >"$run/Corefile" <<END
+. {
+  bind $gateway
+  errors
+  kubernetes cluster.local in-addr.arpa {
+    kubeconfig "$keys/admin.kubeconfig"
+  }
+}
+END
+  daemon dns "$tools/dns" -conf "$run/Corefile"
+}

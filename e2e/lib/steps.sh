@@ -1,0 +1,176 @@
+# What scenarios are made of. Claims and pods are in the namespace default.
+
+set -E
+trap '[ "$BASH_SUBSHELL" != 0 ] || say "FAILED: ${BASH_SOURCE[0]##*/}:$LINENO: $BASH_COMMAND"' ERR
+
+system() { kubectl --namespace $namespace "$@"; }
+
+# field OBJECT PATH
+field() { kubectl get "$1" --output "jsonpath=$2"; }
+
+# is WANTED COMMAND...: whether it prints that.
+is() {
+  local said
+  said=$("${@:2}") && [ "$said" = "$1" ] || { echo "'$said', not '$1'" && return 1; }
+}
+
+# says PATTERN COMMAND...: whether it prints something like that, however it ends.
+says() {
+  local said
+  said=$("${@:2}" 2>&1) || true
+  grep -Eq -- "$1" <<<"$said" || { echo "nothing like '$1' in: ${said: -600}" && return 1; }
+}
+
+# expect WHAT COMMAND...: now, without waiting.
+expect() { within 0 "$@"; }
+
+figure() { echo "$*" | tee -a "$run/figures" >&2; }
+
+millis() { date +%s%3N; }
+
+seconds_since() { awk -v begin="$1" -v now="$(millis)" 'BEGIN { printf "%.1f s", (now - begin) / 1000 }'; }
+
+events_of() { kubectl get events --field-selector "involvedObject.name=$1" --output 'jsonpath={.items[*].message}'; }
+
+condition() { field "$1" "{.status.conditions[?(@.type==\"$2\")].${3:-reason}}"; }
+
+# The command line, in the pod of an MDS that is ready.
+kurve() {
+  local pod
+  pod=$(system get pods --selector kurve.io/role=mds --no-headers | awk '$2 == "1/1" && $3 == "Running" { print $1; exit }')
+  system exec "$pod" -- kurve "$@"
+}
+
+is_whole() {
+  is AsWanted condition kurvecluster/kurve Healthy && is AsWanted condition kurvecluster/kurve UpToDate &&
+    system wait pods --all --for condition=Ready --timeout 0s >/dev/null && kurve cluster status >/dev/null
+}
+
+whole() { pause=3 within 400 "the cluster is whole" is_whole; }
+
+# As the chart's, but what is deleted is gone at once.
+classes() {
+  local type
+  for type in ext4 xfs; do
+    cat <<END
+---
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: scratch-$type}
+provisioner: csi.kurve.io
+allowVolumeExpansion: true
+parameters: {csi.storage.k8s.io/fstype: $type, retention: "0"}
+END
+  done | kubectl apply --filename - >/dev/null
+}
+
+# claim_text NAME CLASS SIZE [ACCESS MODE [VOLUME MODE]]
+claim_text() {
+  cat <<END
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: $1}
+spec:
+  storageClassName: $2
+  accessModes: [${4:-ReadWriteOnce}]
+  volumeMode: ${5:-Filesystem}
+  resources: {requests: {storage: $3}}
+END
+}
+
+claim() { claim_text "$@" | kubectl apply --filename - >/dev/null; }
+
+bound() { kubectl wait "pvc/$1" --for 'jsonpath={.status.phase}=Bound' --timeout 3m >/dev/null; }
+
+volume_of() { field "pvc/$1" '{.spec.volumeName}'; }
+
+# pod_text NAME CLAIM [NODE [SCRIPT]]: has it at /data, or with raw=yes as /dev/data. $more is added to its spec.
+pod_text() {
+  local use="volumeMounts: [{name: data, mountPath: /data}]"
+  [ -z "${raw:-}" ] || use="volumeDevices: [{name: data, devicePath: /dev/data}]"
+  cat <<END
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: $1}
+spec:
+  terminationGracePeriodSeconds: 1
+  automountServiceAccountToken: false
+  nodeSelector: {${3:+kubernetes.io/hostname: node$3}}
+  ${more:-}
+  containers:
+    - name: main
+      image: $tools_image
+      command:
+        - sh
+        - -c
+        - |
+          ${4:-exec sleep 1000000}
+      $use
+  volumes: [{name: data, persistentVolumeClaim: {claimName: $2}}]
+END
+}
+
+running() { kubectl wait "pod/$1" --for condition=Ready --timeout 5m >/dev/null; }
+
+start_pod() { pod_text "$@" | kubectl apply --filename - >/dev/null; }
+
+pod() { start_pod "$@" && running "$1"; }
+
+inside() { kubectl exec "$1" -- sh -c "$2"; }
+
+remove() { kubectl delete --timeout 5m "$@" >/dev/null; }
+
+# pod_on NODE LABEL: the name of Kurve's pod there.
+pod_on() { system get pods --selector "$2" --field-selector "spec.nodeName=node$1" --output 'jsonpath={.items[0].metadata.name}'; }
+
+# signal NODE SIGNAL ARGUMENTS: to the server that was started with them. A node sees only its own processes.
+signal() { on "$1" pkill "-$2" --full "^java .* io.kurve.dist.Kurve $3"; }
+
+# load POD CLAIM NODE: fio writes and verifies, round after round. Its first error is the end of the pod.
+load() {
+  more="restartPolicy: Never" pod "$1" "$2" "$3" 'n=0; while fio --name=load --filename=/data/load --size=2m --bs=16k --rw=randwrite --direct=1 --rate_iops=60 --end_fsync=1 --verify=crc32c --verify_fatal=1 --verify_state_save=0 --randseed=$((n + 1)) --output=/tmp/fio; do n=$((n + 1)); echo $n; done; cat /tmp/fio; exit 1'
+}
+
+rounds() { kubectl logs "$1" --tail 1; }
+
+has_rounds() { is Running field "pod/$1" '{.status.phase}' && [ "$(rounds "$1")" -ge "$2" ]; }
+
+# goes_on POD: a whole round that begins after now is verified.
+goes_on() {
+  local before
+  expect "fio in $1 has had no error" is Running field "pod/$1" '{.status.phase}'
+  before=$(rounds "$1")
+  within 180 "fio in $1 goes on" has_rounds "$1" $((${before:-0} + 2))
+}
+
+attachment_of() { kurve volume info "$1" --output json | grep -o '"id":[0-9]*,"host"' | sed 's/[^0-9]//g; s/^/attachment-/'; }
+
+# What a node has of volumes: mounts, loop devices, notes.
+traces_on() {
+  on "$1" grep -E 'kubernetes.io(~|/)csi|fuse.kurve' /proc/1/mounts || true
+  find "$run/node$1/lib/kurve" -mindepth 2 \( -path '*/staged/*' -o -name 'attachment-*' -o -type l \) 2>/dev/null || true
+}
+
+is_clean() {
+  local node
+  is "" kubectl get pv,volumeattachments --selector '!kurve.io/cluster' --output name || return 1
+  for node in $nodes; do is "" traces_on "$node" || return 1; done
+  is "" eval "losetup --list --noheadings --output BACK-FILE | grep attachment- || true" &&
+    is "" kubectl get kurvevolumes --output name &&
+    is "$(field kurvecluster/kurve '{.status.capacity}') 0Mi" field kurvecluster/kurve '{.status.free} {.status.used}'
+}
+
+nothing_left() { pause=2 within 180 "nothing is left of the volumes, and their space is free" is_clean; }
+
+# The most that a process of each kind has resident.
+memory() {
+  local node kind text=
+  for kind in operator 'csi --socket' 'csi --node' volume-host keeper disk-agent mds chunkserver; do
+    text+="${kind/csi --socket/csi controller} $(for node in $nodes; do on "$node" ps -eo rss,args; done |
+      awk -v kind="io.kurve.dist.Kurve $kind" '$2 == "java" && index($0, kind) && $1 > most { most = $1 } END { printf "%d", most / 1024 }'), "
+  done
+  text=${text/csi --node/node plug-in}
+  figure "resident MiB, $1: ${text%, }"
+}

@@ -1,0 +1,45 @@
+package io.kurve.operator;
+
+import io.javaoperatorsdk.operator.api.config.informer.Informer;
+import io.javaoperatorsdk.operator.api.reconciler.Cleaner;
+import io.javaoperatorsdk.operator.api.reconciler.Context;
+import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
+import io.javaoperatorsdk.operator.api.reconciler.DeleteControl;
+import io.javaoperatorsdk.operator.api.reconciler.MaxReconciliationInterval;
+import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
+import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
+import io.kurve.operator.api.KurveVolume;
+import io.kurve.operator.cluster.UserVolumes;
+import io.kurve.operator.kubernetes.Owned;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/** When a KurveVolume that a user has made gets a pass: at each change, and by the clock. */
+@ControllerConfiguration(
+    finalizerName = "kurve.io/volume",
+    informer = @Informer(labelSelector = "!" + KurveVolume.MIRROR),
+    maxReconciliationInterval =
+        @MaxReconciliationInterval(interval = 15, timeUnit = TimeUnit.SECONDS))
+final class VolumeReconciler implements Reconciler<KurveVolume>, Cleaner<KurveVolume> {
+
+  private static final Duration BLOCKED = Duration.ofSeconds(5);
+
+  private final UserVolumes volumes;
+
+  VolumeReconciler(UserVolumes volumes) {
+    this.volumes = volumes;
+  }
+
+  @Override
+  public UpdateControl<KurveVolume> reconcile(KurveVolume volume, Context<KurveVolume> context) {
+    volumes.keep(Owned.name(volume));
+    return UpdateControl.noUpdate();
+  }
+
+  @Override
+  public DeleteControl cleanup(KurveVolume volume, Context<KurveVolume> context) {
+    return volumes.release(Owned.name(volume))
+        ? DeleteControl.defaultDelete()
+        : DeleteControl.noFinalizerRemoval().rescheduleAfter(BLOCKED);
+  }
+}

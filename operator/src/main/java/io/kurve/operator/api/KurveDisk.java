@@ -1,0 +1,85 @@
+package io.kurve.operator.api;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonPropertyDescription;
+import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
+import io.fabric8.generator.annotation.Required;
+import io.fabric8.generator.annotation.ValidationRule;
+import io.fabric8.kubernetes.client.CustomResource;
+import io.fabric8.kubernetes.model.annotation.Categories;
+import io.fabric8.kubernetes.model.annotation.Group;
+import io.fabric8.kubernetes.model.annotation.ShortNames;
+import io.fabric8.kubernetes.model.annotation.Version;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A disk that an agent has found. The operator makes these; a user may confirm a wipe. */
+@Group(Forms.GROUP)
+@Version(Forms.VERSION)
+@ShortNames("kvd")
+@Categories("kurve")
+@AdditionalPrinterColumn(name = "Node", jsonPath = ".spec.node")
+@AdditionalPrinterColumn(name = "State", jsonPath = ".status.state")
+@AdditionalPrinterColumn(name = "Reason", jsonPath = Condition.OF_READY + ".reason")
+@AdditionalPrinterColumn(name = "Size", jsonPath = ".status.facts.size")
+@AdditionalPrinterColumn(name = "Path", jsonPath = ".status.facts.path")
+@AdditionalPrinterColumn(name = "Cluster", jsonPath = ".status.claim.cluster")
+@AdditionalPrinterColumn(name = "Model", jsonPath = ".status.facts.model", priority = 1)
+@AdditionalPrinterColumn(name = "Message", jsonPath = Condition.OF_READY + ".message", priority = 1)
+public final class KurveDisk extends CustomResource<KurveDisk.Spec, KurveDisk.Status> {
+
+  private static final long serialVersionUID = 1;
+
+  /** Which disk it is. */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  @ValidationRule(
+      value = "self.node == oldSelf.node && self.identity == oldSelf.identity",
+      message = "a KurveDisk stays that of one disk on one node")
+  @ValidationRule(
+      value = "!has(self.confirmWipe) || self.confirmWipe == self.identity",
+      message = "confirmWipe must repeat the identity of this disk")
+  public record Spec(
+      @Required String node,
+      @JsonPropertyDescription("Its serial, else its WWN, else its name in /dev/disk/by-id.")
+          @Required
+          String identity,
+      @JsonPropertyDescription(
+              "The identity again: what is on the disk may be destroyed. Used once, and removed.")
+          @Nullable String confirmWipe) {}
+
+  /** What is known of it. */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  public record Status(
+      State state, Facts facts, @Nullable Claim claim, List<Condition> conditions) {}
+
+  /** As it was seen last. */
+  public record Facts(
+      String size, String model, @JsonPropertyDescription("Today; it may change.") String path) {}
+
+  /** A cluster's right to it, and the one order to format it. */
+  public record Claim(
+      String cluster,
+      String clusterId,
+      @JsonPropertyDescription("The store that it is to be; its chunkserver opens no other.")
+          String storeId,
+      String failureDomain,
+      @JsonPropertyDescription("Its name in /dev/disk/by-id.") String link,
+      @JsonPropertyDescription("Somebody has confirmed the wipe.") boolean overwrite,
+      @JsonPropertyDescription("The order is carried out, and is never given again.")
+          boolean formatted) {
+
+    public Claim done() {
+      return new Claim(cluster, clusterId, storeId, failureDomain, link, false, true);
+    }
+  }
+
+  /** From being found to holding data. */
+  public enum State {
+    Discovered,
+    Ineligible,
+    Claimed,
+    Preparing,
+    Active,
+    Failed
+  }
+}

@@ -1,0 +1,57 @@
+package io.kurve.operator.api;
+
+/** Why a condition is as it is. Names never change: scripts wait for them. */
+public enum Reason {
+  AsWanted(false),
+  SecretLost(true),
+  TooFewNodes(true),
+  EtcdStarting(false),
+  EtcdDegraded(true),
+  MetastoreLost(true),
+  MdsUnreachable(true),
+  WaitingForDisks(false),
+  VolumeHostsStarting(false),
+  Stalled(true),
+  Degraded(true),
+  PodNotReady(true),
+  Rolling(false),
+  RollWaits(false),
+  VolumesBound(true),
+  Stopping(false),
+  Wiping(false),
+  NotSelected(false),
+  PartitionTable(true),
+  FileSystem(true),
+  Lvm(true),
+  ForeignSignature(true),
+  Mounted(true),
+  TooSmall(true),
+  ReadOnly(true),
+  Unreadable(true),
+  NoStableName(true),
+  DuplicateIdentity(true),
+  NoFailureDomain(true),
+  Formatting(false),
+  Joining(false),
+  DiskMissing(true),
+  WrongContent(true),
+  DiskOffline(true),
+  DiskFailed(true),
+  OnePoolOnly(true),
+  ClusterNotReady(false),
+  Refused(true),
+  VolumeGone(true),
+  GrowthWaits(true),
+  HostSilent(true);
+
+  private final boolean warns;
+
+  Reason(boolean warns) {
+    this.warns = warns;
+  }
+
+  /** Whether its event is a warning. */
+  public boolean warns() {
+    return warns;
+  }
+}

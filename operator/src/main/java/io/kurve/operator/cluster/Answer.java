@@ -1,0 +1,27 @@
+package io.kurve.operator.cluster;
+
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** What a server said, or why it did not: for a pass that is something to report, not its end. */
+record Answer<T>(Optional<T> value, Optional<KurveException> failure) {
+
+  static <T> Answer<T> of(CompletionStage<T> call) {
+    try {
+      return new Answer<>(Optional.of(Stages.await(call)), Optional.empty());
+    } catch (KurveException e) {
+      return new Answer<>(Optional.empty(), Optional.of(e));
+    }
+  }
+
+  static Optional<KurveException> failureOf(CompletionStage<Void> call) {
+    return of(call.thenApply(_ -> true)).failure();
+  }
+
+  /** Cause and cure; empty when it answered. */
+  String trouble() {
+    return failure.map(KurveException::oneLine).orElse("");
+  }
+}

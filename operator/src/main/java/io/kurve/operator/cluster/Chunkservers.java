@@ -1,0 +1,76 @@
+package io.kurve.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
+import io.kurve.core.metadata.ClusterInspection.DiskInfo;
+import io.kurve.operator.api.KurveDisk;
+import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** A chunkserver for each formatted disk, and the budget that they share (rule 35). */
+final class Chunkservers {
+
+  /** With these a pod that is ready may be a replica that does not count yet. */
+  private static final Set<String> CATCHING_UP =
+      Set.of("COPYSET_DEGRADED", "COPYSET_NO_QUORUM", "REPLICA_LAGGING", "REPLICA_INSTALLING");
+
+  private Chunkservers() {}
+
+  static void apply(Pass pass, List<KurveDisk> disks, Optional<ClusterStatus> status) {
+    for (KurveDisk disk : disks) {
+      Disks.claim(disk)
+          .filter(KurveDisk.Claim::formatted)
+          .ifPresent(claim -> apply(pass, disk, claim));
+    }
+    boolean whole =
+        status
+            .filter(known ->
+                known.reasons().stream().noneMatch(one -> CATCHING_UP.contains(one.code())))
+            .isPresent();
+    pass.owned()
+        .apply(
+            PodDisruptionBudget.class, pass.manifests().budget(PodRole.CHUNKSERVER, whole ? 1 : 0));
+  }
+
+  private static void apply(Pass pass, KurveDisk disk, KurveDisk.Claim claim) {
+    pass.ensureLocalVolume(
+        PodRole.CHUNKSERVER,
+        pass.manifests().chunkserverName(disk) + "-0",
+        () -> Optional.ofNullable(pass.client().nodes().withName(disk.getSpec().node()).get()),
+        "/dev/disk/by-id/" + claim.link());
+    pass.owned().apply(StatefulSet.class, pass.manifests().chunkserver(disk, claim));
+  }
+
+  /** Of a KurveDisk that was deleted; but none that the MDS still has replicas on. */
+  static void removeSpare(Pass pass, List<KurveDisk> disks, List<DiskInfo> registered) {
+    Owned owned = pass.owned();
+    List<String> wanted = disks.stream().map(pass.manifests()::chunkserverName).toList();
+    for (StatefulSet set : owned.of(StatefulSet.class, PodRole.CHUNKSERVER)) {
+      String store = set.getMetadata().getAnnotations().get("kurve.io/store");
+      // A disk that was moved has a chunkserver on its new node.
+      boolean moved =
+          disks.stream()
+              .flatMap(disk -> Disks.claim(disk).stream())
+              .anyMatch(claim -> claim.formatted() && claim.storeId().equals(store));
+      boolean needed =
+          !moved
+              && registered.stream()
+                  .anyMatch(info ->
+                      info.replica().store().toString().equals(store) && info.copysets() > 0);
+      if (!needed && !wanted.contains(Owned.name(set))) {
+        // The set last: by it the rest is found again.
+        String volume = Manifests.volumeName(Owned.name(set) + "-0");
+        owned.named(PersistentVolumeClaim.class, volume).ifPresent(owned::delete);
+        owned.named(PersistentVolume.class, volume).ifPresent(owned::delete);
+        owned.delete(set);
+      }
+    }
+  }
+}

@@ -1,0 +1,157 @@
+package io.kurve.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.Secret;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.HostAndPort;
+import io.kurve.operator.api.ClusterSpec;
+import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.protocol.control.ClusterContact;
+import io.kurve.protocol.handshake.ClusterKey;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * A cluster's id and keys, and the order to make it (rule 28).
+ *
+ * <pre>
+ *   no Secret, no id in the status ──one create──> id, keys, the order
+ *   an MDS of that id has answered ──one update──> id, keys            only now disks are taken
+ * </pre>
+ *
+ * Nothing puts the order back. Pods read it at each start: without it an empty etcd stays empty,
+ * and an MDS makes no cluster. The Secret outlives a cluster whose data is retained.
+ */
+record ClusterSecret(Secret secret) {
+
+  /** The driver's: a {@link ClusterContact} for each cluster. */
+  static final String CONTACTS = "kurve-clusters";
+
+  private static final String ID = "cluster-id";
+  private static final String KEY = "cluster.key";
+  private static final String SHAPE = "shape";
+  private static final List<String> ORDER = List.of("new-etcd", "bootstrap");
+
+  static Optional<ClusterSecret> find(Surroundings around, String cluster) {
+    return Optional.ofNullable(
+            around
+                .client()
+                .secrets()
+                .inNamespace(around.namespace())
+                .withName(Manifests.secretName(cluster))
+                .get())
+        .map(ClusterSecret::new);
+  }
+
+  static ClusterSecret create(Surroundings around, KurveCluster cluster) {
+    String name = Owned.name(cluster);
+    ClusterSpec spec = cluster.getSpec();
+    EtcdCertificate etcd =
+        around
+            .certificates()
+            .apply(
+                Manifests.pods(name, PodRole.ETCD, spec.etcd().members()).stream()
+                    .map(pod -> Manifests.host(pod, around.namespace()))
+                    .toList());
+    Secret secret = secret(around, Manifests.secretName(name));
+    secret.getMetadata().setLabels(Map.of(Owned.CLUSTER, name));
+    secret.setStringData(
+        Map.of(
+            ID,
+            UUID.randomUUID().toString(),
+            KEY,
+            ClusterKey.draw(),
+            SHAPE,
+            shape(spec),
+            "etcd.crt",
+            etcd.certificate(),
+            "etcd.key",
+            etcd.key(),
+            ORDER.get(0),
+            "true",
+            ORDER.get(1),
+            "--bootstrap --replicas %1$d --chunkservers %1$d --copysets %2$d"
+                .formatted(spec.pool().replicas(), spec.pool().copysets())));
+    return new ClusterSecret(around.client().resource(secret).create());
+  }
+
+  private static Secret secret(Surroundings around, String name) {
+    Secret secret = new Secret();
+    secret.setMetadata(new ObjectMeta());
+    secret.getMetadata().setName(name);
+    secret.getMetadata().setNamespace(around.namespace());
+    return secret;
+  }
+
+  /** What can't change, and would if a retained cluster were applied anew in another form. */
+  static String shape(ClusterSpec spec) {
+    return "etcd.members %d, etcd.storageClassName '%s', pool.replicas %d, failureDomainLabel %s"
+        .formatted(
+            spec.etcd().members(),
+            Objects.requireNonNullElse(spec.etcd().storageClassName(), ""),
+            spec.pool().replicas(),
+            spec.failureDomainLabel());
+  }
+
+  String shape() {
+    return text(SHAPE);
+  }
+
+  ClusterId id() {
+    return ClusterId.parse(text(ID));
+  }
+
+  ClusterContact contact(List<HostAndPort> mds) {
+    return new ClusterContact(id(), text(KEY), mds);
+  }
+
+  /** An MDS has served: from now on an empty metadata store is a lost one. */
+  void withdrawOrder(Surroundings around) {
+    if (secret.getData().keySet().removeAll(ORDER)) {
+      secret.setMetadata(around.client().resource(secret).update().getMetadata());
+    }
+  }
+
+  /**
+   * Each cluster's line has a manager of its own, so that none overwrites another's.
+   *
+   * @param contact empty: the driver is to forget the cluster
+   */
+  static void tellDriver(Surroundings around, String cluster, Optional<ClusterContact> contact) {
+    Optional<String> wanted =
+        contact.map(one ->
+            Base64.getEncoder().encodeToString(one.toText().getBytes(StandardCharsets.UTF_8)));
+    Secret contacts = secret(around, CONTACTS);
+    Optional<String> there =
+        Optional.ofNullable(around.client().resource(contacts).get())
+            .map(found -> found.getData().get(cluster));
+    if (!there.equals(wanted)) {
+      wanted.ifPresent(text -> contacts.setData(Map.of(cluster, text)));
+      around
+          .client()
+          .resource(contacts)
+          .fieldManager("kurve-cluster-" + cluster)
+          .forceConflicts()
+          .serverSideApply();
+    }
+  }
+
+  private String text(String key) {
+    return new String(
+        Base64.getDecoder().decode(secret.getData().getOrDefault(key, "")), StandardCharsets.UTF_8);
+  }
+
+  /** Without what is secret. */
+  @Override
+  public String toString() {
+    return "Secret " + Owned.name(secret);
+  }
+}

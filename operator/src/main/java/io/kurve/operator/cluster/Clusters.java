@@ -1,0 +1,253 @@
+package io.kurve.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.apps.DaemonSet;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
+import io.kurve.core.metadata.ClusterInspection.DiskInfo;
+import io.kurve.operator.api.Condition;
+import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.api.KurveDisk;
+import io.kurve.operator.api.KurvePool;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Templates;
+import io.kurve.protocol.control.ClusterContact;
+import io.kurve.protocol.handshake.ClusterKey;
+import java.net.HttpURLConnection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One pass over a cluster, in the order in which its parts need each other:
+ *
+ * <pre>
+ *   Secret ─> id in the status ─> etcd ─> MDS ─> it answers: the order to make it is withdrawn
+ *          ─> disks ─> chunkservers ─> pool, volumes ─> one step of a roll ─> status
+ * </pre>
+ *
+ * A pass waits for nothing: it does what can be done, says what is missing, and is run again.
+ */
+public final class Clusters {
+
+  private static final int UNPROCESSABLE = 422;
+
+  private final Surroundings around;
+  private final Templates templates;
+  private final Map<String, Long> generations = new ConcurrentHashMap<>();
+
+  public Clusters(Surroundings around) {
+    this.around = around;
+    this.templates = new Templates(around.client().getKubernetesSerialization());
+  }
+
+  /** Returns whether nothing is wrong or under way. */
+  public boolean keep(String name) {
+    KurveCluster cluster = read(name);
+    return cluster == null || keep(cluster, new Report(around.statuses(), cluster));
+  }
+
+  /** Returns whether the object may go. Till then a cluster with volumes is kept as ever. */
+  public boolean release(String name) {
+    KurveCluster cluster = read(name);
+    if (cluster == null) {
+      return true;
+    }
+    Report report = new Report(around.statuses(), cluster);
+    Optional<ClusterSecret> secret = ClusterSecret.find(around, name);
+    Optional<String> id =
+        Optional.ofNullable(report.clusterId).or(() -> secret.map(found -> found.id().toString()));
+    Optional<Finding> blocked = id.flatMap(known -> Teardown.blocked(around.client(), known));
+    if (blocked.isPresent()) {
+      report.find(Report.DELETION_BLOCKED, blocked.get());
+      keep(cluster, report);
+      return false;
+    }
+    if (id.isEmpty()) {
+      return true;
+    }
+    // One that was never taken for the retained cluster of its name has no right to that one's
+    // data.
+    Optional<ClusterSecret> own =
+        secret.filter(found -> found.id().toString().equals(report.clusterId));
+    ClusterId clusterId = ClusterId.parse(id.get());
+    Pass pass = pass(cluster, clusterId, own);
+    try (Engine _ = pass.engine()) {
+      Teardown teardown = new Teardown(pass);
+      Optional<Finding> waits = teardown.attached().or(() -> teardown.step(own));
+      waits.ifPresent(finding -> {
+        report.find(Report.DELETION_BLOCKED, finding);
+        if (!finding.holds()) {
+          report.find(Condition.READY, Finding.not(Reason.Stopping, "it is being deleted"));
+        }
+        report.write();
+      });
+      return waits.isEmpty();
+    }
+  }
+
+  /** For who wants its servers; he closes the engine. Empty when there is no such cluster yet. */
+  Optional<Pass> open(String name) {
+    return Optional.ofNullable(read(name))
+        .flatMap(cluster ->
+            ClusterSecret.find(around, name)
+                .map(secret -> pass(cluster, secret.id(), Optional.of(secret))));
+  }
+
+  /** From the API server itself: a cache may lack what the last pass has recorded. */
+  private @Nullable KurveCluster read(String name) {
+    return around.client().resources(KurveCluster.class).withName(name).get();
+  }
+
+  /** Without its Secret no server believes the operator. */
+  private Pass pass(KurveCluster cluster, ClusterId id, Optional<ClusterSecret> secret) {
+    Manifests manifests = new Manifests(templates, cluster, id, around.namespace(), around.image());
+    ClusterContact contact =
+        secret
+            .map(found -> found.contact(manifests.mdsAddresses()))
+            .orElseGet(() -> new ClusterContact(id, ClusterKey.draw(), manifests.mdsAddresses()));
+    Owned owned = new Owned(around.client(), around.namespace(), Owned.name(cluster), generations);
+    return new Pass(around, cluster, id, owned, manifests, around.engines().apply(contact));
+  }
+
+  private boolean keep(KurveCluster cluster, Report report) {
+    Optional<ClusterSecret> secret = secret(cluster, report);
+    if (secret.isPresent()) {
+      Pass pass = pass(cluster, secret.get().id(), secret);
+      try (Engine _ = pass.engine()) {
+        keep(pass, secret.get(), report);
+      } catch (KubernetesClientException e) {
+        if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN && e.getCode() != UNPROCESSABLE) {
+          throw e;
+        }
+        report.find(
+            Report.UP_TO_DATE,
+            Finding.not(
+                Reason.Refused,
+                "Kubernetes refuses: "
+                    + e.getStatus().getMessage()
+                    + " — mend the spec, or the operator's rights"));
+      }
+    }
+    return report.write();
+  }
+
+  /** Empty, and said so, when it is not the cluster's. */
+  private Optional<ClusterSecret> secret(KurveCluster cluster, Report report) {
+    String name = Manifests.secretName(Owned.name(cluster));
+    Optional<ClusterSecret> found = ClusterSecret.find(around, Owned.name(cluster));
+    if (report.clusterId != null) {
+      Optional<ClusterSecret> own =
+          found.filter(secret -> secret.id().toString().equals(report.clusterId));
+      if (own.isEmpty()) {
+        report.find(
+            Condition.READY,
+            Finding.not(
+                Reason.SecretLost,
+                "Secret %s of cluster %s is gone or another's; what runs goes on, and nothing is made anew — restore it"
+                    .formatted(name, report.clusterId)));
+      }
+      return own;
+    }
+    if (found.isEmpty() && hasRetainedEtcd(cluster)) {
+      report.find(
+          Condition.READY,
+          Finding.not(
+              Reason.SecretLost,
+              "volumes of an earlier cluster's etcd are there, but not its Secret %s — restore that; or give that cluster up: kubectl delete pvc,pv -l %s=%s"
+                  .formatted(name, Owned.CLUSTER, Owned.name(cluster))));
+      return Optional.empty();
+    }
+    ClusterSecret secret = found.orElseGet(() -> ClusterSecret.create(around, cluster));
+    if (!secret.shape().equals(ClusterSecret.shape(cluster.getSpec()))) {
+      report.find(
+          Condition.READY,
+          Finding.not(
+              Reason.Refused,
+              "a cluster of this name was retained, with %s — apply it so, or use another name"
+                  .formatted(secret.shape())));
+      return Optional.empty();
+    }
+    report.clusterId = secret.id().toString();
+    report.write();
+    return Optional.of(secret);
+  }
+
+  private boolean hasRetainedEtcd(KurveCluster cluster) {
+    Owned owned = new Owned(around.client(), around.namespace(), Owned.name(cluster), generations);
+    return Stream.<HasMetadata>concat(
+            owned.of(PersistentVolume.class, PodRole.ETCD).stream(),
+            owned.of(PersistentVolumeClaim.class, PodRole.ETCD).stream())
+        .anyMatch(volume -> !volume.isMarkedForDeletion());
+  }
+
+  private void keep(Pass pass, ClusterSecret secret, Report report) {
+    Owned owned = pass.owned();
+    ClusterSecret.tellDriver(
+        around, pass.name(), Optional.of(secret.contact(pass.manifests().mdsAddresses())));
+    for (PodRole role : List.of(PodRole.DISK_AGENT, PodRole.KEEPER)) {
+      owned.apply(DaemonSet.class, pass.manifests().daemonSet(role));
+    }
+    MetadataServers servers = new MetadataServers(pass);
+    Finding etcd = servers.applyEtcd();
+    report.find(Report.METASTORE, etcd);
+    if (!servers.applyMds(etcd.holds())) {
+      report.find(Condition.READY, etcd);
+      report.find(Report.UP_TO_DATE, roll(pass, report));
+      return;
+    }
+    Answer<ClusterStatus> answer = Answer.of(pass.engine().inspection().status());
+    Optional<ClusterStatus> status = answer.value();
+    if (status.isPresent()) {
+      secret.withdrawOrder(around);
+    }
+    if (status.isPresent() || !owned.of(DaemonSet.class, PodRole.VOLUME_HOST).isEmpty()) {
+      owned.apply(DaemonSet.class, pass.manifests().daemonSet(PodRole.VOLUME_HOST));
+    }
+    Optional<List<DiskInfo>> registered =
+        status.flatMap(_ -> Answer.of(pass.engine().inspection().disks()).value());
+    Disks disks = new Disks(pass, registered);
+    List<KurveDisk> own = disks.keep();
+    Chunkservers.apply(pass, own, status);
+    registered.ifPresent(known -> Chunkservers.removeSpare(pass, own, known));
+
+    Finding ready = Verdicts.ready(pass, etcd, answer, disks.silentNodes());
+    report.find(Condition.READY, ready);
+    report.find(Report.HEALTHY, Verdicts.healthy(pass, ready, status, own));
+    report.versions = Verdicts.versions(pass);
+    report.problems = status.map(Verdicts::problems).orElse(List.of());
+    status.ifPresent(known -> show(pass, known, ready, report));
+    report.find(Report.UP_TO_DATE, roll(pass, report));
+  }
+
+  private static void show(Pass pass, ClusterStatus status, Finding ready, Report report) {
+    report.capacity = Quantities.of(status.capacityBytes());
+    report.used = Quantities.of(status.usedBytes());
+    Answer.of(pass.engine().provisioning().room())
+        .value()
+        .ifPresent(bytes -> report.free = Quantities.of(bytes));
+    Pools.keep(pass, new KurvePool.Status(report.capacity, report.free, List.of()), ready);
+    Mirrors.keep(pass, status);
+  }
+
+  private static Finding roll(Pass pass, Report report) {
+    return new Roll(
+            pass,
+            Optional.ofNullable(report.stopping),
+            domain -> {
+              report.stopping = domain.orElse(null);
+              report.write();
+            })
+        .step();
+  }
+}

@@ -1,0 +1,25 @@
+package io.kurve.operator.cluster;
+
+import io.kurve.core.metadata.ClusterInspection;
+import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.metadata.Maintenance;
+import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.VolumeAdmin;
+
+/** One cluster's servers, as a pass reaches them. */
+public interface Engine extends AutoCloseable {
+
+  ClusterInspection inspection();
+
+  VolumeAdmin volumes();
+
+  Provisioning provisioning();
+
+  Maintenance maintenance();
+
+  DiskAgent agent(HostAndPort address);
+
+  @Override
+  void close();
+}

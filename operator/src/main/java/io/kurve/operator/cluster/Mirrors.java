@@ -1,0 +1,135 @@
+package io.kurve.operator.cluster;
+
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.Attachment;
+import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
+import io.kurve.core.metadata.ClusterInspection.Health;
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.operator.api.Condition;
+import io.kurve.operator.api.KurveVolume;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Owned;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Shows each volume of a cluster as a KurveVolume. */
+final class Mirrors {
+
+  private Mirrors() {}
+
+  static void keep(Pass pass, ClusterStatus status) {
+    // Before the volumes: one that is made in between is not taken for one that is gone.
+    List<KurveVolume> objects = pass.client().resources(KurveVolume.class).list().getItems();
+    Optional<List<Provisioned>> volumes =
+        Answer.of(pass.engine().provisioning().allProvisioned()).value();
+    if (volumes.isEmpty()) {
+      return;
+    }
+    Map<String, KurveVolume> byName = new HashMap<>();
+    objects.forEach(object -> byName.put(Owned.name(object), object));
+    Set<String> shown = new HashSet<>();
+    for (Provisioned volume : volumes.get()) {
+      String name = name(pass, volume.volume(), byName);
+      KurveVolume object = byName.get(name);
+      // One that a user has made is kept by its own reconciler.
+      if (object == null || isMirror(pass, object)) {
+        shown.add(name);
+        KurveVolume mirror = object == null ? create(pass, name, volume.volume()) : object;
+        Finding health = health(volume, status);
+        Optional<Finding> growth =
+            Growth.follow(pass.around(), mirror, volume.volume().sizeBytes());
+        show(
+            pass.around(),
+            mirror,
+            pass.id(),
+            volume,
+            health.holds() ? growth.orElse(health) : health);
+      }
+    }
+    objects.stream()
+        .filter(object -> isMirror(pass, object) && !shown.contains(Owned.name(object)))
+        .forEach(object -> pass.client().resource(object).delete());
+  }
+
+  static boolean isMirror(Pass pass, KurveVolume object) {
+    return Owned.label(object, KurveVolume.MIRROR).equals(pass.name());
+  }
+
+  /** Its own, unless Kubernetes takes no such name or another cluster has it. */
+  private static String name(Pass pass, Volume volume, Map<String, KurveVolume> byName) {
+    KurveVolume other = byName.get(volume.name());
+    boolean free = other == null || other.getSpec().pool().equals(pass.name());
+    return free && volume.name().matches("[-a-z0-9]+")
+        ? volume.name()
+        : pass.name() + "-volume-" + volume.id().value();
+  }
+
+  private static KurveVolume create(Pass pass, String name, Volume volume) {
+    KurveVolume object = new KurveVolume();
+    object.getMetadata().setName(name);
+    object.getMetadata().setLabels(Map.of(KurveVolume.MIRROR, pass.name()));
+    object.setSpec(
+        new KurveVolume.Spec(
+            pass.name(),
+            Quantities.of(Growth.arrivedBytes(pass.client(), volume)),
+            volume.shared(),
+            KurveVolume.DeletionPolicy.Retain));
+    return pass.client().resource(object).create();
+  }
+
+  static void show(
+      Surroundings around,
+      KurveVolume object,
+      ClusterId cluster,
+      Provisioned volume,
+      Finding health) {
+    String nodes =
+        volume.use().attachments().stream()
+            .map(Attachment::host)
+            .distinct()
+            .collect(Collectors.joining(","));
+    around
+        .statuses()
+        .write(
+            object,
+            KurveVolume.Status::conditions,
+            Map.of(Condition.READY, health),
+            conditions ->
+                new KurveVolume.Status(
+                    new VolumeHandle(cluster, volume.volume().id()).toString(),
+                    Quantities.of(volume.volume().sizeBytes()),
+                    Quantities.of(volume.volume().mappedBytes()),
+                    nodes.isEmpty() ? null : nodes,
+                    conditions));
+  }
+
+  /** A volume's chunks are spread over the pool: it is as well as the pool's copysets are. */
+  static Finding health(Provisioned volume, ClusterStatus status) {
+    String see = " — see status.problems of its KurveCluster";
+    if (status.health() == Health.STALLED) {
+      return Finding.not(
+          Reason.Stalled, "some of the pool's data has no majority: I/O may wait" + see);
+    }
+    for (Attachment attachment : volume.use().attachments()) {
+      if (attachment.state() == Attachment.State.LEASE_EXPIRED) {
+        return new Finding(
+            true,
+            Reason.HostSilent,
+            "node "
+                + attachment.host()
+                + " has it and is silent — if it is dead, taint it out-of-service");
+      }
+    }
+    return status.reasons().stream().anyMatch(reason -> reason.code().equals("COPYSET_DEGRADED"))
+        ? new Finding(true, Reason.Degraded, "some of the pool's data lacks a replica" + see)
+        : Finding.good("all replicas are there");
+  }
+}

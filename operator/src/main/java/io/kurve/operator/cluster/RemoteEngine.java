@@ -1,0 +1,63 @@
+package io.kurve.operator.cluster;
+
+import io.kurve.core.metadata.ClusterInspection;
+import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.metadata.Maintenance;
+import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.protocol.control.ClusterContact;
+import io.kurve.protocol.control.DiskAgentClient;
+import io.kurve.protocol.control.MdsClient;
+import io.kurve.protocol.control.MdsClientConfig;
+import io.kurve.protocol.handshake.Identity;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Over the control plane. Its calls are short: a pass must not hang on what is away. */
+public final class RemoteEngine implements Engine {
+
+  private static final Duration AWAY = Duration.ofSeconds(2);
+  private static final Duration AGENT = Duration.ofSeconds(5);
+
+  private final Identity self;
+  private final MdsClient mds;
+  private final Map<HostAndPort, DiskAgentClient> agents = new HashMap<>();
+
+  public RemoteEngine(ClusterContact contact) {
+    this.self = contact.identity(io.kurve.protocol.handshake.Role.CLI);
+    this.mds = new MdsClient(contact.mds(), self, MdsClientConfig.defaults().withAwayTimeout(AWAY));
+  }
+
+  @Override
+  public ClusterInspection inspection() {
+    return mds.inspection();
+  }
+
+  @Override
+  public VolumeAdmin volumes() {
+    return mds.volumes();
+  }
+
+  @Override
+  public Provisioning provisioning() {
+    return mds.provisioning();
+  }
+
+  @Override
+  public Maintenance maintenance() {
+    return mds.maintenance();
+  }
+
+  @Override
+  public DiskAgent agent(HostAndPort address) {
+    return agents.computeIfAbsent(address, _ -> new DiskAgentClient(address, self, AGENT));
+  }
+
+  @Override
+  public void close() {
+    mds.close();
+    agents.values().forEach(DiskAgentClient::close);
+  }
+}

@@ -1,0 +1,100 @@
+package io.kurve.operator.cluster;
+
+import io.kurve.operator.api.ClusterState;
+import io.kurve.operator.api.ClusterState.Phase;
+import io.kurve.operator.api.Condition;
+import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Statuses;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A cluster's status while a pass puts it together; what the pass does not learn stays as it was.
+ */
+final class Report {
+
+  static final String METASTORE = "MetastoreReady";
+  static final String HEALTHY = "Healthy";
+  static final String UP_TO_DATE = "UpToDate";
+  static final String DELETION_BLOCKED = "DeletionBlocked";
+
+  private final Statuses statuses;
+  private final KurveCluster cluster;
+  private final ClusterState before;
+  private final Map<String, Finding> findings = new TreeMap<>();
+
+  @Nullable String clusterId;
+  @Nullable String capacity;
+  @Nullable String used;
+  @Nullable String free;
+  @Nullable String stopping;
+  Map<String, List<String>> versions;
+  List<String> problems;
+
+  Report(Statuses statuses, KurveCluster cluster) {
+    this.statuses = statuses;
+    this.cluster = cluster;
+    this.before =
+        Objects.requireNonNullElse(
+            cluster.getStatus(),
+            new ClusterState(
+                Phase.Creating, "", null, null, null, null, Map.of(), List.of(), null, List.of()));
+    clusterId = before.clusterId();
+    capacity = before.capacity();
+    used = before.used();
+    free = before.free();
+    stopping = before.stopping();
+    versions = before.versions();
+    problems = before.problems();
+  }
+
+  void find(String type, Finding finding) {
+    findings.put(type, finding);
+  }
+
+  /** Returns whether nothing is wrong or under way. */
+  boolean write() {
+    statuses.write(cluster, ClusterState::conditions, findings, this::state);
+    return cluster.getStatus().phase() == Phase.Ready;
+  }
+
+  private ClusterState state(List<Condition> conditions) {
+    Map<String, Condition> byType =
+        conditions.stream().collect(Collectors.toMap(Condition::type, one -> one));
+    Optional<Condition> first =
+        Stream.of(DELETION_BLOCKED, Condition.READY, UP_TO_DATE, HEALTHY)
+            .flatMap(type -> Stream.ofNullable(byType.get(type)))
+            .filter(one -> one.reason() != Reason.AsWanted)
+            .findFirst();
+    Phase phase;
+    if (cluster.isMarkedForDeletion()) {
+      phase = Phase.Deleting;
+    } else if (!byType.containsKey(Condition.READY) || !byType.get(Condition.READY).holds()) {
+      phase = before.phase() == Phase.Creating ? Phase.Creating : Phase.Unavailable;
+    } else {
+      phase =
+          first
+              .map(one -> one.type().equals(UP_TO_DATE) ? Phase.Updating : Phase.Degraded)
+              .orElse(Phase.Ready);
+    }
+    return new ClusterState(
+        phase,
+        first.map(Condition::message).orElse(""),
+        clusterId,
+        capacity,
+        used,
+        free,
+        versions,
+        problems,
+        stopping,
+        conditions);
+  }
+}

@@ -1,0 +1,143 @@
+package io.kurve.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.Maintenance.StopAnswer;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Replaces pods whose template has changed: etcd, MDS, chunkservers, one at a time. The next one
+ * goes when the last is ready again, so a bad image stops at its first pod; a chunkserver goes only
+ * with the MDS's permit (rule 35), and by an eviction, which a drain's budget counts.
+ */
+final class Roll {
+
+  private static final Duration PERMIT = Duration.ofMinutes(10);
+
+  private final Pass pass;
+  private final Optional<String> stopping;
+  private final Consumer<Optional<String>> record;
+
+  /**
+   * @param stopping the failure domain whose permit was asked for last
+   * @param record puts another one on record
+   */
+  Roll(Pass pass, Optional<String> stopping, Consumer<Optional<String>> record) {
+    this.pass = pass;
+    this.stopping = stopping;
+    this.record = record;
+  }
+
+  /** Holds when all pods are as wanted. */
+  Finding step() {
+    List<Pod> outdated = new ArrayList<>();
+    List<String> awaited = new ArrayList<>();
+    for (PodRole role : List.of(PodRole.ETCD, PodRole.MDS, PodRole.CHUNKSERVER)) {
+      pass.owned().of(StatefulSet.class, role).forEach(set -> sort(set, outdated, awaited));
+    }
+    if (outdated.isEmpty()) {
+      if (awaited.isEmpty()) {
+        endPermit();
+      }
+      return stopping.isPresent() && !awaited.isEmpty()
+          ? Finding.not(Reason.Rolling, "the last pod is being replaced: " + awaited.getFirst())
+          : Finding.good("all pods are as the spec says");
+    }
+    String left = outdated.size() + " pods are to be replaced; ";
+    Optional<Pod> dead = outdated.stream().filter(pod -> !Pods.isRunning(pod)).findFirst();
+    if (dead.isPresent()) {
+      pass.owned().delete(dead.get());
+      return Finding.not(
+          Reason.Rolling, left + Owned.name(dead.get()) + " does not run, and goes now");
+    }
+    if (!awaited.isEmpty()) {
+      return Finding.not(Reason.Rolling, left + awaited.getFirst());
+    }
+    // One that is not ready before any that is; those of one failure domain together.
+    Pod next =
+        Collections.min(outdated, Comparator.comparing(Pods::isReady).thenComparing(Roll::domain));
+    return refusal(next)
+        .map(why -> Finding.not(Reason.RollWaits, left + Owned.name(next) + " waits: " + why))
+        .orElseGet(() -> Finding.not(Reason.Rolling, left + Owned.name(next) + " goes now"));
+  }
+
+  private void sort(StatefulSet set, List<Pod> outdated, List<String> awaited) {
+    if (set.getStatus() == null
+        || !set.getMetadata().getGeneration().equals(set.getStatus().getObservedGeneration())) {
+      awaited.add("Kubernetes has not seen StatefulSet " + Owned.name(set) + " yet");
+      return;
+    }
+    for (int i = 0; i < set.getSpec().getReplicas(); i++) {
+      String name = Owned.name(set) + "-" + i;
+      Optional<Pod> pod = pass.owned().named(Pod.class, name);
+      if (pod.isEmpty()) {
+        awaited.add("pod " + name + " is not there");
+      } else if (!pod.get().isMarkedForDeletion()
+          && !Owned.label(pod.get(), "controller-revision-hash")
+              .equals(set.getStatus().getUpdateRevision())) {
+        outdated.add(pod.get());
+      } else if (!Pods.isReady(pod.get())) {
+        awaited.add(Pods.trouble(pod.get()));
+      }
+    }
+  }
+
+  /** Empty for what is no chunkserver. */
+  private static String domain(Pod pod) {
+    return pod.getMetadata().getAnnotations().getOrDefault("kurve.io/failure-domain", "");
+  }
+
+  /** Evicts it, or says why not. */
+  private Optional<String> refusal(Pod pod) {
+    Optional<String> refusal = domain(pod).isEmpty() ? Optional.empty() : permit(domain(pod));
+    if (refusal.isPresent()) {
+      return refusal;
+    }
+    return pass.client().pods().resource(pod).evict()
+        ? Optional.empty()
+        : Optional.of("its PodDisruptionBudget allows no eviction now");
+  }
+
+  private Optional<String> permit(String domain) {
+    if (!stopping.equals(Optional.of(domain))) {
+      endPermit();
+      record.accept(Optional.of(domain));
+    }
+    Answer<StopAnswer> answer = Answer.of(pass.engine().maintenance().permitStop(domain, PERMIT));
+    if (answer.value().isEmpty()) {
+      // A server that the MDS has never heard of holds nothing.
+      return answer
+          .failure()
+          .filter(failure -> failure.code() != ErrorCode.NOT_FOUND)
+          .map(KurveException::oneLine);
+    }
+    return switch (answer.value().get()) {
+      case StopAnswer.Permitted _ -> Optional.empty();
+      case StopAnswer.Refused refused -> Optional.of(refused.text());
+    };
+  }
+
+  /**
+   * One that is not given back ends with its time; the MDS looks at the replicas for the next one
+   * anyway.
+   */
+  private void endPermit() {
+    if (stopping.isPresent()) {
+      var _ = Answer.failureOf(pass.engine().maintenance().endStop(stopping.get()));
+      record.accept(Optional.empty());
+    }
+  }
+}

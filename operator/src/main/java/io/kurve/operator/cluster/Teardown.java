@@ -1,0 +1,187 @@
+package io.kurve.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.ObjectReference;
+import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.apps.DaemonSet;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.StoreId;
+import io.kurve.core.metadata.Attachment;
+import io.kurve.core.metadata.DiskAgent;
+import io.kurve.operator.api.ClusterSpec;
+import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.api.KurveDisk;
+import io.kurve.operator.api.KurvePool;
+import io.kurve.operator.api.KurveVolume;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes a deleted cluster away: never under a bound volume; chunkservers first; and its disks,
+ * metadata and key only if it says Wipe.
+ */
+final class Teardown {
+
+  static final String DRIVER = "csi.kurve.io";
+
+  private final Pass pass;
+  private final Owned owned;
+
+  Teardown(Pass pass) {
+    this.pass = pass;
+    this.owned = pass.owned();
+  }
+
+  /**
+   * Those that a claim has, a node has, or the driver has yet to delete; each as "name (claim)".
+   */
+  static List<String> boundVolumes(KubernetesClient client, Predicate<String> handle) {
+    return client.persistentVolumes().list().getItems().stream()
+        .filter(volume ->
+            volume.getSpec().getCsi() != null
+                && DRIVER.equals(volume.getSpec().getCsi().getDriver()))
+        .filter(volume -> handle.test(volume.getSpec().getCsi().getVolumeHandle()))
+        .filter(Teardown::isInUse)
+        .map(volume -> {
+          ObjectReference claim = volume.getSpec().getClaimRef();
+          return Owned.name(volume)
+              + (claim == null ? "" : " (" + claim.getNamespace() + "/" + claim.getName() + ")");
+        })
+        .toList();
+  }
+
+  private static boolean isInUse(PersistentVolume volume) {
+    String phase = volume.getStatus().getPhase();
+    return "Bound".equals(phase)
+        || ("Released".equals(phase)
+            && "Delete".equals(volume.getSpec().getPersistentVolumeReclaimPolicy()));
+  }
+
+  /** Empty when nothing holds it up. */
+  static Optional<Finding> blocked(KubernetesClient client, String clusterId) {
+    List<String> bound = boundVolumes(client, handle -> handle.startsWith(clusterId + ":"));
+    return bound.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new Finding(
+                true,
+                Reason.VolumesBound,
+                "it serves on for %d PersistentVolumes — delete their claims: %s"
+                    .formatted(bound.size(), String.join(", ", bound))));
+  }
+
+  /** Empty unless the MDS says that a living host has a volume, whatever Kubernetes knows of it. */
+  Optional<Finding> attached() {
+    if (owned.of(StatefulSet.class, PodRole.MDS).isEmpty()) {
+      return Optional.empty();
+    }
+    return Answer.of(pass.engine().provisioning().allProvisioned())
+        .value()
+        .orElse(List.of())
+        .stream()
+        .flatMap(volume -> volume.use().attachments().stream())
+        .filter(attachment -> attachment.state() == Attachment.State.OPEN)
+        .findFirst()
+        .map(attachment ->
+            new Finding(
+                true,
+                Reason.VolumesBound,
+                "it serves on: volume %s is attached to %s — end what uses it"
+                    .formatted(attachment.volumeName(), attachment.host())));
+  }
+
+  /**
+   * Empty when all is gone; else what it waits for.
+   *
+   * @param secret without its own it wipes nothing
+   */
+  Optional<Finding> step(Optional<ClusterSecret> secret) {
+    ClusterSecret.tellDriver(pass.around(), pass.name(), Optional.empty());
+    owned.all(StatefulSet.class).forEach(owned::delete);
+    Stream.of(PodRole.VOLUME_HOST, PodRole.KEEPER)
+        .flatMap(role -> owned.of(DaemonSet.class, role).stream())
+        .toList()
+        .forEach(owned::delete);
+    Optional<Pod> left =
+        owned.all(Pod.class).stream()
+            .filter(pod -> !owned.of(Pod.class, PodRole.DISK_AGENT).contains(pod))
+            .findFirst();
+    if (left.isPresent()) {
+      return Optional.of(
+          Finding.not(
+              Reason.Stopping,
+              "pod "
+                  + Owned.name(left.get())
+                  + " has yet to end — if its node is dead, taint that out-of-service"));
+    }
+    boolean wipe =
+        secret.isPresent() && pass.spec().deletionPolicy() == ClusterSpec.DeletionPolicy.Wipe;
+    Optional<Finding> wiping = releaseDisks(wipe);
+    if (wiping.isPresent()) {
+      return wiping;
+    }
+    owned.all(DaemonSet.class).forEach(owned::delete);
+    owned.all(Service.class).forEach(owned::delete);
+    owned.all(PodDisruptionBudget.class).forEach(owned::delete);
+    for (PodRole role :
+        wipe ? List.of(PodRole.CHUNKSERVER, PodRole.ETCD) : List.of(PodRole.CHUNKSERVER)) {
+      owned.of(PersistentVolumeClaim.class, role).forEach(owned::delete);
+      owned.of(PersistentVolume.class, role).forEach(owned::delete);
+    }
+    pass.client()
+        .resources(KurveVolume.class)
+        .withLabel(KurveVolume.MIRROR, pass.name())
+        .list()
+        .getItems()
+        .forEach(mirror -> pass.client().resource(mirror).delete());
+    pass.client().resources(KurvePool.class).withName(pass.name()).delete();
+    if (wipe) {
+      pass.client().resource(secret.orElseThrow().secret()).delete();
+    }
+    return Optional.empty();
+  }
+
+  /** What is on a disk says whose it is: its object can go. */
+  private Optional<Finding> releaseDisks(boolean wipe) {
+    Map<String, DiskAgent> agents = pass.agents();
+    boolean last = pass.client().resources(KurveCluster.class).list().getItems().size() <= 1;
+    for (KurveDisk disk : pass.client().resources(KurveDisk.class).list().getItems()) {
+      Optional<KurveDisk.Claim> claim = Disks.ownClaim(pass, disk);
+      if (wipe && claim.isPresent()) {
+        Optional<String> why = wipe(agents.get(disk.getSpec().node()), disk, claim.get());
+        if (why.isPresent()) {
+          return Optional.of(
+              Finding.not(
+                  Reason.Wiping,
+                  "disk %s is not wiped yet: %s — to leave it as it is, delete its KurveDisk"
+                      .formatted(Owned.name(disk), why.get())));
+        }
+      }
+      if (claim.isPresent() || (last && Disks.claim(disk).isEmpty())) {
+        pass.client().resource(disk).delete();
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<String> wipe(
+      @Nullable DiskAgent agent, KurveDisk disk, KurveDisk.Claim claim) {
+    return agent == null
+        ? Optional.of("its node has no disk agent that is ready")
+        : Answer.failureOf(agent.wipe(disk.getSpec().identity(), StoreId.parse(claim.storeId())))
+            .map(KurveException::text);
+  }
+}

@@ -1,0 +1,108 @@
+package io.kurve.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.kurve.core.metadata.ClusterInspection;
+import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
+import io.kurve.core.metadata.ClusterInspection.Health;
+import io.kurve.operator.api.KurveDisk;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** What a pass has seen, as conditions: the first thing that is wrong, and its next step. */
+final class Verdicts {
+
+  private static final int MOST_PROBLEMS = 20;
+
+  private Verdicts() {}
+
+  /** Holds when volumes can be made and used. */
+  static Finding ready(
+      Pass pass, Finding etcd, Answer<ClusterStatus> answer, List<String> silentNodes) {
+    if (answer.value().isEmpty()) {
+      return etcd.holds()
+          ? Finding.not(
+              Reason.MdsUnreachable,
+              notReady(pass.owned().of(Pod.class, PodRole.MDS)).orElse(answer.trouble()))
+          : etcd;
+    }
+    ClusterStatus status = answer.value().get();
+    for (ClusterInspection.Reason reason : status.reasons()) {
+      if (reason.code().equals("POOL_INCOMPLETE")) {
+        String agents =
+            silentNodes.isEmpty()
+                ? ""
+                : "; no disk agent answers on " + String.join(", ", silentNodes);
+        return Finding.not(
+            Reason.WaitingForDisks,
+            reason.text() + agents + " — `kubectl get kurvedisks -o wide` says why of each");
+      }
+    }
+    if (status.health() == Health.STALLED) {
+      return Finding.not(Reason.Stalled, String.join("; ", problems(status)));
+    }
+    List<Pod> hosts = pass.owned().of(Pod.class, PodRole.VOLUME_HOST);
+    return hosts.stream().anyMatch(Pods::isReady)
+        ? Finding.good("volumes can be made and used")
+        : Finding.not(
+            Reason.VolumeHostsStarting, notReady(hosts).orElse("no volume host runs yet"));
+  }
+
+  /** Holds when nothing at all is missing. */
+  static Finding healthy(
+      Pass pass, Finding ready, Optional<ClusterStatus> status, List<KurveDisk> disks) {
+    for (KurveDisk disk : disks) {
+      if (disk.getStatus().state() == KurveDisk.State.Failed) {
+        return Finding.not(
+            Reason.DiskFailed,
+            "disk " + Owned.name(disk) + ": " + disk.getStatus().conditions().getFirst().message());
+      }
+    }
+    if (!ready.holds()) {
+      return Finding.not(Reason.ClusterNotReady, "see the condition Ready");
+    }
+    return status.stream()
+        .flatMap(known -> problems(known).stream())
+        .findFirst()
+        .map(problem -> Finding.not(Reason.Degraded, problem))
+        .or(() ->
+            notReady(pass.owned().all(Pod.class)).map(why -> Finding.not(Reason.PodNotReady, why)))
+        .orElse(Finding.good("nothing is missing"));
+  }
+
+  static List<String> problems(ClusterStatus status) {
+    return status.reasons().stream()
+        .limit(MOST_PROBLEMS)
+        .map(reason -> reason.code() + ": " + reason.text() + " — " + reason.cure())
+        .toList();
+  }
+
+  static Map<String, List<String>> versions(Pass pass) {
+    Map<String, List<String>> versions = new TreeMap<>();
+    for (PodRole role : PodRole.values()) {
+      versions.put(
+          role.label(),
+          pass.owned().of(Pod.class, role).stream()
+              .filter(Pods::isRunning)
+              .flatMap(pod ->
+                  pod.getSpec().getContainers().stream()
+                      .filter(one -> one.getName().equals("kurve")))
+              .map(Container::getImage)
+              .distinct()
+              .sorted()
+              .toList());
+    }
+    return versions;
+  }
+
+  private static Optional<String> notReady(List<Pod> pods) {
+    return pods.stream().filter(pod -> !Pods.isReady(pod)).findFirst().map(Pods::trouble);
+  }
+}

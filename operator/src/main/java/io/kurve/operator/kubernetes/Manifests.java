@@ -1,0 +1,210 @@
+package io.kurve.operator.kubernetes;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.HostAndPort;
+import io.kurve.operator.api.ClusterSpec;
+import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.api.KurveDisk;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** What one cluster runs on, from its spec. Pure: the same spec gives the same objects. */
+public final class Manifests {
+
+  public static final int MDS_PORT = 7400;
+  public static final int AGENT_PORT = 7420;
+
+  private static final int ETCD_CLIENT_PORT = 2379;
+  private static final int ETCD_PEER_PORT = 2380;
+
+  private final Templates templates;
+  private final String cluster;
+  private final String namespace;
+  private final ClusterSpec spec;
+  private final Map<String, Object> values = new HashMap<>();
+
+  /**
+   * @param image for a cluster that names none
+   */
+  public Manifests(
+      Templates templates, KurveCluster object, ClusterId id, String namespace, String image) {
+    this.templates = templates;
+    this.cluster = Owned.name(object);
+    this.namespace = namespace;
+    this.spec = object.getSpec();
+    values.put("cluster", cluster);
+    values.put("clusterId", id.toString());
+    values.put("namespace", namespace);
+    values.put("secret", secretName(cluster));
+    values.put("image", Objects.requireNonNullElse(spec.image(), image));
+    values.put("domainLabel", spec.failureDomainLabel());
+    values.put(
+        "storageNodes", Objects.requireNonNullElse(spec.chunkservers().nodeSelector(), Map.of()));
+    values.put(
+        "mds", mdsAddresses().stream().map(HostAndPort::toString).collect(Collectors.joining(",")));
+    values.put("etcdClients", etcd(pod -> host(pod, namespace) + ":" + ETCD_CLIENT_PORT));
+    values.put(
+        "etcdPeers", etcd(pod -> pod + "=https://" + host(pod, namespace) + ":" + ETCD_PEER_PORT));
+  }
+
+  public static String secretName(String cluster) {
+    return cluster + "-secret";
+  }
+
+  /**
+   * Each server of a set has a Service of its own: its address stays while its pod comes and goes.
+   */
+  public static String host(String pod, String namespace) {
+    return pod + "." + namespace + ".svc";
+  }
+
+  public static List<String> pods(String cluster, PodRole role, int count) {
+    return IntStream.range(0, count).mapToObj(i -> cluster + "-" + role.label() + "-" + i).toList();
+  }
+
+  public List<String> etcdPods() {
+    return pods(cluster, PodRole.ETCD, spec.etcd().members());
+  }
+
+  public List<String> mdsPods() {
+    return pods(cluster, PodRole.MDS, spec.mds().replicas());
+  }
+
+  public List<HostAndPort> mdsAddresses() {
+    return mdsPods().stream().map(pod -> new HostAndPort(host(pod, namespace), MDS_PORT)).toList();
+  }
+
+  private String etcd(UnaryOperator<String> ofPod) {
+    return etcdPods().stream().map(ofPod).collect(Collectors.joining(","));
+  }
+
+  public ObjectNode service(PodRole role, String pod) {
+    List<Map<String, Object>> ports =
+        role == PodRole.ETCD
+            ? List.of(port("client", ETCD_CLIENT_PORT), port("peer", ETCD_PEER_PORT))
+            : List.of(port("control", MDS_PORT));
+    return fill("service", role, Map.of("pod", pod, "ports", ports));
+  }
+
+  private static Map<String, Object> port(String name, int number) {
+    return new TreeMap<>(Map.of("name", name, "port", number));
+  }
+
+  public ObjectNode etcd() {
+    String storageClass = Objects.requireNonNullElse(spec.etcd().storageClassName(), "");
+    return spread(
+        PodRole.ETCD, Map.of("replicas", spec.etcd().members(), "storageClass", storageClass));
+  }
+
+  public ObjectNode mds() {
+    return spread(PodRole.MDS, Map.of("replicas", spec.mds().replicas()));
+  }
+
+  private ObjectNode spread(PodRole role, Map<String, ?> more) {
+    return workload(role, more, List.of("spread"));
+  }
+
+  public ObjectNode daemonSet(PodRole role) {
+    return workload(role, Map.of(), List.of("privileged"));
+  }
+
+  /** Short, whatever node and disk are called: it goes into labels. */
+  public String chunkserverName(KurveDisk disk) {
+    return cluster + "-chunkserver-" + Owned.digest(Owned.name(disk)).substring(0, 10);
+  }
+
+  public ObjectNode chunkserver(KurveDisk disk, KurveDisk.Claim claim) {
+    return workload(
+        PodRole.CHUNKSERVER,
+        Map.of(
+            "name", chunkserverName(disk),
+            "disk", Owned.name(disk),
+            "storeId", claim.storeId(),
+            "domain", claim.failureDomain()),
+        spec.chunkservers().nonRoot() ? List.of() : List.of("root"));
+  }
+
+  /**
+   * A local volume that only one pod's claim can have; it is called as that claim is.
+   *
+   * @param hostname its node's label kubernetes.io/hostname
+   */
+  public ObjectNode localVolume(PodRole role, String pod, String hostname, String path) {
+    return fill(
+        "local-volume",
+        role,
+        Map.of(
+            "name",
+            volumeName(pod),
+            "hostname",
+            hostname,
+            "path",
+            path,
+            "mode",
+            role == PodRole.ETCD ? "Filesystem" : "Block"));
+  }
+
+  /** Of a pod's claim, and of the local volume for it. */
+  public static String volumeName(String pod) {
+    return "data-" + pod;
+  }
+
+  /** The disk agent's pod makes it. */
+  public String etcdFolder() {
+    return "/var/lib/kurve/" + values.get("clusterId") + "/etcd";
+  }
+
+  public ObjectNode budget(PodRole role, int mayBeAway) {
+    return fill("budget", role, Map.of("away", mayBeAway));
+  }
+
+  /** Its pod is what all have, then the layers, then the role's own, then the user's changes. */
+  private ObjectNode workload(PodRole role, Map<String, ?> more, List<String> layers) {
+    ObjectNode workload = fill(role.label(), role, more);
+    ObjectNode pod = fill("pod", role, more);
+    layers.forEach(layer -> Templates.merge(pod, fill(layer, role, more)));
+    Templates.merge(pod, workload.at("/spec/template"));
+    role.changes(spec).ifPresent(changes -> change(pod, changes));
+    workload.withObject("/spec").set("template", pod);
+    workload.withObject("/metadata/labels").put(Owned.ROLE, role.label());
+    workload
+        .withObject("/spec/selector/matchLabels")
+        .put(Owned.CLUSTER, cluster)
+        .put(Owned.ROLE, role.label());
+    return workload;
+  }
+
+  private void change(ObjectNode pod, ClusterSpec.RoleSpec changes) {
+    ObjectNode patch = JsonNodeFactory.instance.objectNode();
+    if (changes.placement() != null) {
+      patch.set("spec", templates.tree(changes.placement()));
+    }
+    if (changes.resources() != null) {
+      patch
+          .withObject("/spec")
+          .putArray("containers")
+          .addObject()
+          .put("name", "kurve")
+          .set("resources", templates.tree(changes.resources()));
+    }
+    Templates.merge(pod, patch);
+    if (changes.podTemplatePatch() != null) {
+      Templates.merge(pod, changes.podTemplatePatch());
+    }
+  }
+
+  private ObjectNode fill(String template, PodRole role, Map<String, ?> more) {
+    Map<String, Object> all = new HashMap<>(values);
+    all.put("role", role.label());
+    all.putAll(more);
+    return templates.fill(template, all);
+  }
+}

@@ -1,0 +1,34 @@
+package io.kurve.operator.kubernetes;
+
+import io.kurve.operator.api.ClusterSpec;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The kinds of a cluster's pods. */
+public enum PodRole {
+  ETCD("etcd", ClusterSpec.Roles::etcd),
+  MDS("mds", ClusterSpec.Roles::mds),
+  CHUNKSERVER("chunkserver", ClusterSpec.Roles::chunkserver),
+  DISK_AGENT("disk-agent", ClusterSpec.Roles::diskAgent),
+  VOLUME_HOST("volume-host", ClusterSpec.Roles::volumeHost),
+  KEEPER("keeper", ClusterSpec.Roles::keeper);
+
+  private final String label;
+  private final Function<ClusterSpec.Roles, ClusterSpec.@Nullable RoleSpec> changes;
+
+  PodRole(String label, Function<ClusterSpec.Roles, ClusterSpec.@Nullable RoleSpec> changes) {
+    this.label = label;
+    this.changes = changes;
+  }
+
+  /** In labels, in names, and of its template. */
+  public String label() {
+    return label;
+  }
+
+  Optional<ClusterSpec.RoleSpec> changes(ClusterSpec spec) {
+    ClusterSpec.Roles roles = spec.roles();
+    return roles == null ? Optional.empty() : Optional.ofNullable(changes.apply(roles));
+  }
+}

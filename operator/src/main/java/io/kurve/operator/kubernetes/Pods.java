@@ -1,0 +1,66 @@
+package io.kurve.operator.kubernetes;
+
+import io.fabric8.kubernetes.api.model.ContainerState;
+import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodCondition;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** What a pod's status says. */
+public final class Pods {
+
+  private Pods() {}
+
+  public static boolean isReady(Pod pod) {
+    return !pod.isMarkedForDeletion()
+        && pod.getStatus().getConditions().stream()
+            .anyMatch(one -> one.getType().equals("Ready") && one.getStatus().equals("True"));
+  }
+
+  /** Whether a process of it may be serving. */
+  public static boolean isRunning(Pod pod) {
+    return pod.getStatus().getContainerStatuses().stream()
+        .anyMatch(one -> one.getState().getRunning() != null);
+  }
+
+  /** How its container ended last, if it has. */
+  public static Optional<ContainerStateTerminated> lastEnd(Pod pod) {
+    return pod.getStatus().getContainerStatuses().stream()
+        .flatMap(one -> Stream.of(one.getState(), one.getLastState()))
+        .filter(Objects::nonNull)
+        .map(ContainerState::getTerminated)
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+
+  /** Why one that is not ready is not: its last words, else what Kubernetes waits for. */
+  public static String trouble(Pod pod) {
+    Stream<String> waiting =
+        pod.getStatus().getContainerStatuses().stream()
+            .map(one -> one.getState().getWaiting())
+            .filter(Objects::nonNull)
+            .map(one -> Objects.requireNonNullElse(one.getMessage(), one.getReason()));
+    Stream<String> unscheduled =
+        pod.getStatus().getConditions().stream()
+            .filter(one -> one.getType().equals("PodScheduled"))
+            .map(PodCondition::getMessage);
+    Stream<String> lastWords =
+        lastEnd(pod).stream()
+            .map(ContainerStateTerminated::getMessage)
+            .filter(Objects::nonNull)
+            .flatMap(text -> text.strip().lines().reduce((_, last) -> last).stream());
+    String why =
+        Stream.of(lastWords, waiting, unscheduled)
+            .flatMap(Function.identity())
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElse("it is starting, or its node is away");
+    return "pod "
+        + Owned.name(pod)
+        + " is not ready: "
+        + (pod.isMarkedForDeletion() ? "it is stopping" : why);
+  }
+}

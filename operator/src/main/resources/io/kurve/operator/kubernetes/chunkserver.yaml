@@ -1,0 +1,62 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: "${name}"
+  annotations: {kurve.io/disk: "${disk}", kurve.io/store: "${storeId}"}
+spec:
+  replicas: 1
+  serviceName: "${name}"
+  updateStrategy: {type: OnDelete}
+  selector:
+    matchLabels: {kurve.io/chunkserver: "${name}"}
+  template:
+    metadata:
+      labels: {kurve.io/chunkserver: "${name}"}
+      annotations: {kurve.io/disk: "${disk}", kurve.io/failure-domain: "${domain}"}
+    spec:
+      # It can run nowhere else: to be evicted from a node that is silent would only keep it away longer.
+      tolerations:
+        - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute}
+        - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute}
+      containers:
+        - name: kurve
+          args:
+            - chunkserver
+            - --cluster-id
+            - "${clusterId}"
+            - --key-file
+            - /tmp/cluster.key
+            - --mds
+            - "${mds}"
+            - --store
+            - /dev/kurve-disk
+            - --store-id
+            - "${storeId}"
+            - --disk-name
+            - "${disk}"
+            - --failure-domain
+            - "${domain}"
+            - --bind
+            - $(POD_IP)
+            - --data-port
+            - "7410"
+            - --control-port
+            - "7411"
+            - --metrics-port
+            - "7412"
+          ports: [{name: metrics, containerPort: 7412}]
+          readinessProbe:
+            httpGet: {path: /readyz, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 3
+          resources:
+            requests: {cpu: 200m, memory: 768Mi}
+          volumeDevices: [{name: data, devicePath: /dev/kurve-disk}]
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        storageClassName: ""
+        volumeMode: Block
+        volumeName: "data-${name}-0"
+        resources: {requests: {storage: 2Gi}}

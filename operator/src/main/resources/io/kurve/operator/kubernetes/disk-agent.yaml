@@ -1,0 +1,25 @@
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: "${cluster}-disk-agent"
+spec:
+  template:
+    spec:
+      nodeSelector: "${storageNodes}"
+      # Where no chunkserver could run, no disk is taken.
+      tolerations: null
+      containers:
+        - name: kurve
+          args: [disk-agent, --cluster-id, "${clusterId}", --key-file, /tmp/cluster.key, --listen, "0.0.0.0:7420"]
+          readinessProbe:
+            tcpSocket: {port: 7420}
+            periodSeconds: 3
+          resources:
+            requests: {cpu: 10m, memory: 96Mi}
+          volumeMounts:
+            - {name: devices, mountPath: /dev}
+            - {name: etcd, mountPath: /mnt, readOnly: true}
+      volumes:
+        - {name: devices, hostPath: {path: /dev, type: Directory}}
+        # Only so that it is made: a local volume needs a folder that is there.
+        - {name: etcd, hostPath: {path: "/var/lib/kurve/${clusterId}/etcd", type: DirectoryOrCreate}}

@@ -1,0 +1,38 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: "${cluster}-etcd"
+spec:
+  replicas: "${replicas}"
+  serviceName: "${cluster}-etcd"
+  podManagementPolicy: Parallel
+  updateStrategy: {type: OnDelete}
+  template:
+    spec:
+      containers:
+        - name: kurve
+          args: [etcd]
+          env:
+            - {name: KURVE_ETCD_PEERS, value: "${etcdPeers}"}
+            # The order to begin anew is read at each start, and is there only until the cluster is born.
+            - name: KURVE_NEW_ETCD
+              valueFrom: {secretKeyRef: {name: "${secret}", key: new-etcd, optional: true}}
+          ports: [{name: metrics, containerPort: 2381}]
+          readinessProbe:
+            httpGet: {path: /health, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 3
+          resources:
+            requests: {cpu: 50m, memory: 128Mi}
+          volumeMounts: [{name: data, mountPath: /var/lib/etcd}]
+      volumes:
+        - name: secret
+          secret:
+            items: [{key: etcd.crt, path: etcd.crt}, {key: etcd.key, path: etcd.key}]
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        storageClassName: "${storageClass}"
+        # Of no class only the volume that is reserved for it is bound.
+        resources: {requests: {storage: 2Gi}}

@@ -1,0 +1,52 @@
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: "${cluster}-mds"
+spec:
+  replicas: "${replicas}"
+  serviceName: "${cluster}-mds"
+  podManagementPolicy: Parallel
+  updateStrategy: {type: OnDelete}
+  template:
+    spec:
+      containers:
+        - name: kurve
+          args:
+            - mds
+            - --cluster-id
+            - "${clusterId}"
+            - --key-file
+            - /tmp/cluster.key
+            - --metastore
+            - "etcd:${etcdClients}"
+            - --etcd-ca
+            - /etc/kurve/etcd.crt
+            - --etcd-cert
+            - /etc/kurve/etcd.crt
+            - --etcd-key
+            - /etc/kurve/etcd.key
+            - --bind
+            - $(POD_IP)
+            - --advertise
+            - "$(POD_NAME).${namespace}.svc:7400"
+          env:
+            # For the command line in this pod.
+            - {name: KURVE_CLUSTER_ID, value: "${clusterId}"}
+            - {name: KURVE_MDS, value: "${mds}"}
+            # The order to make the cluster is read at each start, and is there only until it is born.
+            - name: KURVE_BOOTSTRAP
+              valueFrom: {secretKeyRef: {name: "${secret}", key: bootstrap, optional: true}}
+          ports: [{name: control, containerPort: 7400}, {name: metrics, containerPort: 7401}]
+          readinessProbe:
+            httpGet: {path: /readyz, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 3
+          resources:
+            requests: {cpu: 50m, memory: 256Mi}
+      volumes:
+        - name: secret
+          secret:
+            items:
+              - {key: cluster.key, path: cluster.key}
+              - {key: etcd.crt, path: etcd.crt}
+              - {key: etcd.key, path: etcd.key}

@@ -1,0 +1,50 @@
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: "${cluster}-volume-host"
+spec:
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {maxUnavailable: 1}}
+  template:
+    spec:
+      # So long it waits for a keeper that is away, and serves meanwhile.
+      terminationGracePeriodSeconds: 600
+      containers:
+        - name: kurve
+          args:
+            - volume-host
+            - --cluster-id
+            - "${clusterId}"
+            - --key-file
+            - /tmp/cluster.key
+            - --mds
+            - "${mds}"
+            - --host
+            - $(NODE_NAME)
+            - --run-dir
+            - "/var/lib/kurve/${clusterId}/run/$(NODE_NAME)"
+            - --link-dir
+            - "/var/lib/kurve/${clusterId}/devices"
+            - --socket
+            - "/var/lib/kurve/${clusterId}/host.sock"
+            - --keeper
+            - "/var/lib/kurve/${clusterId}/keeper.sock"
+            - --restarted-by
+            - supervisor
+            - --metrics
+            - 0.0.0.0:7430
+            - --ready-file
+            - /tmp/ready
+          ports: [{name: metrics, containerPort: 7430}]
+          readinessProbe:
+            httpGet: {path: /readyz, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 3
+          resources:
+            requests: {cpu: 100m, memory: 256Mi}
+          volumeMounts:
+            - {name: devices, mountPath: /dev}
+            # Its mounts must outlive it.
+            - {name: state, mountPath: "/var/lib/kurve/${clusterId}", mountPropagation: Bidirectional}
+      volumes:
+        - {name: devices, hostPath: {path: /dev, type: Directory}}
+        - {name: state, hostPath: {path: "/var/lib/kurve/${clusterId}", type: DirectoryOrCreate}}

@@ -1,0 +1,324 @@
+package io.kurve.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Secret;
+import io.fabric8.kubernetes.api.model.apps.DaemonSet;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.kurve.core.metadata.DiskAgent.Obstacle;
+import io.kurve.core.metadata.DiskAgent.ObstacleKind;
+import io.kurve.core.metadata.Maintenance.StopAnswer;
+import io.kurve.core.metadata.Maintenance.StopRefusal;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.operator.api.Condition;
+import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.api.KurveDisk;
+import io.kurve.operator.api.KurveDisk.State;
+import io.kurve.operator.api.KurvePool;
+import io.kurve.operator.api.KurveVolume;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A cluster's life, pass by pass. */
+class ClustersApiTest {
+
+  private final World world = new World();
+
+  @AfterEach
+  void close() {
+    world.close();
+  }
+
+  private void ready() {
+    world.apply();
+    world.settle();
+    world.engine.orders.clear();
+  }
+
+  private List<String> sets() {
+    return world.owned().all(StatefulSet.class).stream()
+        .map(set -> Owned.label(set, Owned.ROLE))
+        .distinct()
+        .toList();
+  }
+
+  private static Reason reason(KurveDisk disk) {
+    return disk.getStatus().conditions().getFirst().reason();
+  }
+
+  @Test
+  void etcdThenMdsThenDisksThenChunkserversThenThePool() {
+    world.apply();
+    world.pass();
+    assertThat(sets()).containsExactly("etcd");
+    assertThat(world.condition(Condition.READY).reason()).isEqualTo(Reason.EtcdStarting);
+    world.kubernetesActs();
+    world.pass();
+    assertThat(sets()).containsExactly("etcd", "mds");
+    assertThat(world.disk(1, world.serial(1)).getStatus().state()).isEqualTo(State.Discovered);
+    assertThat(world.secretKeys()).contains("bootstrap", "new-etcd");
+    world.kubernetesActs();
+    world.pass();
+    assertThat(sets()).containsExactly("chunkserver", "etcd", "mds");
+    assertThat(world.condition(Condition.READY).reason()).isEqualTo(Reason.WaitingForDisks);
+    world.settle();
+
+    assertThat(world.cluster().getStatus().conditions())
+        .allMatch(one -> one.holds() && one.observedGeneration() == 1);
+    assertThat(world.cluster().getStatus().versions())
+        .containsEntry("chunkserver", List.of("kurve:1"));
+    assertThat(world.disk(1, world.serial(1)).getStatus().state()).isEqualTo(State.Active);
+    world.patch(KurvePool.class, world.name, "{'spec':{'volumeDefaults':{'retention':'2d'}}}");
+    world.pass();
+    assertThat(world.engine.policy.retention()).isEqualTo(Duration.ofDays(2));
+  }
+
+  @Test
+  void rule28KilledAfterEachWriteItFormatsEachDiskOnceAndOnlyOnRecord() {
+    world.engine.beforeFormat =
+        store -> {
+          assertThat(world.secretKeys()).doesNotContain("bootstrap", "new-etcd");
+          assertThat(world.admin.resources(KurveDisk.class).list().getItems())
+              .anyMatch(disk ->
+                  Disks.claim(disk)
+                      .filter(claim -> claim.storeId().equals(store.toString()))
+                      .isPresent());
+        };
+    world.dying = true;
+    world.apply();
+    world.settle();
+    assertThat(world.deaths).isGreaterThan(40);
+    assertThat(world.engine.orders).hasSize(3).doesNotHaveDuplicates();
+    assertThat(world.owned().of(StatefulSet.class, PodRole.CHUNKSERVER)).hasSize(3);
+
+    world.patch(
+        KurveCluster.class,
+        world.name,
+        "{'spec':{'deletionPolicy':'Wipe','confirmWipe':'" + world.name + "'}}");
+    world.admin.resource(world.cluster()).delete();
+    world.settle();
+    assertThat(world.engine.orders).filteredOn(order -> order.startsWith("wipe")).hasSize(3);
+    assertThat(world.owned().all(Secret.class)).isEmpty();
+    assertThat(world.owned().all(DaemonSet.class)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"FILE_SYSTEM", "MOUNTED"})
+  void aConfirmationCountsForWhatADiskHoldsAndOnlyOnce(ObstacleKind kind) {
+    String serial = world.serial(4);
+    world.plug(
+        1,
+        FakeEngine.disk(
+            serial, Optional.of(new Obstacle(kind, "it has something")), Optional.empty()));
+    ready();
+    assertThat(world.disk(1, serial).getStatus().state()).isEqualTo(State.Ineligible);
+
+    world.patch(
+        KurveDisk.class,
+        Owned.name(world.disk(1, serial)),
+        "{'spec':{'confirmWipe':'" + serial + "'}}");
+    world.pass();
+    assertThat(world.engine.orders)
+        .isEqualTo(kind.isContent() ? List.of("format " + serial) : List.of());
+    assertThat(world.disk(1, serial).getSpec().confirmWipe()).isNull();
+  }
+
+  @Test
+  void eachObstacleHasItsReasonAndNoneOfThemIsFormatted() {
+    for (ObstacleKind kind : ObstacleKind.values()) {
+      world.plug(
+          1,
+          FakeEngine.disk(
+              world.serial(10 + kind.ordinal()),
+              Optional.of(new Obstacle(kind, "text")),
+              Optional.empty()));
+    }
+    for (int node : List.of(2, 3)) {
+      world.plug(node, FakeEngine.disk(world.serial(9), Optional.empty(), Optional.empty()));
+    }
+    world.apply();
+    world.settle();
+
+    for (ObstacleKind kind : ObstacleKind.values()) {
+      assertThat(reason(world.disk(1, world.serial(10 + kind.ordinal()))).name())
+          .isEqualToIgnoringCase(kind.name().replace("_", ""));
+    }
+    assertThat(reason(world.disk(2, world.serial(9)))).isEqualTo(Reason.DuplicateIdentity);
+    assertThat(world.engine.orders).hasSize(3);
+  }
+
+  @Test
+  void besideAnotherDriversVolumesOnlyWhatIsNamedIsTaken() {
+    ready();
+    world.create(
+        "{apiVersion: storage.k8s.io/v1, kind: VolumeAttachment, metadata: {name: %s}, spec: {attacher: other.example, nodeName: %s, source: {persistentVolumeName: any}}}"
+            .formatted(world.name, world.node(1)));
+    world.plug(1, FakeEngine.disk(world.serial(4), Optional.empty(), Optional.empty()));
+    world.pass();
+    assertThat(world.engine.orders).isEmpty();
+
+    world.patch(
+        KurveCluster.class,
+        world.name,
+        "{'spec':{'chunkservers':{'devices':[{'serial':'" + world.serial(4) + "'}]}}}");
+    world.pass();
+    assertThat(world.engine.orders).containsExactly("format " + world.serial(4));
+  }
+
+  @Test
+  void aDiskThatIsMovedGetsItsChunkserverThereAndIsNotFormatted() {
+    ready();
+    world.plug(2, world.disksOf(1).removeFirst());
+    world.pass();
+    assertThat(reason(world.disk(1, world.serial(1)))).isEqualTo(Reason.DiskMissing);
+    world.admin.resource(world.disk(1, world.serial(1))).delete();
+    world.pass();
+
+    assertThat(world.disk(2, world.serial(1)).getStatus().state()).isEqualTo(State.Active);
+    assertThat(world.owned().of(StatefulSet.class, PodRole.CHUNKSERVER)).hasSize(3);
+    assertThat(world.engine.orders).isEmpty();
+  }
+
+  @Test
+  void rule28WhatIsLostIsNamedAndNothingIsMadeAnew() {
+    ready();
+    String id = world.cluster().getStatus().clusterId();
+    world.disksOf(1).set(0, FakeEngine.disk(world.serial(1), Optional.empty(), Optional.empty()));
+    world.pass();
+    assertThat(reason(world.disk(1, world.serial(1)))).isEqualTo(Reason.WrongContent);
+    assertThat(world.condition(Report.HEALTHY).message()).contains("it is empty");
+
+    world.broken = _ -> true;
+    Stream.of(PodRole.ETCD, PodRole.MDS)
+        .flatMap(role -> world.pods(role).stream())
+        .forEach(world.owned()::delete);
+    world.kubernetesActs();
+    world.pass();
+    assertThat(world.condition(Condition.READY).reason()).isEqualTo(Reason.MetastoreLost);
+    assertThat(world.secretKeys()).doesNotContain("bootstrap", "new-etcd");
+
+    world.owned().all(Secret.class).forEach(world.owned()::delete);
+    world.pass();
+    assertThat(world.condition(Condition.READY).reason()).isEqualTo(Reason.SecretLost);
+    assertThat(world.owned().all(Secret.class)).isEmpty();
+    assertThat(world.cluster().getStatus().clusterId()).isEqualTo(id);
+    assertThat(world.engine.orders).isEmpty();
+  }
+
+  @Test
+  void rule35ARollTakesOnePodAtATimeAndNoChunkserverWithoutThePermit() {
+    ready();
+    world.engine.permit = new StopAnswer.Refused(StopRefusal.NO_MAJORITY, "a replica lags");
+    world.patch(KurveCluster.class, world.name, "{'spec':{'image':'kurve:2'}}");
+    for (int i = 0; i < 8; i++) {
+      world.pass();
+      world.pass();
+      assertThat(world.owned().all(Pod.class))
+          .filteredOn(Pod::isMarkedForDeletion)
+          .hasSizeLessThan(2);
+      world.kubernetesActs();
+    }
+    assertThat(world.condition(Report.UP_TO_DATE).message()).contains("a replica lags");
+    assertThat(world.cluster().getStatus().versions())
+        .containsEntry("mds", List.of("kurve:2"))
+        .containsEntry("chunkserver", List.of("kurve:1"));
+
+    world.engine.permit = new StopAnswer.Permitted(Duration.ofMinutes(1));
+    world.engine.orders.clear();
+    world.settle();
+    assertThat(world.engine.orders)
+        .isEqualTo(
+            Stream.of(1, 2, 3)
+                .map(world::node)
+                .flatMap(node -> Stream.of("permit " + node, "end " + node))
+                .toList());
+  }
+
+  @Test
+  void aBadImageStopsAtItsFirstPodAndIsTakenBack() {
+    ready();
+    world.broken = _ -> true;
+    world.patch(KurveCluster.class, world.name, "{'spec':{'image':'kurve:bad'}}");
+    for (int i = 0; i < 4; i++) {
+      world.pass();
+      world.kubernetesActs();
+    }
+    assertThat(world.owned().all(Pod.class)).filteredOn(pod -> !Pods.isReady(pod)).hasSize(1);
+    assertThat(world.condition(Report.UP_TO_DATE).message()).contains("its last words");
+
+    world.broken = _ -> false;
+    world.patch(KurveCluster.class, world.name, "{'spec':{'image':null}}");
+    world.settle();
+  }
+
+  @Test
+  void itDoesNotGoUnderABoundVolumeAndRetainedItComesBack() {
+    ready();
+    String id = world.cluster().getStatus().clusterId();
+    world.create(
+        "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, csi: {driver: csi.kurve.io, volumeHandle: '%s:9'}}}"
+            .formatted(world.name, id));
+    Consumer<String> phase =
+        text ->
+            world
+                .admin
+                .persistentVolumes()
+                .withName(world.name)
+                .editStatus(volume -> {
+                  volume.getStatus().setPhase(text);
+                  return volume;
+                });
+    phase.accept("Bound");
+    world.admin.resource(world.cluster()).delete();
+
+    assertThat(world.pass()).isFalse();
+    assertThat(world.condition(Report.DELETION_BLOCKED).message()).contains(world.name);
+    assertThat(sets()).hasSize(3);
+
+    phase.accept("Available");
+    world.settle();
+    assertThat(sets()).isEmpty();
+    world.apply();
+    world.settle();
+    assertThat(world.cluster().getStatus().clusterId()).isEqualTo(id);
+    assertThat(world.engine.orders).isEmpty();
+  }
+
+  @Test
+  void aUsersVolumeIsMadeOnceAndOthersAreShown() {
+    ready();
+    world.create(
+        "{apiVersion: kurve.io/v1alpha1, kind: KurveVolume, metadata: {name: %1$s}, spec: {pool: %1$s, size: 20Mi, deletionPolicy: Delete}}"
+            .formatted(world.name));
+    world.engine.volumes.put(
+        "other", world.engine.made(new NewVolume(world.name + "-claimed", 1 << 30, 512, false)));
+    world.userVolumes().keep(world.name);
+    world.pass();
+    Function<String, Optional<String>> size =
+        name ->
+            Optional.ofNullable(world.admin.resources(KurveVolume.class).withName(name).get())
+                .map(found -> found.getStatus().size());
+    assertThat(size.apply(world.name)).contains("32Mi");
+    assertThat(size.apply(world.name + "-claimed")).contains("1Gi");
+
+    world.engine.volumes.remove("other");
+    assertThat(world.userVolumes().release(world.name)).isTrue();
+    world.userVolumes().keep(world.name);
+    world.pass();
+    assertThat(world.engine.volumes).isEmpty();
+    assertThat(size.apply(world.name + "-claimed")).isEmpty();
+  }
+}

@@ -1,0 +1,101 @@
+package io.kurve.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kurve.operator.api.ClusterSpec;
+import io.kurve.operator.api.KurveCluster;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What the API server makes of the definitions: defaults, and each rule refused once. */
+class DefinitionsApiTest {
+
+  private static final Map<String, String> LEAST =
+      Map.of(
+          "KurveCluster", "{chunkservers: {devices: [{serial: a}]}}",
+          "KurveDisk", "{node: one, identity: S1}",
+          "KurvePool", "{cluster: one}",
+          "KurveVolume", "{pool: one, size: 1Gi}");
+
+  private final KubernetesClient client = new KubernetesClientBuilder().build();
+  private final String name = "d" + UUID.randomUUID().toString().substring(0, 8);
+
+  @AfterEach
+  void close() {
+    client.close();
+  }
+
+  private HasMetadata create(String kind, String object) {
+    return client
+        .resource(
+            "---\n{apiVersion: kurve.io/v1alpha1, kind: %s, metadata: {name: %s}, spec: %s}"
+                .formatted(kind, object, LEAST.get(kind)))
+        .create();
+  }
+
+  @Test
+  void whatIsNotSaidHasItsDefault() {
+    create("KurveCluster", name);
+    ClusterSpec spec = client.resources(KurveCluster.class).withName(name).require().getSpec();
+
+    assertThat(spec.etcd().members()).isEqualTo(3);
+    assertThat(spec.mds().replicas()).isEqualTo(3);
+    assertThat(spec.pool()).isEqualTo(new ClusterSpec.Pool(3, 16, ClusterSpec.DeviceClass.Any));
+    assertThat(spec.failureDomainLabel()).isEqualTo("kubernetes.io/hostname");
+    assertThat(spec.deletionPolicy()).isEqualTo(ClusterSpec.DeletionPolicy.Retain);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          KurveCluster | {"etcd":{"members":2}}                                    | 1 or 3 members
+          KurveCluster | {"etcd":{"members":1}}                                    | etcd can't be changed
+          KurveCluster | {"failureDomainLabel":"zone"}                             | failure domain can't be changed
+          KurveCluster | {"pool":{"replicas":2}}                                   | pool can't be changed
+          KurveCluster | {"mds":{"replicas":0}}                                    | greater than or equal to 1
+          KurveCluster | {"chunkservers":{"devices":[{"serial":"a","wwn":"b"}]}}   | exactly one of
+          KurveCluster | {"chunkservers":{"devices":[{}]}}                         | exactly one of
+          KurveCluster | {"chunkservers":{"devices":[{"byId":"/dev/sdb"}]}}        | should match
+          KurveCluster | {"deletionPolicy":"Wipe"}                                 | confirm it with confirmWipe
+          KurveCluster | {"deletionPolicy":"Wipe","confirmWipe":"another"}         | confirm it with confirmWipe
+          KurveDisk    | {"identity":"S2"}                                         | one disk on one node
+          KurveDisk    | {"confirmWipe":"yes"}                                     | must repeat the identity
+          KurvePool    | {"replicas":2}                                            | only volumeDefaults
+          KurvePool    | {"volumeDefaults":{"retention":"soon"}}                   | should match
+          KurveVolume  | {"pool":"two"}                                            | stays in its pool
+          KurveVolume  | {"size":"1023Mi"}                                         | only grows
+          KurveVolume  | {"shared":true}                                           | shared or not
+          """)
+  void whatMustNotBeIsRefused(String kind, String spec, String why) {
+    HasMetadata object = create(kind, name);
+
+    assertThatThrownBy(() ->
+            client
+                .resource(object)
+                .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":" + spec + "}"))
+        .isInstanceOfSatisfying(
+            KubernetesClientException.class,
+            e -> assertThat(e.getStatus().getMessage()).contains(why));
+  }
+
+  @Test
+  void namesMustFitWhatIsMadeOfThem() {
+    assertThatThrownBy(() -> create("KurveCluster", "a".repeat(25)))
+        .hasMessageContaining("at most 24");
+    assertThatThrownBy(() -> create("KurveVolume", "a".repeat(64)))
+        .hasMessageContaining("at most 63");
+  }
+}

@@ -1,0 +1,214 @@
+package io.kurve.operator.cluster;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.ChunkserverId;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.id.ReplicaId;
+import io.kurve.core.id.StoreId;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
+import io.kurve.core.metadata.ClusterInspection;
+import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
+import io.kurve.core.metadata.ClusterInspection.DiskInfo;
+import io.kurve.core.metadata.ClusterInspection.DiskState;
+import io.kurve.core.metadata.ClusterInspection.Health;
+import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.DiskAgent.Names;
+import io.kurve.core.metadata.DiskAgent.Obstacle;
+import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.metadata.Maintenance;
+import io.kurve.core.metadata.Maintenance.StopAnswer;
+import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
+import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
+import io.kurve.core.metadata.VolumePolicy;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** An MDS and disk agents that do as they are told, and write it down. */
+final class FakeEngine implements Engine {
+
+  /** By the address of the node's agent. */
+  final Map<String, List<FoundDisk>> disks = new TreeMap<>();
+
+  final List<String> orders = new ArrayList<>();
+  final Map<String, Provisioned> volumes = new TreeMap<>();
+  final Set<StoreId> registered = new TreeSet<>();
+  BooleanSupplier mdsRuns = () -> false;
+  Consumer<StoreId> beforeFormat = _ -> {};
+  StopAnswer permit = new StopAnswer.Permitted(Duration.ofMinutes(10));
+  VolumePolicy policy = VolumePolicy.STANDARD;
+
+  static FoundDisk disk(String serial, Optional<Obstacle> obstacle, Optional<StoreId> store) {
+    return new FoundDisk(
+        new Names("/dev/sdb", serial, "", List.of("ata-" + serial), false),
+        8L << 30,
+        "M",
+        false,
+        obstacle,
+        store);
+  }
+
+  @Override
+  public ClusterInspection inspection() {
+    return port(ClusterInspection.class, this::mds);
+  }
+
+  @Override
+  public VolumeAdmin volumes() {
+    return port(VolumeAdmin.class, this::mds);
+  }
+
+  @Override
+  public Provisioning provisioning() {
+    return port(Provisioning.class, this::mds);
+  }
+
+  @Override
+  public Maintenance maintenance() {
+    return port(Maintenance.class, this::mds);
+  }
+
+  @Override
+  public DiskAgent agent(HostAndPort address) {
+    List<FoundDisk> own = disks.computeIfAbsent(address.host(), _ -> new ArrayList<>());
+    return port(DiskAgent.class, (call, arguments) -> agent(own, call, arguments));
+  }
+
+  private static <T> T port(Class<T> type, BiFunction<String, Object[], Object> answer) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (_, method, arguments) ->
+                CompletableFuture.supplyAsync(
+                        () -> answer.apply(method.getName(), arguments), Runnable::run)
+                    .thenApply(value -> Boolean.TRUE.equals(value) ? null : value)));
+  }
+
+  private Object agent(List<FoundDisk> own, String call, Object[] arguments) {
+    if (call.equals("disks")) {
+      return List.copyOf(own);
+    }
+    String identity = (String) arguments[0];
+    Optional<StoreId> after =
+        call.equals("format") ? Optional.of((StoreId) arguments[1]) : Optional.empty();
+    after.ifPresent(beforeFormat);
+    FoundDisk before =
+        own.stream()
+            .filter(disk -> disk.names().identity().equals(identity))
+            .findFirst()
+            .orElseThrow();
+    if (before.obstacle().isPresent() && !(after.isPresent() && arguments[2].equals(true))) {
+      throw new KurveException(ErrorCode.REFUSED, "it is not empty", "");
+    }
+    if (!before.store().equals(after)) {
+      orders.add(call + " " + identity);
+      own.set(own.indexOf(before), disk(identity, Optional.empty(), after));
+    }
+    return true;
+  }
+
+  private Object mds(String call, Object[] arguments) {
+    if (!mdsRuns.getAsBoolean()) {
+      throw new KurveException(ErrorCode.UNAVAILABLE, "no MDS answers", "start it");
+    }
+    return switch (call) {
+      case "status" -> status();
+      case "disks" -> registered.stream().map(FakeEngine::info).toList();
+      case "room" -> 1L << 30;
+      case "policy" -> policy;
+      case "changePolicy" -> policy = ((PolicyChange) arguments[0]).of(policy);
+      case "allProvisioned" -> List.copyOf(volumes.values());
+      case "provision" ->
+          volumes
+              .computeIfAbsent((String) arguments[0], _ -> made((NewVolume) arguments[1]))
+              .volume();
+      case "provisioned" ->
+          volumes.values().stream()
+              .filter(one -> one.volume().id().equals(arguments[0]))
+              .findFirst()
+              .orElseThrow(() -> new KurveException(ErrorCode.NOT_FOUND, "no such volume", ""));
+      case "delete" -> volumes.values().removeIf(one -> one.volume().id().equals(arguments[0]));
+      case "permitStop" -> {
+        orders.add("permit " + arguments[0]);
+        yield permit;
+      }
+      case "endStop" -> orders.add("end " + arguments[0]);
+      default -> throw new AssertionError(call + " is not expected");
+    };
+  }
+
+  private ClusterStatus status() {
+    boolean founded = registered.size() >= 3;
+    return new ClusterStatus(
+        new ClusterId(new UUID(0, 0)),
+        founded ? Health.OK : Health.STALLED,
+        founded
+            ? List.of()
+            : List.of(
+                new ClusterInspection.Reason("POOL_INCOMPLETE", "pool", "disks are missing", "")),
+        7L << 30,
+        0);
+  }
+
+  private static DiskInfo info(StoreId store) {
+    HostAndPort nowhere = new HostAndPort("nowhere", 1);
+    return new DiskInfo(
+        new ReplicaId(new ChunkserverId(1), store),
+        "",
+        "",
+        DiskState.ONLINE,
+        new Addresses(nowhere, nowhere, nowhere),
+        0,
+        0,
+        16,
+        0,
+        Instant.EPOCH,
+        false);
+  }
+
+  Provisioned made(NewVolume wanted) {
+    orders.add("create " + wanted.name());
+    Volume volume =
+        new Volume(
+            new VolumeId(orders.size()),
+            wanted.name(),
+            wanted.sizeBytes(),
+            512,
+            false,
+            1,
+            Volume.State.ACTIVE,
+            Instant.EPOCH,
+            Optional.empty(),
+            0);
+    return new Provisioned(
+        new VolumeUse(volume, List.of(), Optional.empty(), Optional.empty()),
+        Optional.empty(),
+        false,
+        0,
+        List.of());
+  }
+
+  @Override
+  public void close() {}
+}

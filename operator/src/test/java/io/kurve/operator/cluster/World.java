@@ -1,0 +1,295 @@
+package io.kurve.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodStatus;
+import io.fabric8.kubernetes.api.model.PodTemplateSpec;
+import io.fabric8.kubernetes.api.model.apps.DaemonSet;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.apps.StatefulSetStatus;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetStatus;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.fabric8.kubernetes.client.http.BasicBuilder;
+import io.fabric8.kubernetes.client.http.HttpRequest;
+import io.fabric8.kubernetes.client.http.Interceptor;
+import io.kurve.core.id.StoreId;
+import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.operator.api.Condition;
+import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.api.KurveDisk;
+import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
+import io.kurve.operator.kubernetes.Statuses;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Predicate;
+
+/**
+ * One cluster on the API server, with a name, a namespace and three nodes of its own. What
+ * controllers and kubelets would do is done by {@link #kubernetesActs}.
+ */
+final class World implements AutoCloseable {
+
+  final String name = "c" + UUID.randomUUID().toString().substring(0, 8);
+  final KubernetesClient admin = new KubernetesClientBuilder().build();
+  final FakeEngine engine = new FakeEngine();
+
+  /** Pods that start and never get ready. */
+  Predicate<String> broken = _ -> false;
+
+  /** The operator dies after each write that it makes for the first time. */
+  boolean dying;
+
+  int deaths;
+
+  private final Set<String> written = new HashSet<>();
+  private boolean dead;
+  private final KubernetesClient mortal =
+      new KubernetesClientBuilder()
+          .withHttpClientBuilderConsumer(http -> http.addOrReplaceInterceptor("death", new Death()))
+          .build();
+  private final Surroundings around =
+      new Surroundings(
+          mortal,
+          name,
+          "kurve:1",
+          _ -> engine,
+          _ -> new EtcdCertificate("c", "k"),
+          new Statuses(mortal, InstantSource.system()));
+  private Clusters clusters = new Clusters(around);
+
+  private final class Death implements Interceptor {
+    @Override
+    public void before(BasicBuilder builder, HttpRequest request, RequestTags tags) {
+      if (dead) {
+        throw new IllegalStateException("the operator is dead");
+      }
+      dead =
+          dying
+              && !request.method().equals("GET")
+              && written.add(request.method() + request.uri() + request.bodyString());
+    }
+  }
+
+  World() {
+    create("{apiVersion: v1, kind: Namespace, metadata: {name: %s}}".formatted(name));
+    create(
+        "{apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: %s}}"
+            .formatted(name));
+    for (int i = 1; i <= 3; i++) {
+      create(
+          "{apiVersion: v1, kind: Node, metadata: {name: %1$s, labels: {world: %2$s, kubernetes.io/hostname: %1$s}}, status: {conditions: [{type: Ready, status: 'True'}]}}"
+              .formatted(node(i), name));
+      admin
+          .nodes()
+          .withName(node(i))
+          .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"taints\":null}}");
+      plug(i, FakeEngine.disk(serial(i), Optional.empty(), Optional.empty()));
+    }
+    engine.mdsRuns = () -> pods(PodRole.MDS).stream().anyMatch(Pods::isReady);
+  }
+
+  String node(int number) {
+    return name + "-" + number;
+  }
+
+  String serial(int number) {
+    return name + "s" + number;
+  }
+
+  List<FoundDisk> disksOf(int node) {
+    return engine.disks.computeIfAbsent("10.0.0." + node, _ -> new ArrayList<>());
+  }
+
+  void plug(int node, FoundDisk disk) {
+    disksOf(node).add(disk);
+  }
+
+  void create(String yaml) {
+    admin.resource("---\n" + yaml).create();
+  }
+
+  /** A KurveCluster that takes all disks of its nodes. */
+  void apply() {
+    create(
+        "{apiVersion: kurve.io/v1alpha1, kind: KurveCluster, metadata: {name: %1$s, finalizers: [kurve.io/cluster]}, spec: {chunkservers: {nodeSelector: {world: %1$s}, devices: [{filter: {}}]}}}"
+            .formatted(name));
+  }
+
+  void patch(Class<? extends HasMetadata> kind, String object, String json) {
+    admin
+        .resources(kind)
+        .withName(object)
+        .patch(PatchContext.of(PatchType.JSON_MERGE), json.replace('\'', '"'));
+  }
+
+  KurveCluster cluster() {
+    return admin.resources(KurveCluster.class).withName(name).require();
+  }
+
+  Condition condition(String type) {
+    return cluster().getStatus().conditions().stream()
+        .filter(one -> one.type().equals(type))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  KurveDisk disk(int node, String serial) {
+    return admin.resources(KurveDisk.class).withName(node(node) + "-" + serial).require();
+  }
+
+  Owned owned() {
+    return new Owned(admin, name, name, new HashMap<>());
+  }
+
+  List<Pod> pods(PodRole role) {
+    return owned().of(Pod.class, role);
+  }
+
+  Set<String> secretKeys() {
+    return admin
+        .secrets()
+        .inNamespace(name)
+        .withName(Manifests.secretName(name))
+        .require()
+        .getData()
+        .keySet();
+  }
+
+  UserVolumes userVolumes() {
+    return new UserVolumes(around, clusters);
+  }
+
+  /** One whole pass; a new process makes it again for as long as one dies. */
+  boolean pass() {
+    while (true) {
+      try {
+        boolean deleted = cluster().isMarkedForDeletion();
+        boolean done = deleted ? clusters.release(name) : clusters.keep(name);
+        if (deleted && done) {
+          patch(KurveCluster.class, name, "{'metadata':{'finalizers':null}}");
+        }
+        return done;
+      } catch (RuntimeException e) {
+        if (!dead) {
+          throw e;
+        }
+        deaths++;
+        clusters = new Clusters(around);
+      } finally {
+        dead = false;
+      }
+    }
+  }
+
+  /** Passes, and what Kubernetes does after each, until the operator is content. */
+  void settle() {
+    for (int i = 0; i < 30; i++) {
+      if (pass()) {
+        return;
+      }
+      kubernetesActs();
+    }
+    throw new AssertionError("it does not settle: " + cluster().getStatus());
+  }
+
+  void kubernetesActs() {
+    Owned owned = owned();
+    Map<String, Runnable> wanted = new TreeMap<>();
+    for (StatefulSet set : owned.all(StatefulSet.class)) {
+      String revision =
+          "r"
+              + Owned.digest(
+                  admin.getKubernetesSerialization().asJson(set.getSpec().getTemplate()));
+      StatefulSetStatus status = new StatefulSetStatus();
+      status.setReplicas(0);
+      status.setUpdateRevision(revision);
+      status.setObservedGeneration(set.getMetadata().getGeneration());
+      set.setStatus(status);
+      admin.resource(set).updateStatus();
+      for (int i = 0; i < set.getSpec().getReplicas(); i++) {
+        String pod = Owned.name(set) + "-" + i;
+        wanted.put(pod, () -> start(pod, set.getSpec().getTemplate(), revision, 1));
+      }
+      Optional.ofNullable(set.getMetadata().getAnnotations().get("kurve.io/store"))
+          .map(StoreId::parse)
+          .ifPresent(engine.registered::add);
+    }
+    for (DaemonSet set : owned.all(DaemonSet.class)) {
+      for (int node : List.of(1, 2, 3)) {
+        String pod = Owned.name(set) + "-" + node;
+        wanted.put(pod, () -> start(pod, set.getSpec().getTemplate(), "r", node));
+      }
+    }
+    for (Pod pod : owned.all(Pod.class)) {
+      if (pod.isMarkedForDeletion() || wanted.remove(Owned.name(pod)) == null) {
+        admin.resource(pod).withGracePeriod(0).delete();
+      }
+    }
+    wanted.values().forEach(Runnable::run);
+    for (PodDisruptionBudget budget : owned.all(PodDisruptionBudget.class)) {
+      int allowed = budget.getSpec().getMaxUnavailable().getIntVal();
+      budget.setStatus(
+          new PodDisruptionBudgetStatus(
+              List.of(),
+              3,
+              3 - allowed,
+              Map.of(),
+              allowed,
+              3,
+              budget.getMetadata().getGeneration()));
+      admin.resource(budget).updateStatus();
+    }
+  }
+
+  private void start(String podName, PodTemplateSpec template, String revision, int node) {
+    Pod pod = new Pod();
+    pod.setMetadata(template.getMetadata());
+    pod.getMetadata().setName(podName);
+    pod.getMetadata().setNamespace(name);
+    pod.getMetadata().getLabels().put("controller-revision-hash", revision);
+    pod.setSpec(template.getSpec());
+    pod.getSpec().setNodeName(node(node));
+    if (pod.getSpec().getVolumes().stream().noneMatch(volume -> volume.getName().equals("data"))) {
+      pod.getSpec()
+          .getVolumes()
+          .add(
+              admin
+                  .getKubernetesSerialization()
+                  .unmarshal(
+                      "{\"name\":\"data\",\"persistentVolumeClaim\":{\"claimName\":\"data\"}}",
+                      io.fabric8.kubernetes.api.model.Volume.class));
+    }
+    Pod made = admin.resource(pod).create();
+    boolean runs = !broken.test(podName);
+    String state = runs ? "running: {}" : "terminated: {exitCode: 3, message: its last words}";
+    made.setStatus(
+        admin
+            .getKubernetesSerialization()
+            .unmarshal(
+                "---\n{phase: Running, podIP: 10.0.0.%d, conditions: [{type: Ready, status: '%s'}], containerStatuses: [{name: kurve, state: {%s}}]}"
+                    .formatted(node, runs ? "True" : "False", state),
+                PodStatus.class));
+    admin.resource(made).updateStatus();
+  }
+
+  @Override
+  public void close() {
+    admin.close();
+    mortal.close();
+  }
+}

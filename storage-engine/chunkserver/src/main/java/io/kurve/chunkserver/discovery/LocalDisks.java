@@ -1,0 +1,262 @@
+package io.kurve.chunkserver.discovery;
+
+import io.kurve.chunkserver.discovery.BlockDeviceScan.Device;
+import io.kurve.chunkserver.server.StoreCreation;
+import io.kurve.chunkserver.store.DiskContent;
+import io.kurve.chunkserver.store.FormatRequest;
+import io.kurve.chunkserver.store.FormatRequest.ExistingData;
+import io.kurve.chunkserver.store.StoreIdentity;
+import io.kurve.core.disk.Disk;
+import io.kurve.core.disk.FileDisk;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.id.StoreId;
+import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.unit.ByteSize;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The disks of this machine. An order names a disk by its identity, and all that speaks against it
+ * is looked at again while the disk is held exclusively: what its sender saw may be of long ago.
+ */
+final class LocalDisks implements DiskAgent {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LocalDisks.class);
+
+  /** A segment of 1 GiB, the log and the tables. */
+  static final ByteSize SMALLEST = new ByteSize(2L << 30);
+
+  private static final int EDGE_BYTES = 1 << 20;
+
+  private final BlockDeviceScan scan;
+  private final ClusterId cluster;
+  private final Executor executor;
+
+  /** Of a disk that is being written: the order, which whoever gives it again waits for. */
+  private final Map<String, Order> underWay = new TreeMap<>();
+
+  /** By this process, to the end. */
+  private final Set<StoreId> formatted = ConcurrentHashMap.newKeySet();
+
+  private record Order(String what, FoundDisk disk, CompletableFuture<Void> done) {}
+
+  /**
+   * @param executor for what writes: a format takes minutes on a large disk
+   */
+  LocalDisks(BlockDeviceScan scan, ClusterId cluster, Executor executor) {
+    this.scan = scan;
+    this.cluster = cluster;
+    this.executor = executor;
+  }
+
+  @Override
+  public synchronized CompletionStage<List<FoundDisk>> disks() {
+    List<FoundDisk> disks = new ArrayList<>();
+    for (Device device : devices()) {
+      Order order = underWay.get(device.names().identity());
+      disks.add(order == null ? look(device) : order.disk());
+    }
+    return CompletableFuture.completedStage(disks);
+  }
+
+  @Override
+  public CompletionStage<Void> format(String identity, StoreId store, boolean overwrite) {
+    return order(identity, "format as store " + store, disk -> format(disk, store, overwrite));
+  }
+
+  @Override
+  public CompletionStage<Void> wipe(String identity, StoreId store) {
+    return order(identity, "wipe of store " + store, disk -> wipe(disk, store));
+  }
+
+  private interface Work {
+    void on(Disk disk) throws IOException;
+  }
+
+  private synchronized CompletionStage<Void> order(String identity, String what, Work work) {
+    Order running = underWay.get(identity);
+    if (running != null) {
+      if (!running.what().equals(what)) {
+        throw new KurveException(
+            ErrorCode.IN_USE, "disk " + identity + " is busy: " + running.what(), "ask again");
+      }
+      return running.done();
+    }
+    FoundDisk disk = look(only(identity));
+    disk.obstacle()
+        .filter(obstacle -> !obstacle.kind().isContent())
+        .ifPresent(obstacle -> {
+          throw refused(identity, obstacle.text());
+        });
+    CompletableFuture<Void> done =
+        CompletableFuture.runAsync(() -> carryOut(disk, what, work), executor);
+    underWay.put(identity, new Order(what, disk, done));
+    return done.whenComplete((_, failure) -> ended(identity, failure));
+  }
+
+  /** Who gave the order may have stopped waiting long ago. */
+  private synchronized void ended(String identity, @Nullable Throwable failure) {
+    if (failure != null) {
+      LOG.warn("disk {}: {}", identity, failure.getMessage());
+    }
+    underWay.remove(identity);
+  }
+
+  private void carryOut(FoundDisk found, String what, Work work) {
+    String identity = found.names().identity();
+    try (Disk disk = FileDisk.open(Path.of(found.names().path()))) {
+      // While it is held its name goes to no other disk.
+      if (!only(identity).names().path().equals(found.names().path())) {
+        throw refused(identity, "it has just got another path");
+      }
+      work.on(disk);
+      LOG.info("disk {} ({}): {} is done", identity, disk.name(), what);
+    } catch (IOException e) {
+      throw new KurveException(
+          ErrorCode.UNAVAILABLE,
+          "disk " + identity + ": " + what + " failed: " + e.getMessage(),
+          "see dmesg on its node",
+          e);
+    }
+  }
+
+  private void format(Disk disk, StoreId store, boolean overwrite) throws IOException {
+    Optional<DiskContent.Store> own = ownStore(disk);
+    if (own.isPresent() && !own.get().identity().store().equals(store)) {
+      throw refused(
+          disk.name(), "it is store " + own.get().identity().store() + " of this cluster");
+    }
+    if (own.isPresent() && (own.get().everOpened() || formatted.contains(store))) {
+      return;
+    }
+    // The store of this very order, which nobody has opened, may lack its log: it is made again.
+    boolean destroy = overwrite || own.isPresent();
+    if (overwrite && own.isEmpty()) {
+      zeroEdges(disk);
+    }
+    StoreCreation.format(
+        disk,
+        new FormatRequest(
+            new StoreIdentity(cluster, store, Instant.now().truncatedTo(ChronoUnit.MILLIS)),
+            OptionalLong.empty(),
+            OptionalLong.empty(),
+            destroy ? ExistingData.DESTROY : ExistingData.REFUSE));
+    formatted.add(store);
+  }
+
+  private void wipe(Disk disk, StoreId store) throws IOException {
+    if (ownStore(disk).filter(own -> own.identity().store().equals(store)).isPresent()) {
+      zeroEdges(disk);
+      return;
+    }
+    Optional<String> content = DiskContent.describe(disk);
+    if (content.isPresent()) {
+      throw refused(disk.name(), "it holds " + content.get() + ", not store " + store);
+    }
+  }
+
+  /** A superblock is in the first page: with that as the last, a wipe that is cut off goes on. */
+  private static void zeroEdges(Disk disk) throws IOException {
+    long end = disk.sizeBytes() / Disk.ALIGNMENT * Disk.ALIGNMENT;
+    disk.write(end, ByteBuffer.allocate((int) (disk.sizeBytes() - end)));
+    disk.sync();
+    ByteBuffer zeros = Disk.allocateAligned(EDGE_BYTES);
+    disk.writeDurably(end - EDGE_BYTES, zeros);
+    disk.writeDurably(0, zeros.clear());
+  }
+
+  private Optional<DiskContent.Store> ownStore(Disk disk) {
+    return DiskContent.store(disk).filter(store -> store.identity().cluster().equals(cluster));
+  }
+
+  private Device only(String identity) {
+    List<Device> named =
+        devices().stream().filter(device -> device.names().identity().equals(identity)).toList();
+    if (named.isEmpty()) {
+      throw new KurveException(
+          ErrorCode.NOT_FOUND,
+          "no disk of this node is " + identity,
+          "see whether it is plugged in");
+    }
+    if (named.size() > 1) {
+      throw refused(identity, named.size() + " disks of this node have that identity");
+    }
+    return named.getFirst();
+  }
+
+  private List<Device> devices() {
+    try {
+      return scan.scan();
+    } catch (IOException e) {
+      throw new KurveException(
+          ErrorCode.UNAVAILABLE,
+          "the disks of this node can't be listed: " + e,
+          "the disk agent needs the node's /dev, /sys and processes",
+          e);
+    }
+  }
+
+  private FoundDisk look(Device device) {
+    Optional<Obstacle> obstacle = device.obstacle();
+    Optional<StoreId> store = Optional.empty();
+    if (obstacle.isEmpty() && device.sizeBytes() < SMALLEST.bytes()) {
+      obstacle =
+          Optional.of(
+              new Obstacle(
+                  ObstacleKind.TOO_SMALL,
+                  "it has " + new ByteSize(device.sizeBytes()) + ", less than " + SMALLEST));
+    }
+    if (obstacle.isEmpty()) {
+      try (Disk disk = FileDisk.openReadOnly(Path.of(device.names().path()))) {
+        store = ownStore(disk).map(own -> own.identity().store());
+        if (store.isEmpty()) {
+          obstacle = DiskContent.describe(disk).map(LocalDisks::holding);
+        }
+      } catch (IOException | KurveException e) {
+        obstacle =
+            Optional.of(
+                new Obstacle(ObstacleKind.UNREADABLE, "it can't be read: " + e.getMessage()));
+      }
+    }
+    return new FoundDisk(
+        device.names(), device.sizeBytes(), device.model(), device.rotational(), obstacle, store);
+  }
+
+  private static Obstacle holding(String content) {
+    ObstacleKind kind;
+    if (content.contains("partition table")) {
+      kind = ObstacleKind.PARTITION_TABLE;
+    } else if (content.contains("file system")) {
+      kind = ObstacleKind.FILE_SYSTEM;
+    } else {
+      kind = content.contains("LVM") ? ObstacleKind.LVM : ObstacleKind.FOREIGN_SIGNATURE;
+    }
+    return new Obstacle(kind, "it holds " + content);
+  }
+
+  private static KurveException refused(String disk, String why) {
+    return new KurveException(
+        ErrorCode.REFUSED,
+        "disk " + disk + " is not touched: " + why,
+        "check that it is the right disk");
+  }
+}

@@ -1,0 +1,23 @@
+package io.kurve.core.failure;
+
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** For threads that may wait: the answer of a stage that fails with a {@link KurveException}. */
+public final class Stages {
+
+  private Stages() {}
+
+  /** The stage must have a deadline of its own, as all calls to a server have. */
+  public static <T extends @Nullable Object> T await(CompletionStage<T> stage) {
+    try {
+      return stage.toCompletableFuture().join();
+    } catch (CompletionException failed) {
+      if (failed.getCause() instanceof KurveException known) {
+        throw known;
+      }
+      throw failed;
+    }
+  }
+}

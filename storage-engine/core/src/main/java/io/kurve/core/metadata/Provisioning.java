@@ -1,0 +1,99 @@
+package io.kurve.core.metadata;
+
+import io.kurve.core.id.AttachmentId;
+import io.kurve.core.id.VolumeId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * What an orchestrator asks of the MDS: volumes with a retention of their own, the hosts that may
+ * open them, and the file system that they got. Stages end exceptionally with a {@link
+ * io.kurve.core.failure.KurveException}; NOT_FOUND is also what a deleted volume gets.
+ *
+ * <p>A change of publications names the epoch that its caller has read, and is REFUSED when there
+ * was another change since: so a call that comes late undoes nothing that came after it.
+ */
+public interface Provisioning {
+
+  /**
+   * As {@link VolumeAdmin#create}.
+   *
+   * @param retention how long it can be had back once it is deleted; empty: as the policy says
+   */
+  CompletionStage<Volume> provision(
+      String requestId, VolumeAdmin.NewVolume volume, Optional<Duration> retention);
+
+  CompletionStage<Provisioned> provisioned(VolumeId volume);
+
+  /** All that are not deleted, by id. */
+  CompletionStage<List<Provisioned>> allProvisioned();
+
+  /** The size of the largest volume that could be made now, in bytes. */
+  CompletionStage<Long> room();
+
+  /**
+   * Lets a host open the volume; from then on no host without a publication can. The same again
+   * gives the same publication.
+   *
+   * <p>ALREADY_EXISTS when the host has one of another kind, ATTACHED_ELSEWHERE when another host
+   * is in the way, IN_USE while one that had it is being fenced, NO_SPACE at the host's limit.
+   *
+   * @param hostLimit publications that one host may have
+   */
+  CompletionStage<Publication> publish(
+      VolumeId volume, long epoch, String host, Access access, int hostLimit);
+
+  /**
+   * Ends when the host can't open the volume any more and no copyset admits an attachment of it;
+   * UNAVAILABLE names the copyset that holds this up.
+   *
+   * @param host empty: all
+   */
+  CompletionStage<Void> unpublish(VolumeId volume, long epoch, Optional<String> host);
+
+  /**
+   * Records the file system: before it is made, and once more when it is whole. ALREADY_EXISTS when
+   * another is on record, or when this one is whole and is said not to be.
+   *
+   * @param attachment through which it is made; FENCED unless it holds the volume
+   */
+  CompletionStage<Void> recordFileSystem(
+      VolumeId volume, AttachmentId attachment, Volume.Formatted fileSystem, boolean whole);
+
+  /**
+   * @param manyHosts other hosts may have the volume too, if they say the same
+   */
+  record Access(boolean readOnly, boolean manyHosts) {}
+
+  /**
+   * @param id of the volume's publications no other ever has it
+   */
+  record Publication(long id, String host, Access access) {}
+
+  /**
+   * @param fileSystemBegun the volume's file system is on record, but not known to be whole: it was
+   *     never mounted
+   * @param epoch raised by each change of its publications; 0: it never had one
+   */
+  record Provisioned(
+      VolumeAdmin.VolumeUse use,
+      Optional<Duration> retention,
+      boolean fileSystemBegun,
+      long epoch,
+      List<Publication> publications) {
+
+    public Provisioned {
+      publications = List.copyOf(publications);
+    }
+
+    public Volume volume() {
+      return use.volume();
+    }
+
+    public Optional<Publication> publicationOf(String host) {
+      return publications.stream().filter(one -> one.host().equals(host)).findFirst();
+    }
+  }
+}

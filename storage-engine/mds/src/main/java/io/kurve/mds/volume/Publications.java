@@ -1,0 +1,240 @@
+package io.kurve.mds.volume;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.AttachmentId;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.mds.leadership.Decision;
+import io.kurve.mds.leadership.Office;
+import io.kurve.mds.record.StoredRecord.AttachmentsRecord;
+import io.kurve.mds.record.StoredRecord.Holding;
+import io.kurve.mds.record.StoredRecord.ProvisionRecord;
+import io.kurve.mds.record.StoredRecord.VolumeRecord;
+import io.kurve.mds.state.Change;
+import io.kurve.mds.state.Versioned;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+
+/**
+ * Which hosts may open a volume, when an orchestrator decides that (rules 32 to 34).
+ *
+ * <pre>
+ *   publish     one transaction: the host is in the record, the epoch is raised
+ *   open        by a host in the record only: it gets an attachment, and the lease begins
+ *   unpublish   (1) one transaction: the host is out of the record, the epoch is raised, its
+ *                   attachments are FENCING
+ *               (2) Fencing; only then it is answered
+ * </pre>
+ *
+ * Each is one transaction that compares the epoch which its caller has read. So there is no step
+ * between two others at which a caller could die, and no lock that it could leave behind. An
+ * unpublish raises the epoch also when it finds nothing: a publish that it overtook must not come
+ * after it.
+ */
+public final class Publications implements Provisioning {
+
+  private final Office office;
+  private final Volumes volumes;
+
+  public Publications(Office office, Volumes volumes) {
+    this.office = office;
+    this.volumes = volumes;
+  }
+
+  @Override
+  public CompletionStage<Volume> provision(
+      String requestId, NewVolume volume, Optional<Duration> retention) {
+    retention.ifPresent(VolumeRules::retention);
+    return volumes.create(requestId, volume, retention);
+  }
+
+  @Override
+  public CompletionStage<Provisioned> provisioned(VolumeId volume) {
+    return office.gate().read(() -> describe(volumes.active(volume)));
+  }
+
+  @Override
+  public CompletionStage<List<Provisioned>> allProvisioned() {
+    return office
+        .gate()
+        .read(() ->
+            office.image().volumes().values().stream()
+                .map(Versioned::record)
+                .filter(volume -> volume.state() == Volume.State.ACTIVE)
+                .map(this::describe)
+                .toList());
+  }
+
+  @Override
+  public CompletionStage<Long> room() {
+    return office.gate().read(() -> VolumeSpace.roomBytes(office.image()));
+  }
+
+  @Override
+  public CompletionStage<Publication> publish(
+      VolumeId volume, long epoch, String host, Access access, int hostLimit) {
+    VolumeRules.label("a host's name", host);
+    return office
+        .gate()
+        .write(() -> decidePublish(volumes.active(volume), epoch, host, access, hostLimit));
+  }
+
+  @Override
+  public CompletionStage<Void> unpublish(VolumeId volume, long epoch, Optional<String> host) {
+    return office
+        .gate()
+        .write(() -> decideUnpublish(volumes.active(volume), epoch, host))
+        .thenCompose(leaving ->
+            CompletableFuture.allOf(
+                leaving.stream()
+                    .map(attachment -> volumes.fence(attachment).toCompletableFuture())
+                    .toArray(CompletableFuture[]::new)));
+  }
+
+  @Override
+  public CompletionStage<Void> recordFileSystem(
+      VolumeId volume, AttachmentId attachment, Volume.Formatted fileSystem, boolean whole) {
+    VolumeRules.label("a file system's type", fileSystem.fileSystem());
+    VolumeRules.label("a file system's UUID", fileSystem.uuid());
+    return office
+        .gate()
+        .write(() -> decideFileSystem(volumes.active(volume), attachment, fileSystem, whole))
+        .thenAccept(_ -> {});
+  }
+
+  private Decision<Publication> decidePublish(
+      VolumeRecord volume, long epoch, String host, Access access, int hostLimit) {
+    ProvisionRecord record = office.image().provision(volume.id());
+    Optional<Publication> own = record.publicationOf(host);
+    if (own.isPresent()) {
+      if (!own.get().access().equals(access)) {
+        throw new KurveException(
+            ErrorCode.ALREADY_EXISTS,
+            "volume " + volume.name() + " is published to " + host + " with another access mode",
+            "end what uses it there first");
+      }
+      return Decision.reply(own.get());
+    }
+    requireEpoch(volume, record, epoch);
+    refuseOthers(volume, record, access);
+    if (office.image().publicationsOf(host) >= hostLimit) {
+      throw new KurveException(
+          ErrorCode.NO_SPACE,
+          "volume %s can't be published to %s, which has its %d volumes"
+              .formatted(volume.name(), host, hostLimit),
+          "use another node, or raise the limit of volumes a node");
+    }
+    Publication publication = new Publication(record.epoch() + 1, host, access);
+    List<Publication> all = new ArrayList<>(record.publications());
+    all.add(publication);
+    return new Decision<>(List.of(new Change.Put(record.published(all))), () -> publication);
+  }
+
+  private void refuseOthers(VolumeRecord volume, ProvisionRecord record, Access access) {
+    for (Publication other : record.publications()) {
+      if (!volume.shared() || !access.manyHosts() || !other.access().manyHosts()) {
+        throw new KurveException(
+            ErrorCode.ATTACHED_ELSEWHERE,
+            "volume %s is published to %s%s"
+                .formatted(
+                    volume.name(),
+                    other.host(),
+                    access.manyHosts() && !volume.shared()
+                        ? ", and was not made to be shared"
+                        : ""),
+            "end what uses it there; if that node is dead, taint it out-of-service");
+      }
+    }
+    // The open of a shared volume waits for no fence: who had it must be gone before anybody comes.
+    for (Holding holding : holdings(volume.id())) {
+      if (record.publicationOf(holding.host()).isEmpty()) {
+        throw new KurveException(
+            holding.fencing() ? ErrorCode.IN_USE : ErrorCode.ATTACHED_ELSEWHERE,
+            "volume %s is still attached to %s (%s%s)"
+                .formatted(
+                    volume.name(),
+                    holding.host(),
+                    holding.id(),
+                    holding.fencing() ? ", being fenced" : ""),
+            holding.fencing() ? "wait, or see `kurve cluster status`" : "detach it there");
+      }
+    }
+  }
+
+  private Decision<List<AttachmentId>> decideUnpublish(
+      VolumeRecord volume, long epoch, Optional<String> host) {
+    Predicate<String> meant = name -> host.map(name::equals).orElse(true);
+    ProvisionRecord record = office.image().provision(volume.id());
+    List<Publication> staying =
+        record.publications().stream().filter(one -> !meant.test(one.host())).toList();
+    if (staying.size() < record.publications().size()) {
+      requireEpoch(volume, record, epoch);
+    }
+    List<Holding> holdings = holdings(volume.id());
+    List<Holding> after =
+        holdings.stream().map(one -> meant.test(one.host()) ? one.nowFencing() : one).toList();
+    List<Change> changes = new ArrayList<>();
+    changes.add(new Change.Put(record.published(staying)));
+    if (!after.equals(holdings)) {
+      changes.add(new Change.Put(new AttachmentsRecord(volume.id(), after)));
+    }
+    return new Decision<>(
+        changes,
+        () -> holdings.stream().filter(one -> meant.test(one.host())).map(Holding::id).toList());
+  }
+
+  private static void requireEpoch(VolumeRecord volume, ProvisionRecord record, long epoch) {
+    if (record.epoch() != epoch) {
+      throw new KurveException(
+          ErrorCode.REFUSED,
+          "volume %s was published or unpublished meanwhile (epoch %d, not %d)"
+              .formatted(volume.name(), record.epoch(), epoch),
+          "ask again if it is still wanted");
+    }
+  }
+
+  private Decision<Boolean> decideFileSystem(
+      VolumeRecord volume, AttachmentId attachment, Volume.Formatted fileSystem, boolean whole) {
+    if (holdings(volume.id()).stream()
+        .noneMatch(holding -> holding.id().equals(attachment) && !holding.fencing())) {
+      throw Attachments.fenced(attachment);
+    }
+    ProvisionRecord record = office.image().provision(volume.id());
+    Optional<Volume.Formatted> known = volume.formatted();
+    if (known.isPresent()
+        && (!known.get().equals(fileSystem) || (!whole && !record.fileSystemBegun()))) {
+      throw new KurveException(
+          ErrorCode.ALREADY_EXISTS,
+          "volume %s has had its file system, %s %s"
+              .formatted(volume.name(), known.get().fileSystem(), known.get().uuid()),
+          "no other is ever made on it: use a new volume");
+    }
+    return new Decision<>(
+        List.of(
+            new Change.Put(volume.withFileSystem(fileSystem)),
+            new Change.Put(record.withFileSystemBegun(!whole))),
+        () -> true);
+  }
+
+  private List<Holding> holdings(VolumeId volume) {
+    return office.image().attachments(volume).record().holdings();
+  }
+
+  private Provisioned describe(VolumeRecord volume) {
+    ProvisionRecord record = office.image().provision(volume.id());
+    return new Provisioned(
+        volumes.use(volume),
+        record.retention(),
+        record.fileSystemBegun(),
+        record.epoch(),
+        record.publications());
+  }
+}

@@ -1,0 +1,59 @@
+package io.kurve.protocol.control;
+
+import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
+import io.kurve.core.id.StoreId;
+import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.HostAndPort;
+import io.kurve.protocol.convert.DiskMessages;
+import io.kurve.protocol.handshake.Identity;
+import io.kurve.protocol.v1.DiskAgentGrpc;
+import io.kurve.protocol.v1.Nothing;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/** The disk agent of one machine. */
+public final class DiskAgentClient implements DiskAgent, AutoCloseable {
+
+  private final ControlChannel channel;
+  private final Duration timeout;
+
+  /**
+   * @param timeout of each call; a format goes on behind it, and is waited for by asking again
+   */
+  public DiskAgentClient(HostAndPort address, Identity self, Duration timeout) {
+    this.channel = ControlChannel.to(address, self, Optional.empty());
+    this.timeout = timeout;
+  }
+
+  @Override
+  public CompletionStage<List<FoundDisk>> disks() {
+    return call(DiskAgentGrpc.getDisksMethod(), Nothing.getDefaultInstance())
+        .thenApply(list -> list.getDisksList().stream().map(DiskMessages::disk).toList());
+  }
+
+  @Override
+  public CompletionStage<Void> format(String identity, StoreId store, boolean overwrite) {
+    return call(DiskAgentGrpc.getFormatMethod(), DiskMessages.order(identity, store, overwrite))
+        .thenAccept(_ -> {});
+  }
+
+  @Override
+  public CompletionStage<Void> wipe(String identity, StoreId store) {
+    return call(DiskAgentGrpc.getWipeMethod(), DiskMessages.order(identity, store, false))
+        .thenAccept(_ -> {});
+  }
+
+  private <A, B> CompletableFuture<B> call(MethodDescriptor<A, B> method, A request) {
+    return channel.call(method, request, Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS));
+  }
+
+  @Override
+  public void close() {
+    channel.close();
+  }
+}
