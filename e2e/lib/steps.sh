@@ -150,7 +150,8 @@ attachment_of() { kurve volume info "$1" --output json | grep -o '"id":[0-9]*,"h
 # What a node has of volumes: mounts, loop devices, notes.
 traces_on() {
   on "$1" grep -E 'kubernetes.io(~|/)csi|fuse.kurve' /proc/1/mounts || true
-  find "$run/node$1/lib/kurve" -mindepth 2 \( -path '*/staged/*' -o -name 'attachment-*' -o -type l \) 2>/dev/null || true
+  find "$run/node$1/lib/kurve" -mindepth 2 \( -path '*/staged/*' -o -name 'attachment-*' \) 2>/dev/null || true
+  on "$1" find /run/kurve -type l
 }
 
 is_clean() {

@@ -23,7 +23,7 @@ spec:
             - --run-dir
             - "/var/lib/kurve/${clusterId}/run/$(NODE_NAME)"
             - --link-dir
-            - "/var/lib/kurve/${clusterId}/devices"
+            - /run/kurve
             - --socket
             - "/var/lib/kurve/${clusterId}/host.sock"
             - --keeper
@@ -43,8 +43,11 @@ spec:
             requests: {cpu: 100m, memory: 256Mi}
           volumeMounts:
             - {name: devices, mountPath: /dev}
+            - {name: links, mountPath: /run/kurve}
             # Its mounts must outlive it.
             - {name: state, mountPath: "/var/lib/kurve/${clusterId}", mountPropagation: Bidirectional}
       volumes:
         - {name: devices, hostPath: {path: /dev, type: Directory}}
+        # After a reboot a device's number is another's: its name must not outlive that.
+        - {name: links, hostPath: {path: "/run/kurve/${clusterId}", type: DirectoryOrCreate}}
         - {name: state, hostPath: {path: "/var/lib/kurve/${clusterId}", type: DirectoryOrCreate}}

@@ -137,7 +137,10 @@ final class FakeEngine implements Engine {
       case "disks" -> registered.stream().map(FakeEngine::info).toList();
       case "room" -> 1L << 30;
       case "policy" -> policy;
-      case "changePolicy" -> policy = ((PolicyChange) arguments[0]).of(policy);
+      case "changePolicy" -> {
+        policy = ((PolicyChange) arguments[0]).of(policy);
+        yield policy;
+      }
       case "allProvisioned" -> List.copyOf(volumes.values());
       case "provision" ->
           volumes
