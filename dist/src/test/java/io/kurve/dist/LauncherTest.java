@@ -42,13 +42,14 @@ final class LauncherTest {
     Files.copy(ROOT.resolve("kurve"), folder.resolve("kurve"));
     Files.createDirectories(folder.resolve("build"));
     Files.copy(ROOT.resolve("build/find-jdk.sh"), folder.resolve("build/find-jdk.sh"));
-    for (String source :
-        List.of(".mvn", "dist/src/main", "dist/src/launcher", "storage-engine/x/src/main")) {
+    for (String room : List.of("dist", "csi-driver", "operator", "storage-engine/x")) {
+      Files.createDirectories(folder.resolve(room + "/src/main"));
+      Files.createFile(folder.resolve(room + "/pom.xml"));
+    }
+    for (String source : List.of(".mvn", "dist/src/launcher")) {
       Files.createDirectories(folder.resolve(source));
     }
-    for (String file : List.of("pom.xml", "dist/pom.xml", "storage-engine/x/pom.xml")) {
-      Files.createFile(folder.resolve(file));
-    }
+    Files.createFile(folder.resolve("pom.xml"));
     Files.writeString(home.resolve("jvm.flags"), "-Dflag");
     Path jar = Files.createFile(Files.createDirectories(home.resolve("lib")).resolve(JAR));
     try (Stream<Path> tree = Files.walk(folder)) {
