@@ -108,9 +108,14 @@ final class Call {
   }
 
   void checkSilence(long nowNanos) {
-    if (awaitingReply && nowNanos - sentNanos >= timeout.toNanos()) {
+    if (awaitingReply && target.filter(asked -> route().hasMoved(asked.member())).isPresent()) {
+      awaitingReply = false;
+      attempt();
+    } else if (awaitingReply && nowNanos - sentNanos >= timeout.toNanos()) {
       lastTrouble = "silence for " + timeout.toMillis() + " ms";
       trouble(Retry.SILENCE);
+      // It may have another address now: the others would name it again and again.
+      askForMembers();
       tryAnotherMember();
     }
   }
@@ -168,6 +173,7 @@ final class Call {
       }
       case UNAVAILABLE, DEADLINE_EXCEEDED -> {
         trouble(Retry.UNAVAILABLE);
+        askForMembers();
         tryAnotherMember();
       }
       case OVERLOAD -> {

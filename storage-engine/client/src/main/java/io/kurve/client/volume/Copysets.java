@@ -1,6 +1,7 @@
 package io.kurve.client.volume;
 
 import io.kurve.core.id.CopysetId;
+import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.CopysetPlacement;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +25,7 @@ final class Copysets {
   private final MetadataCalls metadata;
   private final Map<CopysetId, Route> routes = new TreeMap<>();
   private final TreeSet<CopysetId> wanted = new TreeSet<>();
+  private final Map<ReplicaId, CopysetPlacement.Member> members = new TreeMap<>();
   private boolean refreshing;
 
   Copysets(VolumePorts ports, Session session, MetadataCalls metadata) {
@@ -39,6 +41,13 @@ final class Copysets {
   void learn(List<CopysetPlacement> placements) {
     for (CopysetPlacement placement : placements) {
       route(placement.copyset().id()).learn(placement);
+      for (CopysetPlacement.Member member : placement.members()) {
+        CopysetPlacement.Member before = members.put(member.replica(), member);
+        // Else each of its copysets would wait out a timeout of its own.
+        if (before != null && !before.equals(member)) {
+          routes.values().forEach(route -> route.readdress(member));
+        }
+      }
     }
   }
 

@@ -35,6 +35,28 @@ final class Route {
     }
   }
 
+  /** Takes a replica's new address, if it is a member. */
+  void readdress(Member moved) {
+    placement =
+        placement.map(known ->
+            new CopysetPlacement(
+                known.copyset(),
+                known.members().stream()
+                    .map(member -> member.replica().equals(moved.replica()) ? moved : member)
+                    .toList(),
+                known.leader()));
+  }
+
+  /** Whether that replica is known at another address by now. */
+  boolean hasMoved(Member asked) {
+    for (Member member : members()) {
+      if (member.replica().equals(asked.replica())) {
+        return !member.equals(asked);
+      }
+    }
+    return false;
+  }
+
   int size() {
     return members().size();
   }

@@ -15,6 +15,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.RequestId;
 import io.kurve.core.metadata.CopysetPlacement.Member;
+import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.unit.Geometry;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -98,6 +99,32 @@ class RetryTest {
     test.write(0, block);
     assertThat(test.loop.nanoTime() - before).isLessThan(Duration.ofSeconds(3).toNanos());
     assertThat(test.retries("silence")).isEqualTo(1);
+  }
+
+  /** As a pod that is made anew: at its old address nobody even refuses. */
+  @Test
+  void aLeaderWithANewAddressIsFoundAfterOneTimeoutForAllItsCopysets() {
+    CopysetId second = new CopysetId(2);
+    int moved = test.chunkservers.leader(FIRST);
+    test.chunkservers.lead(second, moved);
+    test.write(Geometry.CHUNK_BYTES, block);
+    for (int server = 0; server < FakeChunkservers.SERVERS; server++) {
+      test.chunkservers.addresses.add(
+          server == moved
+              ? new HostAndPort("elsewhere", 1)
+              : FakeChunkservers.member(server).dataAddress());
+    }
+    test.chunkservers.script =
+        (target, request) ->
+            target.equals(FakeChunkservers.member(moved))
+                ? new Fate.Lose()
+                : FakeChunkservers.GOOD.fateOf(target, request);
+    long before = test.loop.nanoTime();
+
+    test.write(0, block);
+    test.write(Geometry.CHUNK_BYTES, block);
+
+    assertThat(Duration.ofNanos(test.loop.nanoTime() - before)).isLessThan(Duration.ofSeconds(3));
   }
 
   @Test
