@@ -60,6 +60,8 @@ public final class CsiMain {
   private static final int REPAIR_TRIES = 120;
   private static final Duration REPAIR_PAUSE = Duration.ofSeconds(5);
 
+  private static final Duration SWEEP_PAUSE = Duration.ofMinutes(1);
+
   private CsiMain() {}
 
   /** Serves until the process is ended. */
@@ -96,6 +98,10 @@ public final class CsiMain {
       SocketServer.start(introduction, registration);
       observe(metrics, List.of(socket, introduction), registration::notRegistered);
       repair(service);
+      while (true) {
+        Thread.sleep(SWEEP_PAUSE);
+        service.sweep();
+      }
     }
     new CountDownLatch(1).await();
   }

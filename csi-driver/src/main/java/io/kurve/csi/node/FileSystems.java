@@ -38,6 +38,9 @@ record FileSystems(Programs programs, Mounts mounts) {
 
   private static final int EDGE_BYTES = 1 << 20;
 
+  /** Larger ones would not die young in so small a heap. */
+  private static final int PIECE_BYTES = 64 << 10;
+
   /** Of e2fsck: 1 and 2 say that it has mended something. */
   private static final int LEAST_FAILURE = 4;
 
@@ -160,15 +163,17 @@ record FileSystems(Programs programs, Mounts mounts) {
 
   private static boolean readsZeros(HeldDevice device) throws IOException {
     try (FileChannel channel = FileChannel.open(device.path())) {
-      for (long offset : List.of(0L, channel.size() - EDGE_BYTES)) {
-        ByteBuffer edge = ByteBuffer.allocate(EDGE_BYTES);
-        while (edge.hasRemaining()) {
-          if (channel.read(edge, offset + edge.position()) < 0) {
+      ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
+      ByteBuffer zeros = ByteBuffer.allocate(PIECE_BYTES);
+      for (long edge : List.of(0L, channel.size() - EDGE_BYTES)) {
+        for (long at = edge; at < edge + EDGE_BYTES; at += piece.limit()) {
+          piece.clear().limit((int) Math.min(PIECE_BYTES, edge + EDGE_BYTES - at));
+          if (channel.read(piece, at) < 0) {
             throw new EOFException(device.path() + " ends before its size");
           }
-        }
-        if (!edge.flip().equals(ByteBuffer.allocate(EDGE_BYTES))) {
-          return false;
+          if (!piece.flip().equals(zeros.limit(piece.limit()))) {
+            return false;
+          }
         }
       }
       return true;

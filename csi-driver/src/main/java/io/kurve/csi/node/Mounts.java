@@ -23,8 +23,7 @@ record Mounts(Programs programs) {
 
   /** Whether it is the file system on the device, or the device's node. */
   static boolean isOf(Mount mount, HeldDevice device) throws IOException {
-    return mount.device().equals(device.number())
-        || (isNode(mount) && mount.root().equals("/" + device.path().getFileName()));
+    return mount.device().equals(device.number()) || isNodeOf(mount, device.path());
   }
 
   static boolean isNode(Mount mount) {
@@ -40,6 +39,23 @@ record Mounts(Programs programs) {
       }
     }
     return points;
+  }
+
+  /**
+   * Whether what is mounted at that path is mounted elsewhere too, or that device's node anywhere.
+   */
+  boolean isHandedOn(Path staging, Optional<Path> device) throws IOException {
+    Optional<Mount> staged = at(staging);
+    return MountTable.own().mounts().stream()
+        .anyMatch(mount ->
+            staged
+                    .filter(one -> one.device().equals(mount.device()) && !one.equals(mount))
+                    .isPresent()
+                || device.filter(path -> isNodeOf(mount, path)).isPresent());
+  }
+
+  private static boolean isNodeOf(Mount mount, Path device) {
+    return isNode(mount) && mount.root().equals("/" + device.getFileName());
   }
 
   void mount(HeldDevice device, String type, List<String> options, Path at)

@@ -96,6 +96,19 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     return all;
   }
 
+  /** Clears volumes that are dead and that no pod has: the kubelet does not always unstage. */
+  public void sweep() throws IOException, InterruptedException {
+    for (VolumeHandle handle : notes.all()) {
+      try {
+        if (staging.isAbandoned(handle)) {
+          alone(handle, () -> staging.repair(handle));
+        }
+      } catch (CsiException | KurveException | IOException e) {
+        LOG.info("volume {} is looked at again later: {}", handle, e.getMessage());
+      }
+    }
+  }
+
   @Override
   public void nodeGetCapabilities(Empty request, StreamObserver<CallFeatures> out) {
     Calls.answer(
@@ -189,6 +202,14 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
         }
         return;
       }
+      if (there.isPresent() && wanted.use().block()) {
+        // Only the kubelet's lock keeps a pod's device number from going to another volume, and it
+        // would stay on the old one.
+        throw new CsiException(
+            Status.Code.FAILED_PRECONDITION,
+            "the device of volume %s at %s is dead".formatted(wanted.handle(), target),
+            "delete the pod");
+      }
       mounts.unmount(target);
       List<String> others = mounts.besides(device, wanted.staging());
       if (!wanted.use().manyPods() && !others.isEmpty()) {
@@ -210,10 +231,23 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
           return alone(
               Driver.handle(request.getHandle()),
               () -> {
+                writeOut(target);
                 mounts.unmount(target);
                 Files.deleteIfExists(target);
               });
         });
+  }
+
+  /**
+   * A kubelet that restarts now forgets to unstage, and the volume is fenced while it is mounted.
+   */
+  private void writeOut(Path target) throws IOException, InterruptedException {
+    if (mounts.at(target).filter(mount -> !Mounts.isNode(mount) && !mount.readOnly()).isPresent()) {
+      Programs.Result result = programs.run("sync", "-f", target.toString());
+      if (result.exit() != 0) {
+        LOG.warn("what its pod had not synced may be lost: {}", result);
+      }
+    }
   }
 
   @Override

@@ -75,7 +75,7 @@ final class Staging {
     boolean readOnly = publication(volume, wanted).access().readOnly();
     Note note =
         new Note(wanted.handle(), volume.volume().name(), wanted.use().block(), wanted.staging());
-    boolean first = notes.read(wanted.handle()).isEmpty();
+    boolean first = notes.read(wanted.handle()).isEmpty() || isAbandoned(wanted.handle());
     try {
       return prepare(cluster, attach(cluster, volume, note), wanted, readOnly);
     } catch (IOException | RuntimeException failure) {
@@ -301,6 +301,17 @@ final class Staging {
     if (!note.block()) {
       Files.deleteIfExists(note.staging());
     }
+  }
+
+  /** Whether it has no device that works, and is mounted for no pod. */
+  boolean isAbandoned(VolumeHandle handle) throws IOException {
+    Optional<Note> note = notes.read(handle);
+    if (note.isEmpty()) {
+      return false;
+    }
+    Optional<AttachedDevice> device = device(note.get());
+    return device.filter(one -> one.state() != DeviceState.FAILED).isEmpty()
+        && !mounts.isHandedOn(note.get().staging(), device.map(one -> Path.of(one.device())));
   }
 
   /** Returns its size in bytes, which device and file system have then. */

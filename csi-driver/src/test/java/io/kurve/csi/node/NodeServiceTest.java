@@ -18,6 +18,7 @@ import io.kurve.csi.v1.Stage;
 import io.kurve.csi.v1.Statistics;
 import io.kurve.csi.v1.VolumeAtPath;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -350,5 +351,43 @@ class NodeServiceTest {
     assertThat(node.repair()).isTrue();
     assertThat(folder.resolve("staging")).as("a mount without an attachment").doesNotExist();
     assertThat(folder.resolve("notes")).isEmptyDirectory();
+  }
+
+  @Test
+  void aDeadVolumeIsSweptWhenNoPodHasItThoughNobodyUnstages() throws Exception {
+    fill();
+    node.sweep();
+    assertThat(source("staging")).isPresent();
+    ok(publish("pod", false));
+    volume.loseDevice();
+    node.sweep();
+    assertThat(source("staging")).isPresent();
+    programs.clear();
+    ok(call(out -> node.nodeUnpublishVolume(at("pod"), out)));
+    assertThat(programs).containsExactly("sync", "umount");
+    node.sweep();
+    assertThat(folder.resolve("staging")).doesNotExist();
+    assertThat(folder.resolve("notes")).isEmptyDirectory();
+  }
+
+  @Test
+  void aRefusedStageIsUndoneThoughAnEarlierOneLeftItsNote() throws Exception {
+    fill();
+    new Mounts(Programs::onThisMachine).unmount(folder.resolve("staging"));
+    volume.loseDevice();
+    capability = capability("xfs", Mode.SINGLE_NODE_WRITER);
+    is(Status.Code.FAILED_PRECONDITION, "not xfs", stage());
+    assertThat(volume.device).isEmpty();
+  }
+
+  @Test
+  void aPodKeepsTheNumberOfItsDeadRawDevice() throws IOException {
+    capability = capability.toBuilder().setBlock(Empty.getDefaultInstance()).build();
+    ok(publish("pod", false));
+    try (InputStream _ =
+        Files.newInputStream(folder.resolve("pod"))) { // as the kubelet's lock does
+      volume.admitted.clear();
+      is(Status.Code.FAILED_PRECONDITION, "delete the pod", publish("pod", false));
+    }
   }
 }

@@ -36,7 +36,10 @@ import org.slf4j.LoggerFactory;
  */
 final class KeeperLink implements Keeping {
   private static final Logger LOG = LoggerFactory.getLogger(KeeperLink.class);
-  private static final Duration CONNECT = Duration.ofSeconds(10);
+
+  /** After a reboot the keeper starts beside all else of its node. */
+  private static final Duration CONNECT = Duration.ofMinutes(1);
+
   private static final Duration ANSWER = Duration.ofSeconds(5);
   private static final Duration PAUSE = Duration.ofMillis(100);
   private static final int DESCRIPTORS = OwnedDescriptor.Role.values().length;

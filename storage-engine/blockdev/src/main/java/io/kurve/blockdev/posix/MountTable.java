@@ -1,6 +1,7 @@
 package io.kurve.blockdev.posix;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,7 +30,13 @@ public record MountTable(List<Mount> mounts) {
 
   /** Of this process's mount namespace. */
   public static MountTable own() throws IOException {
-    return parse(Files.readAllLines(Path.of("/proc/self/mountinfo")));
+    return read(Path.of("/proc/self/mountinfo"));
+  }
+
+  /** Names in it are bytes, and anybody's: a pod can have one mounted that is no UTF-8. */
+  static MountTable read(Path mountInfo) throws IOException {
+    return parse(
+        List.of(new String(Files.readAllBytes(mountInfo), StandardCharsets.UTF_8).split("\n", -1)));
   }
 
   public static MountTable parse(List<String> mountInfo) {

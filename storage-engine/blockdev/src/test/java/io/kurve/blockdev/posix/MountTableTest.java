@@ -2,8 +2,13 @@ package io.kurve.blockdev.posix;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class MountTableTest {
   @Test
@@ -21,5 +26,13 @@ class MountTableTest {
             new MountTable.Mount("7:0", "/mnt with blanks", "ext4", "/dev/loop0", "/", false),
             new MountTable.Mount("0:50", "/run/m", "fuse.kurve", "kurve-attachment-1", "/", false),
             new MountTable.Mount("0:51", "/none", "tmpfs", "", "/loop 3", true));
+  }
+
+  @Test
+  void aNameThatIsNoTextHidesNoMount(@TempDir Path folder) throws IOException {
+    Path file = folder.resolve("mountinfo");
+    Files.writeString(
+        file, "1 0 7:0 /\u00ff\r /pod rw - ext4 /dev/loop0 rw\n", StandardCharsets.ISO_8859_1);
+    assertThat(MountTable.read(file).mounts()).map(MountTable.Mount::point).containsExactly("/pod");
   }
 }
