@@ -4,7 +4,7 @@ image: kurve:0.1.0
 operator:
   replicas: 1
   resources:
-    requests: {cpu: 20m, memory: 200Mi}
+    requests: {cpu: 50m, memory: 200Mi}
 
 csi:
   kubeletDir: /var/lib/kubelet
@@ -13,10 +13,11 @@ csi:
   controller:
     replicas: 2
     resources:
-      requests: {cpu: 10m, memory: 150Mi}
+      requests: {cpu: 50m, memory: 150Mi}
   node:
     resources:
-      requests: {cpu: 10m, memory: 120Mi}
+      # After a reboot all volumes wait for its start, and it gets the node's cores by this share.
+      requests: {cpu: 100m, memory: 120Mi}
   # The Kubernetes project's own side-cars.
   sidecars:
     # Put before each of them: the project's registry, or your mirror of it.

@@ -2,6 +2,7 @@ package io.kurve.operator.cluster;
 
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
@@ -10,9 +11,11 @@ import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /** A chunkserver for each formatted disk, and the budget that they share (rule 35). */
 final class Chunkservers {
@@ -24,26 +27,60 @@ final class Chunkservers {
   private Chunkservers() {}
 
   static void apply(Pass pass, List<KurveDisk> disks, Optional<ClusterStatus> status) {
-    for (KurveDisk disk : disks) {
-      Disks.claim(disk)
-          .filter(KurveDisk.Claim::formatted)
-          .ifPresent(claim -> apply(pass, disk, claim));
-    }
+    Set<String> sets = new TreeSet<>();
+    pass.owned()
+        .of(StatefulSet.class, PodRole.CHUNKSERVER)
+        .forEach(set -> sets.add(Owned.name(set)));
+    // A new one on a cordoned node could not start, and would look like the first step of a drain.
+    List<KurveDisk> served =
+        disks.stream()
+            .filter(disk -> Disks.claim(disk).filter(KurveDisk.Claim::formatted).isPresent())
+            .filter(disk ->
+                sets.contains(pass.manifests().chunkserverName(disk))
+                    || !pass.isCordoned(disk.getSpec().node()))
+            .toList();
+    served.forEach(disk -> sets.add(pass.manifests().chunkserverName(disk)));
+    // First: one more that is ready must not let two go.
+    applyBudget(pass, sets.size(), status);
+    served.forEach(disk -> apply(pass, disk, Disks.claim(disk).orElseThrow()));
+  }
+
+  private static void applyBudget(Pass pass, int chunkservers, Optional<ClusterStatus> status) {
     boolean whole =
         status
             .filter(known ->
                 known.reasons().stream().noneMatch(one -> CATCHING_UP.contains(one.code())))
             .isPresent();
+    // That of a dead disk or node must not hold its node's drain up; one that catches up may be
+    // needed
+    // already.
+    List<Pod> unready =
+        pass.owned().of(Pod.class, PodRole.CHUNKSERVER).stream()
+            .filter(pod ->
+                !Pods.isReady(pod)
+                    && !pod.isMarkedForDeletion()
+                    && "Running".equals(pod.getStatus().getPhase()))
+            .toList();
+    boolean allDead =
+        !unready.isEmpty()
+            && unready.stream()
+                .noneMatch(pod ->
+                    Pods.isRunning(pod)
+                        && pass.node(pod.getSpec().getNodeName())
+                            .filter(Pass::isReady)
+                            .isPresent());
     pass.owned()
         .apply(
-            PodDisruptionBudget.class, pass.manifests().budget(PodRole.CHUNKSERVER, whole ? 1 : 0));
+            PodDisruptionBudget.class,
+            pass.manifests()
+                .budget(PodRole.CHUNKSERVER, Math.max(0, chunkservers - (whole ? 1 : 0)), allDead));
   }
 
   private static void apply(Pass pass, KurveDisk disk, KurveDisk.Claim claim) {
     pass.ensureLocalVolume(
         PodRole.CHUNKSERVER,
         pass.manifests().chunkserverName(disk) + "-0",
-        () -> Optional.ofNullable(pass.client().nodes().withName(disk.getSpec().node()).get()),
+        () -> pass.node(disk.getSpec().node()),
         "/dev/disk/by-id/" + claim.link());
     pass.owned().apply(StatefulSet.class, pass.manifests().chunkserver(disk, claim));
   }

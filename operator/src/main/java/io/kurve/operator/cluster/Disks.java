@@ -6,6 +6,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
+import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
@@ -338,8 +339,7 @@ final class Disks {
           State.Failed,
           claim,
           Finding.not(Reason.DiskMissing, "its node does not have it any more — " + replace));
-    } else if (!seen.isEmpty()
-        && seen.stream().noneMatch(one -> one.store().equals(Optional.of(store)))) {
+    } else if (!seen.isEmpty() && seen.stream().noneMatch(one -> mayBe(one, store))) {
       String holds =
           seen.getFirst()
               .store()
@@ -357,6 +357,13 @@ final class Disks {
     } else {
       registration(store).ifPresent(info -> report(disk, claim, info));
     }
+  }
+
+  /** A busy disk may keep its agent waiting while it serves its chunkserver. */
+  private boolean mayBe(FoundDisk disk, StoreId store) {
+    return disk.store().equals(Optional.of(store))
+        || (disk.obstacle().filter(one -> one.kind() == ObstacleKind.UNREADABLE).isPresent()
+            && registration(store).filter(info -> info.state() == DiskState.ONLINE).isPresent());
   }
 
   private Optional<DiskInfo> registration(StoreId store) {

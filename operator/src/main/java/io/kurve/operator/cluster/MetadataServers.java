@@ -112,6 +112,6 @@ final class MetadataServers {
     owned.of(Service.class, role).stream()
         .filter(service -> !pods.contains(Owned.name(service)))
         .forEach(owned::delete);
-    owned.apply(PodDisruptionBudget.class, manifests.budget(role, 1));
+    owned.apply(PodDisruptionBudget.class, manifests.budget(role, pods.size() - 1, true));
   }
 }

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** One look at one cluster: all that its steps share. */
 record Pass(
@@ -53,12 +54,24 @@ record Pass(
         .toList();
   }
 
+  Optional<Node> node(@Nullable String name) {
+    return Optional.ofNullable(name).map(known -> client().nodes().withName(known).get());
+  }
+
+  boolean isCordoned(@Nullable String name) {
+    return node(name).map(node -> node.getSpec().getUnschedulable()).orElse(false);
+  }
+
   /** Ready, and open to a pod that tolerates nothing. */
   static boolean takesPods(Node node) {
     return node.getSpec().getTaints().stream()
             .allMatch(taint -> taint.getEffect().equals("PreferNoSchedule"))
-        && node.getStatus().getConditions().stream()
-            .anyMatch(one -> one.getType().equals("Ready") && one.getStatus().equals("True"));
+        && isReady(node);
+  }
+
+  static boolean isReady(Node node) {
+    return node.getStatus().getConditions().stream()
+        .anyMatch(one -> one.getType().equals("Ready") && one.getStatus().equals("True"));
   }
 
   /** The agent of each node that has one which is ready. */

@@ -22,6 +22,9 @@ import java.util.function.Consumer;
  * Replaces pods whose template has changed: etcd, MDS, chunkservers, one at a time. The next one
  * goes when the last is ready again, so a bad image stops at its first pod; a chunkserver goes only
  * with the MDS's permit (rule 35), and by an eviction, which a drain's budget counts.
+ *
+ * <p>That budget counts pods, and lets one go. Of a node with several, a drain evicts the first;
+ * the others are deleted here, with the permit for their failure domain.
  */
 final class Roll {
 
@@ -48,6 +51,18 @@ final class Roll {
     for (PodRole role : List.of(PodRole.ETCD, PodRole.MDS, PodRole.CHUNKSERVER)) {
       pass.owned().of(StatefulSet.class, role).forEach(set -> sort(set, outdated, awaited));
     }
+    String left = outdated.size() + " pods are to be replaced; ";
+    Optional<Pod> dead =
+        outdated.stream().filter(pod -> !Pods.isRunning(pod) && !isCordoned(pod)).findFirst();
+    if (dead.isPresent()) {
+      pass.owned().delete(dead.get());
+      return Finding.not(
+          Reason.Rolling, left + Owned.name(dead.get()) + " does not run, and goes now");
+    }
+    Optional<Finding> drain = finishDrain();
+    if (drain.isPresent()) {
+      return drain.get();
+    }
     if (outdated.isEmpty()) {
       if (awaited.isEmpty()) {
         endPermit();
@@ -55,13 +70,6 @@ final class Roll {
       return stopping.isPresent() && !awaited.isEmpty()
           ? Finding.not(Reason.Rolling, "the last pod is being replaced: " + awaited.getFirst())
           : Finding.good("all pods are as the spec says");
-    }
-    String left = outdated.size() + " pods are to be replaced; ";
-    Optional<Pod> dead = outdated.stream().filter(pod -> !Pods.isRunning(pod)).findFirst();
-    if (dead.isPresent()) {
-      pass.owned().delete(dead.get());
-      return Finding.not(
-          Reason.Rolling, left + Owned.name(dead.get()) + " does not run, and goes now");
     }
     if (!awaited.isEmpty()) {
       return Finding.not(Reason.Rolling, left + awaited.getFirst());
@@ -72,6 +80,46 @@ final class Roll {
     return refusal(next)
         .map(why -> Finding.not(Reason.RollWaits, left + Owned.name(next) + " waits: " + why))
         .orElseGet(() -> Finding.not(Reason.Rolling, left + Owned.name(next) + " goes now"));
+  }
+
+  /** Empty unless a drain waits for the rest of a node's chunkservers. */
+  private Optional<Finding> finishDrain() {
+    List<Pod> pods = pass.owned().of(Pod.class, PodRole.CHUNKSERVER);
+    // A cordon alone is no drain: an evicted pod, which finds its node closed, shows one.
+    List<Pod> homeless = pods.stream().filter(pod -> pod.getSpec().getNodeName() == null).toList();
+    List<Pod> staying =
+        pods.stream()
+            .filter(pod -> pod.getSpec().getNodeName() != null && !pod.isMarkedForDeletion())
+            .filter(pod -> homeless.stream().anyMatch(other -> node(other).equals(node(pod))))
+            .filter(this::isCordoned)
+            .toList();
+    if (staying.isEmpty()) {
+      return Optional.empty();
+    }
+    Pod next = staying.getFirst();
+    String drained = "node " + node(next) + " is drained; ";
+    // The MDS learns seconds later than Kubernetes that one is going.
+    Optional<String> refusal =
+        pods.stream()
+            .filter(pod -> !domain(pod).equals(domain(next)) && !Pods.isReady(pod))
+            .findFirst()
+            .map(Pods::trouble)
+            .or(() -> permit(domain(next)));
+    if (refusal.isPresent()) {
+      return Optional.of(
+          Finding.not(Reason.RollWaits, drained + Owned.name(next) + " waits: " + refusal.get()));
+    }
+    staying.stream().filter(pod -> node(pod).equals(node(next))).forEach(pass.owned()::delete);
+    return Optional.of(Finding.not(Reason.Rolling, drained + "its other chunkservers go now"));
+  }
+
+  /** Where its disk is; empty for what is no chunkserver. */
+  private static String node(Pod pod) {
+    return pod.getMetadata().getAnnotations().getOrDefault("kurve.io/node", "");
+  }
+
+  private boolean isCordoned(Pod pod) {
+    return pass.isCordoned(pod.getSpec().getNodeName());
   }
 
   private void sort(StatefulSet set, List<Pod> outdated, List<String> awaited) {
@@ -102,9 +150,18 @@ final class Roll {
 
   /** Evicts it, or says why not. */
   private Optional<String> refusal(Pod pod) {
+    if (isCordoned(pod)) {
+      return Optional.of("its node is cordoned, so it might not come back");
+    }
     Optional<String> refusal = domain(pod).isEmpty() ? Optional.empty() : permit(domain(pod));
     if (refusal.isPresent()) {
       return refusal;
+    }
+    if (!domain(pod).isEmpty() && !Pods.isReady(pod)) {
+      // The budget is closed because of it; and a permit that is asked again and again keeps its
+      // disk from being rebuilt.
+      pass.owned().delete(pod);
+      return Optional.empty();
     }
     return pass.client().pods().resource(pod).evict()
         ? Optional.empty()

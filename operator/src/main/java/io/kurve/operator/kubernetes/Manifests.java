@@ -125,10 +125,16 @@ public final class Manifests {
     return workload(
         PodRole.CHUNKSERVER,
         Map.of(
-            "name", chunkserverName(disk),
-            "disk", Owned.name(disk),
-            "storeId", claim.storeId(),
-            "domain", claim.failureDomain()),
+            "name",
+            chunkserverName(disk),
+            "disk",
+            Owned.name(disk),
+            "node",
+            disk.getSpec().node(),
+            "storeId",
+            claim.storeId(),
+            "domain",
+            claim.failureDomain()),
         spec.chunkservers().nonRoot() ? List.of() : List.of("root"));
   }
 
@@ -162,8 +168,14 @@ public final class Manifests {
     return "/var/lib/kurve/" + values.get("clusterId") + "/etcd";
   }
 
-  public ObjectNode budget(PodRole role, int mayBeAway) {
-    return fill("budget", role, Map.of("away", mayBeAway));
+  /**
+   * @param unreadyMayGo whatever the others do; else one that runs goes only while enough are ready
+   */
+  public ObjectNode budget(PodRole role, int staying, boolean unreadyMayGo) {
+    return fill(
+        "budget",
+        role,
+        Map.of("staying", staying, "unready", unreadyMayGo ? "AlwaysAllow" : "IfHealthyBudget"));
   }
 
   /** Its pod is what all have, then the layers, then the role's own, then the user's changes. */

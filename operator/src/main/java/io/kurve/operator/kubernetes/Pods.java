@@ -57,7 +57,7 @@ public final class Pods {
             .flatMap(Function.identity())
             .filter(Objects::nonNull)
             .findFirst()
-            .orElse("it is starting, or its node is away");
+            .orElse("it starts or catches up, or its node is away");
     return "pod "
         + Owned.name(pod)
         + " is not ready: "

@@ -12,7 +12,7 @@ spec:
   template:
     metadata:
       labels: {kurve.io/chunkserver: "${name}"}
-      annotations: {kurve.io/disk: "${disk}", kurve.io/failure-domain: "${domain}"}
+      annotations: {kurve.io/disk: "${disk}", kurve.io/node: "${node}", kurve.io/failure-domain: "${domain}"}
     spec:
       # It can run nowhere else: to be evicted from a node that is silent would only keep it away longer.
       tolerations:
@@ -45,8 +45,9 @@ spec:
             - --metrics-port
             - "7412"
           ports: [{name: metrics, containerPort: 7412}]
+          # So the budget counts it only when its replicas count, with or without an operator (rule 35).
           readinessProbe:
-            httpGet: {path: /readyz, port: metrics}
+            httpGet: {path: /caught-up, port: metrics}
             periodSeconds: 2
             timeoutSeconds: 3
           resources:

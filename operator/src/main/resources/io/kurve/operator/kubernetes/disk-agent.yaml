@@ -15,7 +15,7 @@ spec:
             tcpSocket: {port: 7420}
             periodSeconds: 3
           resources:
-            requests: {cpu: 10m, memory: 96Mi}
+            requests: {cpu: 20m, memory: 96Mi}
           volumeMounts:
             - {name: devices, mountPath: /dev}
             - {name: etcd, mountPath: /mnt, readOnly: true}

@@ -22,7 +22,7 @@ spec:
             - --restarted-by
             - supervisor
           resources:
-            requests: {cpu: 10m, memory: 64Mi}
+            requests: {cpu: 100m, memory: 64Mi}
           volumeMounts:
             # A private copy of a volume's mount would keep it from ending.
             - {name: state, mountPath: "/var/lib/kurve/${clusterId}", mountPropagation: HostToContainer}

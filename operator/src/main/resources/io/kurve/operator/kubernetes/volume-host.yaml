@@ -43,11 +43,14 @@ spec:
             requests: {cpu: 100m, memory: 256Mi}
           volumeMounts:
             - {name: devices, mountPath: /dev}
+            # A container's /sys is read only; here a device's share of the dirty pages is limited.
+            - {name: write-back, mountPath: /sys/devices/virtual/bdi}
             - {name: links, mountPath: /run/kurve}
             # Its mounts must outlive it.
             - {name: state, mountPath: "/var/lib/kurve/${clusterId}", mountPropagation: Bidirectional}
       volumes:
         - {name: devices, hostPath: {path: /dev, type: Directory}}
+        - {name: write-back, hostPath: {path: /sys/devices/virtual/bdi, type: Directory}}
         # After a reboot a device's number is another's: its name must not outlive that.
         - {name: links, hostPath: {path: "/run/kurve/${clusterId}", type: DirectoryOrCreate}}
         - {name: state, hostPath: {path: "/var/lib/kurve/${clusterId}", type: DirectoryOrCreate}}

@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.apps.DaemonSet;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -245,6 +247,123 @@ class ClustersApiTest {
                 .map(world::node)
                 .flatMap(node -> Stream.of("permit " + node, "end " + node))
                 .toList());
+  }
+
+  private List<Pod> chunkserversOn(int node) {
+    return world.pods(PodRole.CHUNKSERVER).stream()
+        .filter(pod ->
+            world.node(node).equals(pod.getSpec().getNodeName()) && !pod.isMarkedForDeletion())
+        .toList();
+  }
+
+  @Test
+  void rule35ADrainGetsTheRestOfItsNodeWithThePermitAndACordonGetsNothing() {
+    world.plug(2, FakeEngine.disk(world.serial(4), Optional.empty(), Optional.empty()));
+    ready();
+    world.cordon(2);
+    world.plug(2, FakeEngine.disk(world.serial(5), Optional.empty(), Optional.empty()));
+    world.pass();
+    world.kubernetesActs();
+    world.pass();
+    assertThat(chunkserversOn(2)).hasSize(2);
+
+    world.engine.permit = new StopAnswer.Refused(StopRefusal.NO_MAJORITY, "a replica lags");
+    world.owned().delete(chunkserversOn(2).getFirst());
+    world.kubernetesActs();
+    world.kubernetesActs();
+    world.pass();
+    assertThat(world.condition(Report.UP_TO_DATE).message()).contains("a replica lags");
+
+    world.engine.permit = new StopAnswer.Permitted(Duration.ofMinutes(1));
+    world.owned().delete(chunkserversOn(3).getFirst());
+    world.pass();
+    assertThat(chunkserversOn(2)).hasSize(1);
+
+    world.kubernetesActs();
+    world.kubernetesActs();
+    world.pass();
+    assertThat(chunkserversOn(2)).isEmpty();
+  }
+
+  @Test
+  void rule35TheBudgetNamesHowManyStayAndLetsOnlyTheDeadGoBesides() {
+    ready();
+    Supplier<String> budget =
+        () ->
+            world.owned().of(PodDisruptionBudget.class, PodRole.CHUNKSERVER).stream()
+                .map(one ->
+                    one.getSpec().getMinAvailable().getIntVal()
+                        + " "
+                        + one.getSpec().getUnhealthyPodEvictionPolicy())
+                .findFirst()
+                .orElseThrow();
+    assertThat(budget.get()).isEqualTo("2 IfHealthyBudget");
+    world.broken = _ -> true;
+    world.owned().delete(chunkserversOn(1).getFirst());
+    world.kubernetesActs();
+    world.kubernetesActs();
+    world.pass();
+    assertThat(budget.get()).isEqualTo("2 AlwaysAllow");
+    runsAndIsNotReady(chunkserversOn(2).getFirst());
+    world.pass();
+    assertThat(budget.get()).isEqualTo("2 IfHealthyBudget");
+    world
+        .admin
+        .nodes()
+        .withName(world.node(2))
+        .editStatus(node -> {
+          node.getStatus().getConditions().getFirst().setStatus("Unknown");
+          return node;
+        });
+    world.pass();
+    assertThat(budget.get()).isEqualTo("2 AlwaysAllow");
+  }
+
+  private void runsAndIsNotReady(Pod pod) {
+    pod.getStatus().getConditions().getFirst().setStatus("False");
+    world.admin.resource(pod).updateStatus();
+  }
+
+  @Test
+  void aRollReplacesAChunkserverThatNeverGetsReadyThoughTheBudgetIsClosed() {
+    world.plug(2, FakeEngine.disk(world.serial(4), Optional.empty(), Optional.empty()));
+    ready();
+    for (Pod pod : chunkserversOn(2)) {
+      runsAndIsNotReady(pod);
+    }
+    world.patch(KurveCluster.class, world.name, "{'spec':{'chunkservers':{'nonRoot':true}}}");
+    world.settle();
+  }
+
+  @Test
+  void aRollTakesNoPodFromACordonedNode() {
+    ready();
+    world.cordon(1);
+    world.patch(KurveCluster.class, world.name, "{'spec':{'image':'kurve:2'}}");
+    world.pass();
+    world.kubernetesActs();
+    world.pass();
+    assertThat(world.condition(Report.UP_TO_DATE).message()).contains("cordoned");
+    assertThat(world.owned().all(Pod.class)).allMatch(Pods::isReady);
+  }
+
+  @Test
+  void aDiskThatItsAgentCannotReadHasFailedOnlyIfTheMdsMissesIt() {
+    ready();
+    world
+        .disksOf(1)
+        .set(
+            0,
+            FakeEngine.disk(
+                world.serial(1),
+                Optional.of(new Obstacle(ObstacleKind.UNREADABLE, "it does not answer")),
+                Optional.empty()));
+    world.pass();
+    assertThat(world.disk(1, world.serial(1)).getStatus().state()).isEqualTo(State.Active);
+    world.engine.registered.clear();
+    world.pass();
+    assertThat(world.disk(1, world.serial(1)).getStatus().state()).isEqualTo(State.Failed);
+    assertThat(world.engine.orders).isEmpty();
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.kurve.operator.cluster;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.api.model.PodTemplateSpec;
@@ -55,6 +56,7 @@ final class World implements AutoCloseable {
   boolean dying;
 
   int deaths;
+  private final Set<String> cordoned = new HashSet<>();
 
   private final Set<String> written = new HashSet<>();
   private boolean dead;
@@ -135,6 +137,11 @@ final class World implements AutoCloseable {
         .resources(kind)
         .withName(object)
         .patch(PatchContext.of(PatchType.JSON_MERGE), json.replace('\'', '"'));
+  }
+
+  void cordon(int number) {
+    cordoned.add(node(number));
+    patch(Node.class, node(number), "{'spec':{'unschedulable':true}}");
   }
 
   KurveCluster cluster() {
@@ -242,15 +249,23 @@ final class World implements AutoCloseable {
     }
     wanted.values().forEach(Runnable::run);
     for (PodDisruptionBudget budget : owned.all(PodDisruptionBudget.class)) {
-      int allowed = budget.getSpec().getMaxUnavailable().getIntVal();
+      int staying = budget.getSpec().getMinAvailable().getIntVal();
+      List<Pod> pods =
+          admin
+              .pods()
+              .inNamespace(name)
+              .withLabelSelector(budget.getSpec().getSelector())
+              .list()
+              .getItems();
+      int ready = (int) pods.stream().filter(Pods::isReady).count();
       budget.setStatus(
           new PodDisruptionBudgetStatus(
               List.of(),
-              3,
-              3 - allowed,
+              ready,
+              staying,
               Map.of(),
-              allowed,
-              3,
+              Math.max(0, ready - staying),
+              pods.size(),
               budget.getMetadata().getGeneration()));
       admin.resource(budget).updateStatus();
     }
@@ -263,7 +278,9 @@ final class World implements AutoCloseable {
     pod.getMetadata().setNamespace(name);
     pod.getMetadata().getLabels().put("controller-revision-hash", revision);
     pod.setSpec(template.getSpec());
-    pod.getSpec().setNodeName(node(node));
+    String home = pod.getMetadata().getAnnotations().getOrDefault("kurve.io/node", node(node));
+    boolean scheduled = !cordoned.contains(home);
+    pod.getSpec().setNodeName(scheduled ? home : null);
     if (pod.getSpec().getVolumes().stream().noneMatch(volume -> volume.getName().equals("data"))) {
       pod.getSpec()
           .getVolumes()
@@ -275,6 +292,9 @@ final class World implements AutoCloseable {
                       io.fabric8.kubernetes.api.model.Volume.class));
     }
     Pod made = admin.resource(pod).create();
+    if (!scheduled) {
+      return;
+    }
     boolean runs = !broken.test(podName);
     String state = runs ? "running: {}" : "terminated: {exitCode: 3, message: its last words}";
     made.setStatus(

@@ -85,6 +85,18 @@ class StopPermitsTest {
   }
 
   @Test
+  void rule35AChunkserverIsToldWhenItHasCaughtUp() {
+    cluster.stop(cluster.disk(1));
+    cluster.disk(1).lags = true;
+    cluster.restart(cluster.disk(1));
+    cluster.run(Duration.ofSeconds(5));
+    assertThat(cluster.await(cluster.heartbeat(cluster.disk(1))).caughtUp()).isFalse();
+    cluster.disk(1).lags = false;
+    cluster.run(Duration.ofSeconds(2));
+    assertThat(cluster.await(cluster.heartbeat(cluster.disk(1))).caughtUp()).isTrue();
+  }
+
+  @Test
   void rule35OnlineIsNotEnough() {
     cluster.disk(3).lags = true;
     cluster.run(Duration.ofSeconds(2));

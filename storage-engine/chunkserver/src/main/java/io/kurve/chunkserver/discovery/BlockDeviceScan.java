@@ -48,7 +48,12 @@ record BlockDeviceScan(Path sysfs, Path devices, Path mountInfo) {
   /** Those that have an identity and that no driver of volumes has attached, by path. */
   List<Device> scan() throws IOException {
     Map<String, List<String>> links = links();
-    List<String[]> mounts = Files.readAllLines(mountInfo).stream().map(l -> l.split(" ")).toList();
+    // Names in it are any bytes.
+    List<String[]> mounts =
+        Stream.of(Files.readString(mountInfo, StandardCharsets.ISO_8859_1).split("\n", -1))
+            .filter(line -> !line.isEmpty())
+            .map(line -> line.split(" "))
+            .toList();
     List<Device> found = new ArrayList<>();
     for (Path folder : list(sysfs)) {
       String name = folder.getFileName().toString();

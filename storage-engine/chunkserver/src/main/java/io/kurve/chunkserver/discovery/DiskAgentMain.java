@@ -49,7 +49,7 @@ public final class DiskAgentMain {
                 Path.of("/sys/block"), Path.of("/dev"), Path.of("/proc/1/mountinfo")),
             cluster,
             // One for each disk at most.
-            task -> Thread.ofPlatform().name("disk-order").start(task));
+            task -> Thread.ofPlatform().name("disk").start(task));
     ControlServer server =
         ControlServer.start(
             line.required("--listen", HostAndPort::parse),

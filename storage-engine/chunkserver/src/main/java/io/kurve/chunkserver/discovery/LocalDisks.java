@@ -17,6 +17,7 @@ import io.kurve.core.unit.ByteSize;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +49,9 @@ final class LocalDisks implements DiskAgent {
 
   private static final int EDGE_BYTES = 1 << 20;
 
+  /** Less than the operator waits for all disks of a node. */
+  private static final Duration LOOK = Duration.ofSeconds(3);
+
   private final BlockDeviceScan scan;
   private final ClusterId cluster;
   private final Executor executor;
@@ -54,13 +59,16 @@ final class LocalDisks implements DiskAgent {
   /** Of a disk that is being written: the order, which whoever gives it again waits for. */
   private final Map<String, Order> underWay = new TreeMap<>();
 
+  /** By path, the last one: a disk that hangs keeps one thread, however often it is asked for. */
+  private final Map<String, CompletableFuture<FoundDisk>> looks = new TreeMap<>();
+
   /** By this process, to the end. */
   private final Set<StoreId> formatted = ConcurrentHashMap.newKeySet();
 
   private record Order(String what, FoundDisk disk, CompletableFuture<Void> done) {}
 
   /**
-   * @param executor for what writes: a format takes minutes on a large disk
+   * @param executor for what touches a disk: a format takes minutes, and a read may hang
    */
   LocalDisks(BlockDeviceScan scan, ClusterId cluster, Executor executor) {
     this.scan = scan;
@@ -70,12 +78,13 @@ final class LocalDisks implements DiskAgent {
 
   @Override
   public synchronized CompletionStage<List<FoundDisk>> disks() {
-    List<FoundDisk> disks = new ArrayList<>();
+    List<CompletableFuture<FoundDisk>> disks = new ArrayList<>();
     for (Device device : devices()) {
       Order order = underWay.get(device.names().identity());
-      disks.add(order == null ? look(device) : order.disk());
+      disks.add(
+          order == null ? lookInTime(device) : CompletableFuture.completedFuture(order.disk()));
     }
-    return CompletableFuture.completedStage(disks);
+    return CompletableFuture.completedStage(disks.stream().map(CompletableFuture::join).toList());
   }
 
   @Override
@@ -101,7 +110,7 @@ final class LocalDisks implements DiskAgent {
       }
       return running.done();
     }
-    FoundDisk disk = look(only(identity));
+    FoundDisk disk = lookInTime(only(identity)).join();
     disk.obstacle()
         .filter(obstacle -> !obstacle.kind().isContent())
         .ifPresent(obstacle -> {
@@ -215,6 +224,24 @@ final class LocalDisks implements DiskAgent {
     }
   }
 
+  private synchronized CompletableFuture<FoundDisk> lookInTime(Device device) {
+    FoundDisk silent =
+        found(
+            device,
+            Optional.of(
+                new Obstacle(
+                    ObstacleKind.UNREADABLE,
+                    "it does not answer within " + LOOK.toSeconds() + " s")),
+            Optional.empty());
+    looks.values().removeIf(CompletableFuture::isDone);
+    if (looks.containsKey(device.names().path())) {
+      return CompletableFuture.completedFuture(silent);
+    }
+    CompletableFuture<FoundDisk> look = CompletableFuture.supplyAsync(() -> look(device), executor);
+    looks.put(device.names().path(), look);
+    return look.copy().completeOnTimeout(silent, LOOK.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
   private FoundDisk look(Device device) {
     Optional<Obstacle> obstacle = device.obstacle();
     Optional<StoreId> store = Optional.empty();
@@ -237,6 +264,11 @@ final class LocalDisks implements DiskAgent {
                 new Obstacle(ObstacleKind.UNREADABLE, "it can't be read: " + e.getMessage()));
       }
     }
+    return found(device, obstacle, store);
+  }
+
+  private static FoundDisk found(
+      Device device, Optional<Obstacle> obstacle, Optional<StoreId> store) {
     return new FoundDisk(
         device.names(), device.sizeBytes(), device.model(), device.rotational(), obstacle, store);
   }

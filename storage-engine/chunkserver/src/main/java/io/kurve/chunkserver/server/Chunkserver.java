@@ -110,7 +110,7 @@ public final class Chunkserver implements AutoCloseable {
         ObservabilityServer.start(
             new HostAndPort(ports.host(), ports.metrics()),
             registry,
-            new ObservabilityServer.Probes(Optional::empty, this::notReady));
+            new ObservabilityServer.Probes(Optional::empty, this::notReady, this::notCaughtUp));
     StoreGauges.register(registry, store);
     this.mds = new MdsClient(config.mds(), identity, MdsClientConfig.defaults());
     this.enrolment = new Enrolment(mds.chunkservers(), new SystemRandom());
@@ -156,6 +156,14 @@ public final class Chunkserver implements AutoCloseable {
     return running == null
         ? Optional.of("not registered: " + enrolment.waitsFor())
         : Optional.empty();
+  }
+
+  private Optional<String> notCaughtUp() {
+    RunningChunkserver server = running;
+    return server != null && server.hasCaughtUp()
+        ? Optional.empty()
+        : notReady()
+            .or(() -> Optional.of("not all of its replicas have caught up since its start"));
   }
 
   /** Registers and runs, on threads of its own, until {@link #close}. */

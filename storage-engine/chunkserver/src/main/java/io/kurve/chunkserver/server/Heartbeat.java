@@ -45,6 +45,7 @@ final class Heartbeat {
   private int beats;
   private int refused;
   private volatile @Nullable ChunkserverReport last;
+  private volatile boolean caughtUp;
 
   /**
    * @param introduction told of each other replica at each address that was not known before
@@ -139,6 +140,16 @@ final class Heartbeat {
     addresses.learn(reply.placements()).forEach(introduction);
     reply.founding().forEach(this::found);
     reply.successors().forEach(this::handOver);
+    if (reply.caughtUp()) {
+      caughtUp = true;
+    }
+  }
+
+  /**
+   * Whether an MDS has said so since this start: one that is away takes nothing back. Any thread.
+   */
+  boolean hasCaughtUp() {
+    return caughtUp;
   }
 
   private void handOver(CopysetKey copyset, ReplicaId successor) {

@@ -187,6 +187,10 @@ final class RunningChunkserver {
     log.info("{} runs {} replicas", self, copysets());
   }
 
+  boolean hasCaughtUp() {
+    return heartbeat.hasCaughtUp();
+  }
+
   /** Until it is told to stop. */
   void beat(Registration.Confirmed confirmed, CountDownLatch stop) throws InterruptedException {
     long interval = confirmed.heartbeatInterval().toMillis();

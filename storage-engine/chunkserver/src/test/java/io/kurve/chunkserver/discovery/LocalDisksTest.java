@@ -26,12 +26,16 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,11 +62,15 @@ class LocalDisksTest {
 
   /** A new process each time. */
   private LocalDisks agent(ClusterId cluster) {
+    return agent(cluster, Runnable::run);
+  }
+
+  private LocalDisks agent(ClusterId cluster, Executor executor) {
     return new LocalDisks(
         new BlockDeviceScan(
             machine.resolve("block"), machine.resolve("dev"), machine.resolve("mountinfo")),
         cluster,
-        Runnable::run);
+        executor);
   }
 
   private void write(String file, String text) throws IOException {
@@ -244,5 +252,32 @@ class LocalDisksTest {
         .hasMessageContaining("is to be store " + STORE)
         .hasMessageContaining(OTHER.toString());
     assertThat(head(device)).isEqualTo(before);
+  }
+
+  @Test
+  @Tag("slow")
+  void aDiskThatHangsHidesNoOtherAndKeepsOneThread() throws IOException {
+    plug("sda", "8:0");
+    plug("sdb", "8:16");
+    List<Runnable> hanging = new ArrayList<>();
+    LocalDisks agent =
+        agent(
+            CLUSTER,
+            read -> {
+              if (hanging.isEmpty()) {
+                hanging.add(read);
+              } else {
+                read.run();
+              }
+            });
+    for (int i = 0; i < 2; i++) {
+      assertThat(Stages.await(agent.disks()))
+          .map(disk -> disk.obstacle().map(DiskAgent.Obstacle::kind))
+          .containsExactly(Optional.of(DiskAgent.ObstacleKind.UNREADABLE), Optional.empty());
+    }
+    assertThatThrownBy(() -> Stages.await(agent.format("id-sda", STORE, true)))
+        .hasMessageContaining("does not answer");
+    hanging.getFirst().run();
+    assertThat(Stages.await(agent.disks())).allMatch(disk -> disk.obstacle().isEmpty());
   }
 }

@@ -144,7 +144,8 @@ final class FakeMds implements ChunkserverRegistry {
             copysets.stream()
                 .map(one -> new CopysetPlacement(one, members, Optional.empty()))
                 .toList(),
-            Map.of()));
+            Map.of(),
+            false));
   }
 
   synchronized Newcomer newcomer(ReplicaId replica) {

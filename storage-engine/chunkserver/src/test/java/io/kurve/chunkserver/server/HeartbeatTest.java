@@ -32,6 +32,9 @@ import io.kurve.core.log.ReplicatedLog;
 import io.kurve.core.log.ReplicatedStateMachine;
 import io.kurve.core.metadata.ChunkserverCommands.Authority;
 import io.kurve.core.metadata.ChunkserverRegistry;
+import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
+import io.kurve.core.metadata.ChunkserverRegistry.Newcomer;
+import io.kurve.core.metadata.ChunkserverRegistry.Registration;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.CopysetPlacement;
@@ -113,6 +116,7 @@ class HeartbeatTest {
     int port = 1;
     Optional<ErrorCode> refusal = Optional.empty();
     int registrations;
+    boolean caughtUp;
 
     @Override
     public CompletionStage<Registration> register(Newcomer newcomer) {
@@ -138,7 +142,8 @@ class HeartbeatTest {
                       SECOND,
                       List.of(new CopysetPlacement.Member(OTHER, new HostAndPort("h", port))),
                       Optional.empty())),
-              Map.of()));
+              Map.of(),
+              caughtUp));
     }
   }
 
@@ -266,5 +271,16 @@ class HeartbeatTest {
     fakes.log(FIRST).elect();
     heartbeat.beat();
     assertThat(mds.reports.getLast().copysets()).noneMatch(CopysetReport::leading);
+  }
+
+  @Test
+  void thatItHasCaughtUpIsNotTakenBack() throws InterruptedException {
+    heartbeat.beat();
+    assertThat(heartbeat.hasCaughtUp()).isFalse();
+    for (boolean said : List.of(true, false)) {
+      mds.caughtUp = said;
+      heartbeat.beat();
+      assertThat(heartbeat.hasCaughtUp()).isTrue();
+    }
   }
 }

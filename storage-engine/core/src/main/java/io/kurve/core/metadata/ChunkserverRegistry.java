@@ -64,10 +64,12 @@ public interface ChunkserverRegistry {
    * @param founding copysets that this chunkserver must found if its store is no member yet
    * @param placements of all copysets of this chunkserver, with the members' addresses
    * @param successors to whom it is to hand copysets over that it leads
+   * @param caughtUp every replica of it answers its leader and lacks next to nothing
    */
   record HeartbeatReply(
       ChunkserverCommands.Authority authority,
       Map<CopysetKey, Membership> founding,
       List<CopysetPlacement> placements,
-      Map<CopysetKey, ReplicaId> successors) {}
+      Map<CopysetKey, ReplicaId> successors,
+      boolean caughtUp) {}
 }

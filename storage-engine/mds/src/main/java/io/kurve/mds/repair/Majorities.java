@@ -25,19 +25,6 @@ record Majorities(Image image, Presence presence) {
     return image.copysets().values().stream().filter(copyset -> copyset.hasMember(replica));
   }
 
-  boolean hasCaughtUp(ReplicaId member, CopysetRecord copyset) {
-    CopysetId id = copyset.copyset().id();
-    Optional<ReplicaId> leader = presence.leaderLately(copyset);
-    return presence.servesLately(member, id)
-        && presence.knowsStartOf(member.chunkserver(), member.chunkserver())
-        && leader
-            .filter(found -> presence.knowsStartOf(member.chunkserver(), found.chunkserver()))
-            .flatMap(found -> presence.report(found, id))
-            .filter(report ->
-                leader.filter(member::equals).isPresent() || report.caughtUp().contains(member))
-            .isPresent();
-  }
-
   /** What speaks against stopping it, for people; empty when nothing does. */
   Optional<String> missingWithout(String server) {
     List<CopysetId> copysets = new ArrayList<>();
@@ -47,7 +34,7 @@ record Majorities(Image image, Presence presence) {
         copysets.add(copyset.copyset().id());
         memberships(copyset)
             .flatMap(List::stream)
-            .filter(voter -> !isOn(server, voter) && !hasCaughtUp(voter, copyset))
+            .filter(voter -> !isOn(server, voter) && !presence.hasCaughtUp(voter, copyset))
             .flatMap(voter -> image.chunkserver(voter.chunkserver()).stream())
             .map(Names::of)
             .forEach(missing::add);
@@ -67,7 +54,7 @@ record Majorities(Image image, Presence presence) {
   private boolean needs(String server, List<ReplicaId> voters, CopysetRecord copyset) {
     long others =
         voters.stream()
-            .filter(voter -> !isOn(server, voter) && hasCaughtUp(voter, copyset))
+            .filter(voter -> !isOn(server, voter) && presence.hasCaughtUp(voter, copyset))
             .count();
     return voters.stream().anyMatch(voter -> isOn(server, voter)) && others <= voters.size() / 2;
   }

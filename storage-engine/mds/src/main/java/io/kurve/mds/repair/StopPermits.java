@@ -196,7 +196,7 @@ public final class StopPermits {
   private boolean isWhole(ChunkserverRecord disk) {
     return majorities
         .copysetsOf(disk.replica())
-        .allMatch(copyset -> majorities.hasCaughtUp(disk.replica(), copyset));
+        .allMatch(copyset -> majorities.presence().hasCaughtUp(disk.replica(), copyset));
   }
 
   private String describe(StopPermitRecord permit) {

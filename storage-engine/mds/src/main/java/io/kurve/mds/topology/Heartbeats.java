@@ -272,9 +272,11 @@ public final class Heartbeats {
     NavigableMap<CopysetKey, Long> known = lastDurable(replica);
     Map<CopysetKey, Membership> founding = new TreeMap<>();
     List<CopysetPlacement> placements = new ArrayList<>();
+    boolean caughtUp = true;
     for (CopysetRecord copyset : office.image().copysets().values()) {
       if (copyset.hasMember(replica)) {
         placements.add(presence.allMembers(copyset));
+        caughtUp = caughtUp && presence.hasCaughtUp(replica, copyset);
         // Only by those that it began with: who comes later has to learn first (rule 11).
         if (!office.image().isRecovering()
             && copyset.epoch() == 0
@@ -284,6 +286,7 @@ public final class Heartbeats {
         }
       }
     }
-    return new HeartbeatReply(office.authority(), founding, placements, successions.of(report));
+    return new HeartbeatReply(
+        office.authority(), founding, placements, successions.of(report), caughtUp);
   }
 }

@@ -199,6 +199,20 @@ public final class Presence {
         > voters.size() / 2;
   }
 
+  /** Whether it answers its leader and lacks next to nothing, in this start of its store. */
+  public boolean hasCaughtUp(ReplicaId member, CopysetRecord copyset) {
+    CopysetId id = copyset.copyset().id();
+    Optional<ReplicaId> leader = leaderLately(copyset);
+    return servesLately(member, id)
+        && knowsStartOf(member.chunkserver(), member.chunkserver())
+        && leader
+            .filter(found -> knowsStartOf(member.chunkserver(), found.chunkserver()))
+            .flatMap(found -> report(found, id))
+            .filter(report ->
+                leader.filter(member::equals).isPresent() || report.caughtUp().contains(member))
+            .isPresent();
+  }
+
   /** The leader, unless it has missed heartbeats. */
   public Optional<ReplicaId> leaderLately(CopysetRecord copyset) {
     return leader(copyset).filter(this::lately);

@@ -240,7 +240,9 @@ public final class ChunkserverMessages {
 
   public static HeartbeatAnswer answer(HeartbeatReply reply) {
     HeartbeatAnswer.Builder answer =
-        HeartbeatAnswer.newBuilder().setAuthority(authority(reply.authority()));
+        HeartbeatAnswer.newBuilder()
+            .setAuthority(authority(reply.authority()))
+            .setCaughtUp(reply.caughtUp());
     new TreeMap<>(reply.founding())
         .forEach((copyset, membership) ->
             answer.addFounding(
@@ -274,7 +276,8 @@ public final class ChunkserverMessages {
         authority(answer.getAuthority()),
         founding,
         answer.getPlacementsList().stream().map(PlaceMessages::placement).toList(),
-        successors);
+        successors,
+        answer.getCaughtUp());
   }
 
   public static AuthorityRecord authority(Authority authority) {

@@ -15,10 +15,22 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
-/** Serves /metrics, /healthz and /readyz to GET; anything else is 404 or 405. */
+/** Serves /metrics, /healthz, /readyz and /caught-up to GET; anything else is 404 or 405. */
 public final class ObservabilityServer implements AutoCloseable {
-  /** What a server says about itself; empty is good, else the one line that says why not. */
-  public record Probes(Supplier<Optional<String>> health, Supplier<Optional<String>> readiness) {}
+  /**
+   * What a server says about itself; empty is good, else the one line that says why not.
+   *
+   * @param caughtUp its restart is over, so that the next server may be stopped
+   */
+  public record Probes(
+      Supplier<Optional<String>> health,
+      Supplier<Optional<String>> readiness,
+      Supplier<Optional<String>> caughtUp) {
+    /** Of a server that has nothing to catch up with. */
+    public Probes(Supplier<Optional<String>> health, Supplier<Optional<String>> readiness) {
+      this(health, readiness, readiness);
+    }
+  }
 
   private final HttpServer server;
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
@@ -63,7 +75,8 @@ public final class ObservabilityServer implements AutoCloseable {
         }
         case "/healthz" -> probe(exchange, probes.health().get());
         case "/readyz" -> probe(exchange, probes.readiness().get());
-        default -> answer(exchange, 404, "there are /metrics, /healthz and /readyz\n");
+        case "/caught-up" -> probe(exchange, probes.caughtUp().get());
+        default -> answer(exchange, 404, "there are /metrics, /healthz, /readyz and /caught-up\n");
       }
     }
   }

@@ -220,10 +220,18 @@ class ControlGoldenTest {
     all.put("heartbeat-of-start", ChunkserverMessages.report(Samples.report(Samples.START)));
     all.put("heartbeat-answer", ChunkserverMessages.answer(Samples.HEARTBEAT));
     all.put(
+        "heartbeat-answer-caught-up",
+        ChunkserverMessages.answer(
+            new HeartbeatReply(Samples.AUTHORITY, Map.of(), List.of(), Map.of(), true)));
+    all.put(
         "heartbeat-answer-successor",
         ChunkserverMessages.answer(
             new HeartbeatReply(
-                Samples.AUTHORITY, Map.of(), List.of(), Map.of(Samples.COPYSET, Samples.REPLICA))));
+                Samples.AUTHORITY,
+                Map.of(),
+                List.of(),
+                Map.of(Samples.COPYSET, Samples.REPLICA),
+                false)));
     all.put(
         "create-copyset",
         CreateCopysetRequest.newBuilder()

@@ -151,7 +151,8 @@ final class Samples {
 
   static final Authority AUTHORITY = new Authority(new MdsTerm(6), 77, 88);
   static final HeartbeatReply HEARTBEAT =
-      new HeartbeatReply(AUTHORITY, Map.of(COPYSET, MEMBERSHIP), List.of(PLACEMENT), Map.of());
+      new HeartbeatReply(
+          AUTHORITY, Map.of(COPYSET, MEMBERSHIP), List.of(PLACEMENT), Map.of(), false);
   static final Grant GRANT =
       new Grant(VOLUME_ID, 12, Set.of(ATTACHMENT_ID, new AttachmentId(33)), true);
   static final ClusterStatus STATUS =

@@ -50,7 +50,8 @@ class ObservabilityServerTest {
     CollectorRegistry registry = new CollectorRegistry();
     Counter.build("kurve_sample_total", "A sample.").register(registry).inc(3);
     ObservabilityServer.Probes probes =
-        new ObservabilityServer.Probes(Optional::empty, () -> Optional.of("no leader yet"));
+        new ObservabilityServer.Probes(
+            Optional::empty, () -> Optional.of("no leader yet"), () -> Optional.of("behind"));
     HostAndPort anyPort = new HostAndPort("127.0.0.1", 0);
     try (ObservabilityServer server = ObservabilityServer.start(anyPort, registry, probes)) {
       HostAndPort address = server.address();
@@ -59,6 +60,7 @@ class ObservabilityServerTest {
       HttpResponse<String> readiness = get(address, "/readyz");
       assertThat(readiness.statusCode()).isEqualTo(503);
       assertThat(readiness.body()).isEqualTo("no leader yet\n");
+      assertThat(get(address, "/caught-up").body()).isEqualTo("behind\n");
       assertThat(get(address, "/else").statusCode()).isEqualTo(404);
       assertThatThrownBy(() -> ObservabilityServer.start(address, registry, probes))
           .isInstanceOf(KurveException.class)
