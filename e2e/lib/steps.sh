@@ -125,6 +125,25 @@ remove() { kubectl delete --timeout 5m "$@" >/dev/null; }
 # pod_on NODE LABEL: the name of Kurve's pod there.
 pod_on() { system get pods --selector "$2" --field-selector "spec.nodeName=node$1" --output 'jsonpath={.items[0].metadata.name}'; }
 
+uids() { system get pods --selector "$1" --output 'jsonpath={range .items[*]}{.metadata.uid}{"\n"}{end}' | sort; }
+
+# Of a role, so that its pods are replaced.
+any_change() { echo '{"podTemplatePatch": {"metadata": {"annotations": {"e2e/round": "'"$(millis)"'"}}}}'; }
+
+holds_nothing() { kurve disk list --output json | tr -d ' \n' | grep -o "{[^{}]*$1[^{}]*}" | grep -q '"copysets":0'; }
+
+chunkservers_on() { system get pods --selector kurve.io/role=chunkserver --field-selector "spec.nodeName=node$1" --output name | wc -l; }
+
+# take_out NODE LINK: its second disk.
+take_out() {
+  kurve disk remove "node$1-$2" >/dev/null
+  within 240 "it is empty" holds_nothing "node$1-$2"
+  rm "$run/node$1/disk/by-id/$2"
+  remove "kurvedisk/node$1-$2"
+  within 120 "its chunkserver is gone" is 1 chunkservers_on "$1"
+  whole
+}
+
 # signal NODE SIGNAL ARGUMENTS: to the server that was started with them. A node sees only its own processes.
 signal() { on "$1" pkill "-$2" --full "^java .* io.kurve.dist.Kurve $3"; }
 
@@ -134,6 +153,12 @@ load() {
 }
 
 rounds() { kubectl logs "$1" --tail 1; }
+
+# In whole seconds.
+longest_round() {
+  kubectl logs "$1" --timestamps | cut -d' ' -f1 | date --file - +%s |
+    awk 'NR > 1 && $1 - last > most { most = $1 - last } { last = $1 } END { print most }'
+}
 
 has_rounds() { is Running field "pod/$1" '{.status.phase}' && [ "$(rounds "$1")" -ge "$2" ]; }
 

@@ -7,16 +7,25 @@
 # micromamba is installed, conda-forge's builds of these versions are taken in their place.
 prebuilt="kubernetes-server=1.34.3 kubernetes-client=1.34.3 kubernetes-helm=4.2.0"
 if ! command -v micromamba >/dev/null || [ -n "${KURVE_E2E_FROM_SOURCE:-}" ]; then prebuilt=; fi
+csi_spec=github.com/container-storage-interface/spec
 tools=$cache/tools-$({ cat "$e2e"/tools/go.{mod,sum} "$e2e"/tools/dns/*; echo "$prebuilt"; } | cksum | cut -d' ' -f1)
 
-go_build() {
+# go_tool VERB ARGUMENTS...: with $tools/ as its output.
+go_tool() {
   local version flags="-s -w" package=k8s.io/component-base/version
   command -v go >/dev/null || fail "there is no Go — install 1.26 or newer"
   version=$(awk '$1 == "k8s.io/kubernetes" { print $2 }' "$e2e/tools/go.mod")
   # Else the servers call themselves v0.0.0, which no chart takes.
   flags+=" -X $package.gitVersion=$version -X $package.gitMajor=1 -X $package.gitMinor=$(echo "$version" | cut -d. -f2)"
-  say "building ${*##*/}; once, and that takes minutes"
-  (cd "$e2e/tools" && CGO_ENABLED=0 go build -buildvcs=false -trimpath -ldflags "$flags" -o "$tools/" "$@" 2>&1 | { grep -v '^go: downloading' || true; } >&2)
+  say "building $(printf '%s\n' "${@:2}" | sed '/^-/d; s#.*/##' | paste -s -d' '); once, and that takes minutes"
+  (cd "$e2e/tools" && CGO_ENABLED=0 go "$1" -buildvcs=false -trimpath -ldflags "$flags" -o "$tools/" "${@:2}" 2>&1 | { grep -v '^go: downloading' || true; } >&2)
+}
+
+# Kubernetes uses a field that CSI 1.13 has dropped, and csi-sanity and the side-cars need 1.13.
+go_kubernetes() {
+  cp "$e2e/tools/go.sum" "$tools/kubernetes.sum"
+  { cat "$e2e/tools/go.mod"; echo "replace $csi_spec => $csi_spec v1.12.0"; } >"$tools/kubernetes.mod"
+  go_tool "$1" -mod=mod "-modfile=$tools/kubernetes.mod" "${@:2}"
 }
 
 get_kubernetes() {
@@ -30,7 +39,7 @@ get_kubernetes() {
     micromamba create --yes --quiet --prefix "$tools/conda" --channel conda-forge $prebuilt >/dev/null
     (cd "$tools" && ln -sf conda/bin/{kube-apiserver,kube-controller-manager,kube-scheduler,kube-proxy,kubelet,kubectl,helm} .)
   else
-    go_build k8s.io/kubernetes/cmd/{kube-apiserver,kube-controller-manager,kube-scheduler,kube-proxy,kubelet,kubectl} helm.sh/helm/v4/cmd/helm
+    go_kubernetes build k8s.io/kubernetes/cmd/{kube-apiserver,kube-controller-manager,kube-scheduler,kube-proxy,kubelet,kubectl} helm.sh/helm/v4/cmd/helm
   fi
   touch "$tools/has-kubernetes"
 }
@@ -40,22 +49,38 @@ get_node_tools() {
     iptables:iptables busybox:busybox-static fio:fio mkfs.ext4:e2fsprogs
   [ ! -e "$tools/tools.tar" ] || return 0
   local csi=github.com/kubernetes-csi
-  go_build ./dns $csi/csi-test/v5/cmd/csi-sanity $csi/external-provisioner/v6/cmd/csi-provisioner \
+  go_tool build ./dns $csi/csi-test/v5/cmd/csi-sanity $csi/external-provisioner/v6/cmd/csi-provisioner \
     $csi/external-attacher/v4/cmd/csi-attacher $csi/external-resizer/v2/cmd/csi-resizer
-  make_tools_image
+  # One for all that is not Kurve: a pod's sandbox, the side-cars, and what pods of tests run.
+  make_image tools.tar '"Cmd": ["sleep", "2000000000"]' fio "$tools"/csi-{provisioner,attacher,resizer} -- $tools_image
 }
 
-# One image for all that is not Kurve: a pod's sandbox, the side-cars, and a shell and fio for pods of tests.
-make_tools_image() {
-  local files=$tools/image/files program applet
+# Kubernetes' own tests, and the one image that stands for all that their pods ask for.
+get_suite() {
+  [ ! -e "$tools/suite.tar" ] || return 0
+  go_kubernetes test -c -vet=off k8s.io/kubernetes/test/e2e
+  go_kubernetes build k8s.io/kubernetes/test/images/agnhost github.com/onsi/ginkgo/v2/ginkgo
+  # shellcheck disable=SC2046 # one name a word
+  make_image suite.tar '"Entrypoint": ["/agnhost"], "Cmd": ["pause"]' "bash dd nsenter" "$tools/agnhost" -- \
+    $("$tools/e2e.test" -list-images | grep -E '/(agnhost|busybox|nginx|glibc-dns-testing):' | sort -u)
+}
+
+# make_image FILE CONFIG COMMANDS PROGRAM... -- NAME...: busybox, those commands of this machine, and
+# those programs at its top.
+make_image() {
+  local file=$1 config=$2 commands=$3 files=$tools/image/files program applet
+  shift 3
   rm -rf "$tools/image"
   mkdir -p "$files"/{bin,tmp}
-  cp "$tools"/csi-{provisioner,attacher,resizer} "$files/"
-  for program in busybox fio; do
+  while [ "$1" != -- ]; do cp "$1" "$files/" && shift || return; done
+  shift
+  for program in busybox $commands; do
     program=$(command -v $program)
     cp "$program" "$files/bin/"
     { ldd "$program" 2>/dev/null || true; } | { grep -o '/[^ ]*' || true; } | xargs -r cp --dereference --parents --target-directory "$files"
   done
+  # Busybox's shell would run its own dd.
+  [ ! -e "$files/bin/bash" ] || ln -s bash "$files/bin/sh"
   for applet in $(busybox --list); do [ -e "$files/bin/$applet" ] || ln -s busybox "$files/bin/$applet"; done
   chmod 1777 "$files/tmp"
   (
@@ -63,12 +88,12 @@ make_tools_image() {
     tar -C files -cf layer.tar .
     cat >config.json <<END
 {"architecture": "$(dpkg --print-architecture)", "os": "linux",
- "config": {"Env": ["PATH=/bin"], "Cmd": ["sleep", "2000000000"]},
+ "config": {"Env": ["PATH=/bin"], $config},
  "rootfs": {"type": "layers", "diff_ids": ["sha256:$(sha256sum layer.tar | cut -d' ' -f1)"]}}
 END
-    echo "[{\"Config\": \"config.json\", \"RepoTags\": [\"$tools_image\"], \"Layers\": [\"layer.tar\"]}]" >manifest.json
-    tar -cf ../tools.tar.new manifest.json config.json layer.tar
+    echo "[{\"Config\": \"config.json\", \"RepoTags\": [$(printf '"%s"\n' "$@" | paste -s -d,)], \"Layers\": [\"layer.tar\"]}]" >manifest.json
+    tar -cf ../image.new manifest.json config.json layer.tar
   )
-  mv "$tools/tools.tar.new" "$tools/tools.tar"
+  mv "$tools/image.new" "$tools/$file"
   rm -rf "$tools/image"
 }
