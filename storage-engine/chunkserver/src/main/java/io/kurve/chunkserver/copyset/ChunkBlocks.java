@@ -114,7 +114,11 @@ public final class ChunkBlocks {
               || checksum[0] != actual) {
             return false;
           }
-          store.write(slot, block, copy.duplicate(), new int[] {actual});
+          // It may have been erased since: zeros that are written would differ from the peers'
+          // none.
+          if (actual != BlockChecksum.ZERO_BLOCK || store.written(slot).get(block)) {
+            store.write(slot, block, copy.duplicate(), new int[] {actual});
+          }
           return true;
         });
   }

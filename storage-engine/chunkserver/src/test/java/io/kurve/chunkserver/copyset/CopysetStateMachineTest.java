@@ -372,6 +372,18 @@ class CopysetStateMachineTest {
   }
 
   @Test
+  void aBlockThatWasErasedWhileItsCopyWasFetchedStaysUnwritten() throws IOException {
+    grant(1, 10);
+    write(10, 1, 101, 1);
+    replica.store.damage(replica.slot(101), 0);
+    replica.apply(new WriteZeroes(Samples.origin(10, 2), Samples.chunk(101), 0, 1));
+    Digest128 asOnThePeers = replica.machine.digest();
+    assertThat(replica.machine.blocks().repair(Samples.chunk(101), 0, Samples.filled(1, 0)))
+        .isTrue();
+    assertThat(replica.machine.digest()).isEqualTo(asOnThePeers);
+  }
+
+  @Test
   void rule16WithoutATableEntryTheAppliedPositionMustBeTheAgreedOne() throws IOException {
     grant(1, 10);
     write(10, 1, 101, 1);
