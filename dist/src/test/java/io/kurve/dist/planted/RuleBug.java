@@ -324,7 +324,7 @@ enum RuleBug {
   ONLINE_TAKEN_FOR_CAUGHT_UP(
       "mds",
       "repair/Majorities",
-      "&& hasCaughtUp(voter, copyset)",
+      "&& presence.hasCaughtUp(voter, copyset)",
       "&& presence.servesLately(voter, copyset.copyset().id())",
       "StopPermitsTest",
       "rule35OnlineIsNotEnough",
