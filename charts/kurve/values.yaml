@@ -32,6 +32,8 @@ storageClasses:
   # The name of the one that claims without a class get.
   default: ""
   reclaimPolicy: Delete
+  # Claims of kurve-block may be ReadWriteMany; their applications must take turns by themselves.
+  allowSharedBlock: false
   # cluster, retention, mkfsOptions: see docs/KUBERNETES.md.
   parameters: {}
 

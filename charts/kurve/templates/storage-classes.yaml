@@ -15,6 +15,9 @@ reclaimPolicy: {{ $.Values.storageClasses.reclaimPolicy }}
 parameters:
   # Of kurve-block for a claim that does not say volumeMode Block.
   csi.storage.k8s.io/fstype: {{ eq $kind "xfs" | ternary "xfs" "ext4" }}
+  {{- if and (eq $kind "block") $.Values.storageClasses.allowSharedBlock }}
+  allowSharedBlock: "true"
+  {{- end }}
   {{- range $name, $value := $.Values.storageClasses.parameters }}
   {{ $name }}: {{ $value | quote }}
   {{- end }}

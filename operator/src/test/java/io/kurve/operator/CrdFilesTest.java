@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.crd.generator.annotation.AdditionalPrinterColumn;
 import io.fabric8.crdv2.generator.CRDGenerator;
@@ -59,6 +60,43 @@ class CrdFilesTest {
               folder)
           .isEqualTo(wanted);
     }
+  }
+
+  /** Helm knows nothing of definitions: its schema has a line with the names of all fields. */
+  @Test
+  void theChartKnowsEveryFieldOfACluster() throws IOException {
+    JsonNode definition =
+        yaml.unmarshal(
+            Files.readString(FOLDERS.getFirst().resolve("kurveclusters.kurve.io.yaml")),
+            JsonNode.class);
+    JsonNode spec = definition.at("/spec/versions/0/schema/openAPIV3Schema/properties/spec");
+    Path file = Path.of("../charts/kurve/values.schema.json");
+    String wanted =
+        Files.readString(file)
+            .replaceFirst("(?m)(^ *\"clusterSpec\": ).*", "$1" + fieldNames(spec) + ",");
+    if (Boolean.getBoolean("kurve.crds.write")) {
+      Files.writeString(file, wanted);
+    }
+
+    assertThat(Files.readString(file))
+        .withFailMessage("%s is not as crds/ says: -Dkurve.crds.write=true writes it", file)
+        .contains("\"failureDomainLabel\"")
+        .isEqualTo(wanted);
+  }
+
+  private static JsonNode fieldNames(JsonNode schema) {
+    ObjectNode names = JsonNodeFactory.instance.objectNode();
+    if (schema.has("items")) {
+      names.set("items", fieldNames(schema.get("items")));
+    }
+    if (schema.has("properties")) {
+      ObjectNode fields = names.put("additionalProperties", false).putObject("properties");
+      schema
+          .get("properties")
+          .properties()
+          .forEach(field -> fields.set(field.getKey(), fieldNames(field.getValue())));
+    }
+    return names;
   }
 
   /** With what the generator has no annotation for. */

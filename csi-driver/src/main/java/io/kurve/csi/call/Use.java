@@ -23,6 +23,13 @@ public record Use(boolean block, String fileSystem, List<String> mountOptions, M
    * @throws CsiException INVALID_ARGUMENT
    */
   public static Use of(Capability capability) {
+    return of(capability, Status.Code.INVALID_ARGUMENT);
+  }
+
+  /**
+   * @throws CsiException INVALID_ARGUMENT when there is none, else the code for what is not served
+   */
+  public static Use of(Capability capability, Status.Code unserved) {
     CsiException.require(capability.hasBlock() || capability.hasFileSystem(), "volume capability");
     Use use =
         new Use(
@@ -31,16 +38,19 @@ public record Use(boolean block, String fileSystem, List<String> mountOptions, M
             capability.getFileSystem().getMountOptionsList(),
             capability.getSharing().getMode());
     if (!List.of("", EXT4, XFS).contains(use.fileSystem)) {
-      throw invalid("there is no file system " + use.fileSystem + " on Kurve", "use ext4 or xfs");
+      throw new CsiException(
+          unserved, "there is no file system " + use.fileSystem + " on Kurve", "use ext4 or xfs");
     }
     return switch (use.mode) {
       case MODE_UNKNOWN, UNRECOGNIZED, MULTI_NODE_SINGLE_WRITER ->
-          throw invalid(
+          throw new CsiException(
+              unserved,
               "the access mode " + use.mode + " is not served",
               "use ReadWriteOnce, ReadWriteOncePod, ReadOnlyMany or ReadWriteMany");
       case MULTI_NODE_MULTI_WRITER -> {
         if (!use.block) {
-          throw invalid(
+          throw new CsiException(
+              unserved,
               "ext4 and xfs are destroyed when several nodes write to them (ReadWriteMany)",
               "use ReadWriteOnce, or volumeMode Block");
         }
@@ -70,9 +80,5 @@ public record Use(boolean block, String fileSystem, List<String> mountOptions, M
 
   public boolean readsOnly() {
     return mode == Mode.MULTI_NODE_READER_ONLY || mode == Mode.SINGLE_NODE_READER_ONLY;
-  }
-
-  private static CsiException invalid(String text, String cure) {
-    return new CsiException(Status.Code.INVALID_ARGUMENT, text, cure);
   }
 }

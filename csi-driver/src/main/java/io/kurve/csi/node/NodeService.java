@@ -146,7 +146,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
 
   private static Staging.Wanted wanted(Stage request) {
     Path path = path(request.getStagingPath(), "staging path");
-    Use use = Use.of(request.getCapability());
+    Use use = Use.of(request.getCapability(), Status.Code.FAILED_PRECONDITION);
     return new Staging.Wanted(
         Driver.handle(request.getHandle()),
         request.getPublishContextOrDefault(Driver.PUBLICATION, ""),
@@ -172,6 +172,14 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
         out,
         () -> {
           Path target = path(request.getTargetPath(), "target path");
+          if (request.getStagingPath().isEmpty() && request.hasCapability()) {
+            throw new CsiException(
+                Status.Code.FAILED_PRECONDITION,
+                "volume "
+                    + Driver.handle(request.getHandle())
+                    + " is to be published without a staging path",
+                "stage it first, and name that path");
+          }
           Staging.Wanted wanted =
               wanted(
                   Stage.newBuilder()

@@ -170,8 +170,9 @@ final class LoopVolume implements Clusters, AutoCloseable {
   /** Its number goes to another file. */
   void giveDeviceTo(Path other) {
     String loop = device.orElseThrow().device();
-    run("losetup", "--detach", loop);
+    release(loop); // while somebody holds it, the kernel only notes that
     run("losetup", loop, other.toString());
+    loops.add(loop);
   }
 
   /** The host has lost it, and the MDS does not know. */

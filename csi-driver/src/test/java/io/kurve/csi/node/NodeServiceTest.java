@@ -48,6 +48,8 @@ class NodeServiceTest {
   /** The program with which the plug-in dies, when that has run. */
   private String fatal = "";
 
+  private Runnable beforeProgram = () -> {};
+  private String mkfsOptions = "";
   private Capability capability = capability("ext4", Mode.SINGLE_NODE_MULTI_WRITER);
 
   /** Nothing catches it, so nothing is undone. */
@@ -66,6 +68,7 @@ class NodeServiceTest {
             folder.resolve("notes"),
             command -> {
               programs.add(command.getFirst());
+              beforeProgram.run();
               Programs.Result result = Programs.onThisMachine(command);
               if (command.getFirst().equals(fatal)) {
                 throw new Killed();
@@ -118,6 +121,7 @@ class NodeServiceTest {
         Stage.newBuilder()
             .setHandle(LoopVolume.HANDLE.toString())
             .putPublishContext(Driver.PUBLICATION, "1")
+            .putVolumeContext("mkfsOptions", mkfsOptions)
             .setStagingPath(folder + "/staging")
             .setCapability(capability)
             .build();
@@ -266,6 +270,72 @@ class NodeServiceTest {
 
     is(Status.Code.FAILED_PRECONDITION, "is not the device of", stage());
     assertThat(programs).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"blockdev", "blkid", "mkfs.ext4", "sync", "e2fsck", "mount", "resize2fs"})
+  void rule30BetweenTwoStepsNoOtherVolumeGetsTheDevice(String program) {
+    Path other = folder.resolve("other");
+    LoopVolume.run("truncate", "-s", "320M", other.toString());
+    List<String> tried = new ArrayList<>();
+    beforeProgram =
+        () -> {
+          if (programs.getLast().equals(program)) {
+            tried.add(program);
+            assertThatThrownBy(() -> volume.giveDeviceTo(other)).hasMessageContaining("busy");
+          }
+        };
+
+    ok(stage());
+
+    assertThat(tried).isNotEmpty();
+    assertThat(LoopVolume.run("stat", "-c", "%b", other.toString()))
+        .as("blocks written")
+        .isEqualTo("0");
+  }
+
+  @Test
+  void optionsReachMkfsAndMount() {
+    mkfsOptions = "-L asked";
+    Capability.Builder wanted = capability.toBuilder();
+    wanted.getFileSystemBuilder().addMountOptions("noatime");
+    capability = wanted.build();
+
+    ok(stage());
+    ok(publish("pod", false));
+
+    assertThat(LoopVolume.run("blkid", "-p", volume.bytes().toString()))
+        .contains("LABEL=\"asked\"");
+    assertThat(LoopVolume.run("findmnt", "-no", "OPTIONS", folder + "/pod")).contains("noatime");
+  }
+
+  @Test
+  void aFileSystemThatItsCheckCanNotMendIsNotMounted() throws IOException {
+    fill();
+    ok(unstage());
+    for (String damage : List.of("clri <2>", "ssv state 2")) {
+      LoopVolume.run("debugfs", "-w", "-R", damage, volume.bytes().toString());
+    }
+
+    is(Status.Code.FAILED_PRECONDITION, "run e2fsck on it", stage());
+
+    assertThat(source("staging")).isEmpty();
+  }
+
+  @Test
+  void whatCanNotBeServedHereIsAFailedPrecondition() {
+    PodMount unstaged =
+        PodMount.newBuilder()
+            .setHandle(LoopVolume.HANDLE.toString())
+            .setTargetPath(folder + "/pod")
+            .setCapability(capability)
+            .build();
+    is(
+        Status.Code.FAILED_PRECONDITION,
+        "stage it first",
+        call(out -> node.nodePublishVolume(unstaged, out)));
+    capability = capability("btrfs", Mode.SINGLE_NODE_WRITER);
+    is(Status.Code.FAILED_PRECONDITION, "use ext4 or xfs", stage());
   }
 
   @Test

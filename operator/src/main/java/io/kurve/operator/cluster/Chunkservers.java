@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
+import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
@@ -26,7 +27,11 @@ final class Chunkservers {
 
   private Chunkservers() {}
 
-  static void apply(Pass pass, List<KurveDisk> disks, Optional<ClusterStatus> status) {
+  static void apply(
+      Pass pass,
+      List<KurveDisk> disks,
+      Optional<ClusterStatus> status,
+      Optional<List<DiskInfo>> registered) {
     Set<String> sets = new TreeSet<>();
     pass.owned()
         .of(StatefulSet.class, PodRole.CHUNKSERVER)
@@ -41,19 +46,18 @@ final class Chunkservers {
             .toList();
     served.forEach(disk -> sets.add(pass.manifests().chunkserverName(disk)));
     // First: one more that is ready must not let two go.
-    applyBudget(pass, sets.size(), status);
+    applyBudget(pass, sets.size(), status, registered.orElse(List.of()));
     served.forEach(disk -> apply(pass, disk, Disks.claim(disk).orElseThrow()));
   }
 
-  private static void applyBudget(Pass pass, int chunkservers, Optional<ClusterStatus> status) {
+  private static void applyBudget(
+      Pass pass, int chunkservers, Optional<ClusterStatus> status, List<DiskInfo> registered) {
     boolean whole =
         status
             .filter(known ->
                 known.reasons().stream().noneMatch(one -> CATCHING_UP.contains(one.code())))
             .isPresent();
-    // That of a dead disk or node must not hold its node's drain up; one that catches up may be
-    // needed
-    // already.
+    // A dead one must not hold its node's drain up; one that catches up may be needed already.
     List<Pod> unready =
         pass.owned().of(Pod.class, PodRole.CHUNKSERVER).stream()
             .filter(pod ->
@@ -62,18 +66,25 @@ final class Chunkservers {
                     && "Running".equals(pod.getStatus().getPhase()))
             .toList();
     boolean allDead =
-        !unready.isEmpty()
-            && unready.stream()
-                .noneMatch(pod ->
-                    Pods.isRunning(pod)
-                        && pass.node(pod.getSpec().getNodeName())
-                            .filter(Pass::isReady)
-                            .isPresent());
+        !unready.isEmpty() && unready.stream().allMatch(pod -> isDead(pass, pod, registered));
     pass.owned()
         .apply(
             PodDisruptionBudget.class,
             pass.manifests()
                 .budget(PodRole.CHUNKSERVER, Math.max(0, chunkservers - (whole ? 1 : 0)), allDead));
+  }
+
+  /** On a node whose kubelet is silent it may serve on: only the MDS knows. */
+  private static boolean isDead(Pass pass, Pod pod, List<DiskInfo> registered) {
+    String disk = pod.getMetadata().getAnnotations().get("kurve.io/disk");
+    List<DiskInfo> own = registered.stream().filter(info -> info.diskName().equals(disk)).toList();
+    boolean missed =
+        !own.isEmpty()
+            && own.stream()
+                .noneMatch(
+                    info -> List.of(DiskState.ONLINE, DiskState.UNSTABLE).contains(info.state()));
+    return !Pods.isRunning(pod)
+        || (missed && pass.node(pod.getSpec().getNodeName()).filter(Pass::isReady).isEmpty());
   }
 
   private static void apply(Pass pass, KurveDisk disk, KurveDisk.Claim claim) {

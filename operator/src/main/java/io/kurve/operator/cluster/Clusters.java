@@ -210,15 +210,13 @@ public final class Clusters {
     Optional<ClusterStatus> status = answer.value();
     if (status.isPresent()) {
       secret.withdrawOrder(around);
-    }
-    if (status.isPresent() || !owned.of(DaemonSet.class, PodRole.VOLUME_HOST).isEmpty()) {
-      owned.apply(DaemonSet.class, pass.manifests().daemonSet(PodRole.VOLUME_HOST));
+      VolumeHosts.ensure(pass);
     }
     Optional<List<DiskInfo>> registered =
         status.flatMap(_ -> Answer.of(pass.engine().inspection().disks()).value());
     Disks disks = new Disks(pass, registered);
     List<KurveDisk> own = disks.keep();
-    Chunkservers.apply(pass, own, status);
+    Chunkservers.apply(pass, own, status, registered);
     registered.ifPresent(known -> Chunkservers.removeSpare(pass, own, known));
 
     Finding ready = Verdicts.ready(pass, etcd, answer, disks.silentNodes());
@@ -241,13 +239,15 @@ public final class Clusters {
   }
 
   private static Finding roll(Pass pass, Report report) {
-    return new Roll(
-            pass,
-            Optional.ofNullable(report.stopping),
-            domain -> {
-              report.stopping = domain.orElse(null);
-              report.write();
-            })
-        .step();
+    Finding servers =
+        new Roll(
+                pass,
+                Optional.ofNullable(report.stopping),
+                domain -> {
+                  report.stopping = domain.orElse(null);
+                  report.write();
+                })
+            .step();
+    return VolumeHosts.follow(pass, servers);
   }
 }

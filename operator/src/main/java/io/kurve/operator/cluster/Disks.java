@@ -18,6 +18,7 @@ import io.kurve.operator.api.KurveDisk.State;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -105,7 +106,7 @@ final class Disks {
    */
   List<String> silentNodes() {
     return nodes.values().stream()
-        .filter(Pass::takesPods)
+        .filter(node -> pass.takesPods(node, PodRole.CHUNKSERVER))
         .map(Owned::name)
         .filter(node -> !found.containsKey(node))
         .toList();

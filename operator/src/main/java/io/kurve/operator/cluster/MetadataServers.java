@@ -46,7 +46,7 @@ final class MetadataServers {
       if (placed < manifests.etcdPods().size()) {
         return Finding.not(
             Reason.TooFewNodes,
-            "etcd needs %d of the nodes that chunkservers.nodeSelector selects, ready and without taints, and finds %d — add nodes, or make the cluster anew with etcd.members 1"
+            "etcd needs %d of the nodes that chunkservers.nodeSelector selects, ready, and open to the placements of etcd and of chunkservers, and finds %d — add nodes or tolerations, or make the cluster anew with etcd.members 1"
                 .formatted(manifests.etcdPods().size(), placed));
       }
     }
@@ -68,7 +68,10 @@ final class MetadataServers {
     List<String> used =
         nodes.stream().filter(node -> taken.contains(Pass.hostname(node))).map(domain).toList();
     return nodes.stream()
-        .filter(node -> Pass.takesPods(node) && !taken.contains(Pass.hostname(node)))
+        .filter(node ->
+            pass.takesPods(node, PodRole.ETCD)
+                && pass.takesPods(node, PodRole.CHUNKSERVER)
+                && !taken.contains(Pass.hostname(node)))
         .min(
             Comparator.comparingInt((Node node) -> Collections.frequency(used, domain.apply(node)))
                 .thenComparing(Owned::name));

@@ -62,11 +62,9 @@ record Pass(
     return node(name).map(node -> node.getSpec().getUnschedulable()).orElse(false);
   }
 
-  /** Ready, and open to a pod that tolerates nothing. */
-  static boolean takesPods(Node node) {
-    return node.getSpec().getTaints().stream()
-            .allMatch(taint -> taint.getEffect().equals("PreferNoSchedule"))
-        && isReady(node);
+  /** Ready, and open to that role by its labels and taints. */
+  boolean takesPods(Node node, PodRole role) {
+    return manifests.placing(role).admits(node) && isReady(node);
   }
 
   static boolean isReady(Node node) {

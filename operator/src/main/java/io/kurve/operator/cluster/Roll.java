@@ -2,6 +2,8 @@ package io.kurve.operator.cluster;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
@@ -10,6 +12,7 @@ import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
+import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -17,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Replaces pods whose template has changed: etcd, MDS, chunkservers, one at a time. The next one
@@ -29,6 +33,7 @@ import java.util.function.Consumer;
 final class Roll {
 
   private static final Duration PERMIT = Duration.ofMinutes(10);
+  private static final String NO_EVICTION = "its PodDisruptionBudget allows no eviction now";
 
   private final Pass pass;
   private final Optional<String> stopping;
@@ -48,9 +53,11 @@ final class Roll {
   Finding step() {
     List<Pod> outdated = new ArrayList<>();
     List<String> awaited = new ArrayList<>();
-    for (PodRole role : List.of(PodRole.ETCD, PodRole.MDS, PodRole.CHUNKSERVER)) {
-      pass.owned().of(StatefulSet.class, role).forEach(set -> sort(set, outdated, awaited));
-    }
+    List<StatefulSet> sets =
+        Stream.of(PodRole.ETCD, PodRole.MDS, PodRole.CHUNKSERVER)
+            .flatMap(role -> pass.owned().of(StatefulSet.class, role).stream())
+            .toList();
+    sets.forEach(set -> sort(set, outdated, awaited));
     String left = outdated.size() + " pods are to be replaced; ";
     Optional<Pod> dead =
         outdated.stream().filter(pod -> !Pods.isRunning(pod) && !isCordoned(pod)).findFirst();
@@ -67,8 +74,8 @@ final class Roll {
       if (awaited.isEmpty()) {
         endPermit();
       }
-      return stopping.isPresent() && !awaited.isEmpty()
-          ? Finding.not(Reason.Rolling, "the last pod is being replaced: " + awaited.getFirst())
+      return (stopping.isPresent() || sets.stream().anyMatch(Roll::isChanged)) && !awaited.isEmpty()
+          ? Finding.not(Reason.Rolling, awaited.getFirst())
           : Finding.good("all pods are as the spec says");
     }
     if (!awaited.isEmpty()) {
@@ -122,9 +129,18 @@ final class Roll {
     return pass.isCordoned(pod.getSpec().getNodeName());
   }
 
+  private static boolean isSeen(StatefulSet set) {
+    return set.getStatus() != null
+        && set.getMetadata().getGeneration().equals(set.getStatus().getObservedGeneration());
+  }
+
+  /** Just now, so that it is not known yet which of its pods are outdated. */
+  private static boolean isChanged(StatefulSet set) {
+    return set.getMetadata().getGeneration() > 1 && !isSeen(set);
+  }
+
   private void sort(StatefulSet set, List<Pod> outdated, List<String> awaited) {
-    if (set.getStatus() == null
-        || !set.getMetadata().getGeneration().equals(set.getStatus().getObservedGeneration())) {
+    if (!isSeen(set)) {
       awaited.add("Kubernetes has not seen StatefulSet " + Owned.name(set) + " yet");
       return;
     }
@@ -153,19 +169,38 @@ final class Roll {
     if (isCordoned(pod)) {
       return Optional.of("its node is cordoned, so it might not come back");
     }
-    Optional<String> refusal = domain(pod).isEmpty() ? Optional.empty() : permit(domain(pod));
-    if (refusal.isPresent()) {
-      return refusal;
+    if (domain(pod).isEmpty()) {
+      return evict(pod);
     }
-    if (!domain(pod).isEmpty() && !Pods.isReady(pod)) {
-      // The budget is closed because of it; and a permit that is asked again and again keeps its
-      // disk from being rebuilt.
-      pass.owned().delete(pod);
+    // A permit that is asked again and again keeps its disks from being rebuilt: so none while the
+    // budget is closed, and a pod that is not ready, which closes it, goes past it.
+    if (!Pods.isReady(pod)) {
+      return permit(domain(pod)).or(() -> deleteAsSeen(pod));
+    }
+    boolean closed =
+        pass.owned().of(PodDisruptionBudget.class, PodRole.CHUNKSERVER).stream()
+            .anyMatch(budget -> budget.getStatus().getDisruptionsAllowed() == 0);
+    return closed ? Optional.of(NO_EVICTION) : permit(domain(pod)).or(() -> evict(pod));
+  }
+
+  private Optional<String> evict(Pod pod) {
+    return pass.client().pods().resource(pod).evict() ? Optional.empty() : Optional.of(NO_EVICTION);
+  }
+
+  /** Had it got ready meanwhile, the budget might have let another one go. */
+  private Optional<String> deleteAsSeen(Pod pod) {
+    try {
+      pass.client()
+          .resource(pod)
+          .lockResourceVersion(pod.getMetadata().getResourceVersion())
+          .delete();
       return Optional.empty();
+    } catch (KubernetesClientException e) {
+      if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
+        throw e;
+      }
+      return Optional.of("it has just changed");
     }
-    return pass.client().pods().resource(pod).evict()
-        ? Optional.empty()
-        : Optional.of("its PodDisruptionBudget allows no eviction now");
   }
 
   private Optional<String> permit(String domain) {

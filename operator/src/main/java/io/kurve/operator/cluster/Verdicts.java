@@ -102,7 +102,7 @@ final class Verdicts {
     return versions;
   }
 
-  private static Optional<String> notReady(List<Pod> pods) {
+  static Optional<String> notReady(List<Pod> pods) {
     return pods.stream().filter(pod -> !Pods.isReady(pod)).findFirst().map(Pods::trouble);
   }
 }

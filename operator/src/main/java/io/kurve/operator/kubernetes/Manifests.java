@@ -48,6 +48,7 @@ public final class Manifests {
     values.put("domainLabel", spec.failureDomainLabel());
     values.put(
         "storageNodes", Objects.requireNonNullElse(spec.chunkservers().nodeSelector(), Map.of()));
+    values.put("storageTolerations", Placing.of(spec, PodRole.CHUNKSERVER).tolerations());
     values.put(
         "mds", mdsAddresses().stream().map(HostAndPort::toString).collect(Collectors.joining(",")));
     values.put("etcdClients", etcd(pod -> host(pod, namespace) + ":" + ETCD_CLIENT_PORT));
@@ -84,6 +85,10 @@ public final class Manifests {
 
   private String etcd(UnaryOperator<String> ofPod) {
     return etcdPods().stream().map(ofPod).collect(Collectors.joining(","));
+  }
+
+  public Placing placing(PodRole role) {
+    return Placing.of(spec, role);
   }
 
   public ObjectNode service(PodRole role, String pod) {
@@ -184,7 +189,7 @@ public final class Manifests {
     ObjectNode pod = fill("pod", role, more);
     layers.forEach(layer -> Templates.merge(pod, fill(layer, role, more)));
     Templates.merge(pod, workload.at("/spec/template"));
-    role.changes(spec).ifPresent(changes -> change(pod, changes));
+    role.changes(spec).ifPresent(changes -> change(pod, role, changes));
     workload.withObject("/spec").set("template", pod);
     workload.withObject("/metadata/labels").put(Owned.ROLE, role.label());
     workload
@@ -194,10 +199,14 @@ public final class Manifests {
     return workload;
   }
 
-  private void change(ObjectNode pod, ClusterSpec.RoleSpec changes) {
+  private void change(ObjectNode pod, PodRole role, ClusterSpec.RoleSpec changes) {
     ObjectNode patch = JsonNodeFactory.instance.objectNode();
     if (changes.placement() != null) {
       patch.set("spec", templates.tree(changes.placement()));
+      if (role == PodRole.CHUNKSERVER) {
+        // Its own stay, and come last: of a user's for the same taint, the first counts.
+        patch.withArray("/spec/tolerations").addAll(pod.withArray("/spec/tolerations"));
+      }
     }
     if (changes.resources() != null) {
       patch

@@ -2,6 +2,7 @@ package io.kurve.operator.kubernetes;
 
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
+import io.fabric8.kubernetes.api.model.ContainerStatus;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodCondition;
 import java.util.Objects;
@@ -24,6 +25,16 @@ public final class Pods {
   public static boolean isRunning(Pod pod) {
     return pod.getStatus().getContainerStatuses().stream()
         .anyMatch(one -> one.getState().getRunning() != null);
+  }
+
+  /** Whether it has ended, or Kubernetes waits for more than the making of its container. */
+  public static boolean failsToStart(Pod pod) {
+    return pod.getStatus().getContainerStatuses().stream()
+        .map(ContainerStatus::getState)
+        .anyMatch(state ->
+            (state.getTerminated() != null && !pod.isMarkedForDeletion())
+                || (state.getWaiting() != null
+                    && !"ContainerCreating".equals(state.getWaiting().getReason())));
   }
 
   /** How its container ended last, if it has. */

@@ -7,7 +7,7 @@ spec:
     spec:
       nodeSelector: "${storageNodes}"
       # Where no chunkserver could run, no disk is taken.
-      tolerations: null
+      tolerations: "${storageTolerations}"
       containers:
         - name: kurve
           args: [disk-agent, --cluster-id, "${clusterId}", --key-file, /tmp/cluster.key, --listen, "0.0.0.0:7420"]

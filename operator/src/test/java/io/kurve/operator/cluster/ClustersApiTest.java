@@ -2,11 +2,17 @@ package io.kurve.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.Secret;
+import io.fabric8.kubernetes.api.model.Toleration;
 import io.fabric8.kubernetes.api.model.apps.DaemonSet;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
@@ -316,6 +322,12 @@ class ClustersApiTest {
           return node;
         });
     world.pass();
+    assertThat(budget.get())
+        .as("its kubelet is silent, and it serves")
+        .isEqualTo("2 IfHealthyBudget");
+
+    world.engine.offline.add(Owned.name(world.disk(2, world.serial(2))));
+    world.pass();
     assertThat(budget.get()).isEqualTo("2 AlwaysAllow");
   }
 
@@ -369,8 +381,9 @@ class ClustersApiTest {
   @Test
   void aBadImageStopsAtItsFirstPodAndIsTakenBack() {
     ready();
-    world.broken = _ -> true;
+    world.broken = pod -> !pod.contains("disk-agent"); // no I/O waits for that one
     world.patch(KurveCluster.class, world.name, "{'spec':{'image':'kurve:bad'}}");
+    assertThat(world.pass()).as("up to date before Kubernetes has seen it").isFalse();
     for (int i = 0; i < 4; i++) {
       world.pass();
       world.kubernetesActs();
@@ -381,6 +394,195 @@ class ClustersApiTest {
     world.broken = _ -> false;
     world.patch(KurveCluster.class, world.name, "{'spec':{'image':null}}");
     world.settle();
+  }
+
+  @Test
+  void volumeHostsAreReplacedLastAndOneThatIsBrokenWaitsForNobody() {
+    ready();
+    Supplier<List<String>> images =
+        () -> world.cluster().getStatus().versions().getOrDefault("volume-host", List.of());
+    world.broken = pod -> pod.contains("volume-host");
+    world.patch(KurveCluster.class, world.name, "{'spec':{'image':'kurve:2'}}");
+    for (int i = 0;
+        i < 30 && world.pods(PodRole.VOLUME_HOST).stream().allMatch(Pods::isReady);
+        i++) {
+      assertThat(world.pass()).isFalse();
+      world.kubernetesActs();
+    }
+    world.pass();
+    assertThat(world.cluster().getStatus().versions())
+        .containsEntry("chunkserver", List.of("kurve:2"));
+    assertThat(world.condition(Report.UP_TO_DATE).message())
+        .contains("volume hosts", "its last words");
+
+    world.broken = _ -> false;
+    world.engine.permit = new StopAnswer.Refused(StopRefusal.NO_MAJORITY, "a replica lags");
+    world.patch(KurveCluster.class, world.name, "{'spec':{'image':null}}");
+    world.pass();
+    world.kubernetesActs();
+
+    assertThat(world.pods(PodRole.VOLUME_HOST)).hasSize(3).allMatch(Pods::isReady);
+    world.pass();
+    assertThat(images.get()).containsExactly("kurve:1");
+  }
+
+  @Test
+  void whileTheBudgetIsClosedNoPermitKeepsADiskFromBeingRebuilt() {
+    ready();
+    world.engine.troubles = List.of(new ClusterInspection.Reason("COPYSET_DEGRADED", "1", "", ""));
+    world.patch(KurveCluster.class, world.name, "{'spec':{'chunkservers':{'nonRoot':true}}}");
+    world.pass();
+    world.kubernetesActs();
+    world.pass();
+
+    assertThat(world.condition(Report.UP_TO_DATE).message()).contains("PodDisruptionBudget");
+    assertThat(world.engine.orders).isEmpty();
+  }
+
+  @Test
+  void aChunkserverThatGetsReadyInTheLastMomentDoesNotGoPastTheBudget() {
+    ready();
+    runsAndIsNotReady(chunkserversOn(2).getFirst());
+    world.engine.beforePermit =
+        () -> {
+          Pod pod = chunkserversOn(2).getFirst();
+          pod.getStatus().getConditions().getFirst().setStatus("True");
+          world.admin.resource(pod).updateStatus();
+        };
+    world.patch(KurveCluster.class, world.name, "{'spec':{'chunkservers':{'nonRoot':true}}}");
+    world.pass();
+    world.kubernetesActs();
+    world.pass();
+
+    assertThat(world.engine.orders).containsExactly("permit " + world.node(2));
+    assertThat(chunkserversOn(2)).hasSize(1);
+  }
+
+  private PodSpec podOf(PodRole role) {
+    return world.pods(role).getFirst().getSpec();
+  }
+
+  @Test
+  void nodesThatAreKeptForStorageGetItAsTheRolesSay() {
+    for (int node : List.of(1, 2, 3)) {
+      world.patch(
+          Node.class,
+          world.node(node),
+          "{'spec':{'taints':[{'key':'storage','value':'only','effect':'NoSchedule'}]}}");
+    }
+    world.patch(Node.class, world.node(3), "{'metadata':{'labels':{'fast':'sure'}}}");
+    world.apply(
+        "etcd: {members: 1}, roles: {chunkserver: {resources: {requests: {cpu: '2'}}, placement: {tolerations: [{key: storage, operator: Exists}]}}},");
+    world.pass();
+    assertThat(world.condition(Condition.READY).reason()).isEqualTo(Reason.TooFewNodes);
+
+    world.patch(
+        KurveCluster.class,
+        world.name,
+        "{'spec':{'roles':{'etcd':{'placement':{'nodeSelector':{'fast':'sure'},'tolerations':[{'key':'storage','value':'only'}]}}}}}");
+    world.settle();
+
+    assertThat(world.owned().of(PersistentVolume.class, PodRole.ETCD))
+        .singleElement()
+        .satisfies(volume ->
+            assertThat(volume.getSpec().getNodeAffinity().toString()).contains(world.node(3)));
+    assertThat(podOf(PodRole.DISK_AGENT).getTolerations())
+        .anyMatch(one -> "storage".equals(one.getKey()));
+    assertThat(podOf(PodRole.CHUNKSERVER).getTolerations())
+        .filteredOn(one -> one.getTolerationSeconds() == null)
+        .map(Toleration::getKey)
+        .contains("storage", "node.kubernetes.io/unreachable");
+    assertThat(podOf(PodRole.CHUNKSERVER).getContainers().getFirst().getResources().getRequests())
+        .containsEntry("cpu", new Quantity("2"))
+        .containsKey("memory");
+  }
+
+  @Test
+  void serversAreSpreadOverTheFailureDomainsAndADiskWithoutOneIsNotTaken() {
+    for (int node : List.of(1, 2)) {
+      world.patch(Node.class, world.node(node), "{'metadata':{'labels':{'rack':'r" + node + "'}}}");
+    }
+    world.apply("failureDomainLabel: rack,");
+    for (int i = 0; i < 4; i++) {
+      world.pass();
+      world.kubernetesActs();
+    }
+    assertThat(reason(world.disk(3, world.serial(3)))).isEqualTo(Reason.NoFailureDomain);
+
+    world.patch(Node.class, world.node(3), "{'metadata':{'labels':{'rack':'r3'}}}");
+    world.settle();
+
+    assertThat(world.pods(PodRole.CHUNKSERVER))
+        .map(pod -> pod.getMetadata().getAnnotations().get("kurve.io/failure-domain"))
+        .containsExactlyInAnyOrder("r1", "r2", "r3");
+    for (PodRole role : List.of(PodRole.ETCD, PodRole.MDS)) {
+      assertThat(podOf(role).getTopologySpreadConstraints().getFirst().getTopologyKey())
+          .isEqualTo("rack");
+      assertThat(
+              podOf(role)
+                  .getAffinity()
+                  .getPodAntiAffinity()
+                  .getRequiredDuringSchedulingIgnoredDuringExecution())
+          .hasSize(1);
+      assertThat(world.owned().of(PodDisruptionBudget.class, role))
+          .map(budget -> budget.getStatus().getDisruptionsAllowed())
+          .containsExactly(1);
+    }
+    assertThat(
+            world
+                .admin
+                .v1()
+                .events()
+                .inAnyNamespace()
+                .withField("involvedObject.name", world.name)
+                .list()
+                .getItems())
+        .anyMatch(event -> event.getMessage().contains("kubectl get kurvedisks"));
+  }
+
+  @Test
+  void aSecondPoolIsToldThatItIsNone() {
+    ready();
+    String second = world.name + "-second";
+    world.create(
+        "{apiVersion: kurve.io/v1alpha1, kind: KurvePool, metadata: {name: %s}, spec: {cluster: %s, volumeDefaults: {retention: 5m}}}"
+            .formatted(second, world.name));
+    world.pass();
+
+    assertThat(
+            world
+                .admin
+                .resources(KurvePool.class)
+                .withName(second)
+                .require()
+                .getStatus()
+                .conditions())
+        .map(Condition::reason)
+        .containsExactly(Reason.OnePoolOnly);
+    assertThat(world.engine.policy.retention()).isEqualTo(Duration.ofHours(24));
+  }
+
+  @Test
+  void aRetainedVolumeIsShownAgainAndCanBeTakenBack() {
+    ready();
+    world.create(
+        "{apiVersion: kurve.io/v1alpha1, kind: KurveVolume, metadata: {name: %1$s}, spec: {pool: %1$s, size: 32Mi}}"
+            .formatted(world.name));
+    world.userVolumes().keep(world.name);
+    assertThat(world.userVolumes().release(world.name)).isTrue();
+    world.admin.resources(KurveVolume.class).withName(world.name).delete();
+    world.pass();
+    assertThat(world.engine.volumes).hasSize(1);
+
+    world.patch(
+        KurveVolume.class,
+        world.name,
+        "{'metadata':{'labels':{'kurve.io/mirror-of':null}},'spec':{'deletionPolicy':'Delete'}}");
+    world.userVolumes().keep(world.name);
+    assertThat(world.userVolumes().release(world.name)).isTrue();
+
+    assertThat(world.engine.volumes).isEmpty();
+    assertThat(world.engine.orders).containsExactly("create " + world.name);
   }
 
   @Test

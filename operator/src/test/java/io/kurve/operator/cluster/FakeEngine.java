@@ -53,8 +53,15 @@ final class FakeEngine implements Engine {
   final List<String> orders = new ArrayList<>();
   final Map<String, Provisioned> volumes = new TreeMap<>();
   final Set<StoreId> registered = new TreeSet<>();
+
+  /** Of disks that the MDS misses, the names. */
+  final Set<String> offline = new TreeSet<>();
+
+  final Map<StoreId, String> names = new TreeMap<>();
+  List<ClusterInspection.Reason> troubles = List.of();
   BooleanSupplier mdsRuns = () -> false;
   Consumer<StoreId> beforeFormat = _ -> {};
+  Runnable beforePermit = () -> {};
   StopAnswer permit = new StopAnswer.Permitted(Duration.ofMinutes(10));
   VolumePolicy policy = VolumePolicy.STANDARD;
 
@@ -134,7 +141,7 @@ final class FakeEngine implements Engine {
     }
     return switch (call) {
       case "status" -> status();
-      case "disks" -> registered.stream().map(FakeEngine::info).toList();
+      case "disks" -> registered.stream().map(this::info).toList();
       case "room" -> 1L << 30;
       case "policy" -> policy;
       case "changePolicy" -> {
@@ -154,6 +161,7 @@ final class FakeEngine implements Engine {
       case "delete" -> volumes.values().removeIf(one -> one.volume().id().equals(arguments[0]));
       case "permitStop" -> {
         orders.add("permit " + arguments[0]);
+        beforePermit.run();
         yield permit;
       }
       case "endStop" -> orders.add("end " + arguments[0]);
@@ -167,20 +175,21 @@ final class FakeEngine implements Engine {
         new ClusterId(new UUID(0, 0)),
         founded ? Health.OK : Health.STALLED,
         founded
-            ? List.of()
+            ? troubles
             : List.of(
                 new ClusterInspection.Reason("POOL_INCOMPLETE", "pool", "disks are missing", "")),
         7L << 30,
         0);
   }
 
-  private static DiskInfo info(StoreId store) {
+  private DiskInfo info(StoreId store) {
+    String name = names.getOrDefault(store, "");
     HostAndPort nowhere = new HostAndPort("nowhere", 1);
     return new DiskInfo(
         new ReplicaId(new ChunkserverId(1), store),
         "",
-        "",
-        DiskState.ONLINE,
+        name,
+        offline.contains(name) ? DiskState.OFFLINE : DiskState.ONLINE,
         new Addresses(nowhere, nowhere, nowhere),
         0,
         0,

@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.api.model.PodTemplateSpec;
 import io.fabric8.kubernetes.api.model.apps.DaemonSet;
+import io.fabric8.kubernetes.api.model.apps.DaemonSetStatus;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.apps.StatefulSetStatus;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
@@ -127,9 +128,16 @@ final class World implements AutoCloseable {
 
   /** A KurveCluster that takes all disks of its nodes. */
   void apply() {
+    apply("");
+  }
+
+  /**
+   * @param more of its spec, with a comma after it
+   */
+  void apply(String more) {
     create(
-        "{apiVersion: kurve.io/v1alpha1, kind: KurveCluster, metadata: {name: %1$s, finalizers: [kurve.io/cluster]}, spec: {chunkservers: {nodeSelector: {world: %1$s}, devices: [{filter: {}}]}}}"
-            .formatted(name));
+        "{apiVersion: kurve.io/v1alpha1, kind: KurveCluster, metadata: {name: %1$s, finalizers: [kurve.io/cluster]}, spec: {%2$s chunkservers: {nodeSelector: {world: %1$s}, devices: [{filter: {}}]}}}"
+            .formatted(name, more));
   }
 
   void patch(Class<? extends HasMetadata> kind, String object, String json) {
@@ -218,10 +226,7 @@ final class World implements AutoCloseable {
     Owned owned = owned();
     Map<String, Runnable> wanted = new TreeMap<>();
     for (StatefulSet set : owned.all(StatefulSet.class)) {
-      String revision =
-          "r"
-              + Owned.digest(
-                  admin.getKubernetesSerialization().asJson(set.getSpec().getTemplate()));
+      String revision = revision(set.getSpec().getTemplate());
       StatefulSetStatus status = new StatefulSetStatus();
       status.setReplicas(0);
       status.setUpdateRevision(revision);
@@ -232,17 +237,25 @@ final class World implements AutoCloseable {
         String pod = Owned.name(set) + "-" + i;
         wanted.put(pod, () -> start(pod, set.getSpec().getTemplate(), revision, 1));
       }
-      Optional.ofNullable(set.getMetadata().getAnnotations().get("kurve.io/store"))
+      Map<String, String> said = set.getMetadata().getAnnotations();
+      Optional.ofNullable(said.get("kurve.io/store"))
           .map(StoreId::parse)
-          .ifPresent(engine.registered::add);
+          .ifPresent(store -> {
+            engine.registered.add(store);
+            engine.names.put(store, said.getOrDefault("kurve.io/disk", ""));
+          });
     }
     for (DaemonSet set : owned.all(DaemonSet.class)) {
+      String revision = revision(set.getSpec().getTemplate());
+      if (set.getSpec().getUpdateStrategy().getType().equals("RollingUpdate")) {
+        roll(set, revision);
+      }
       for (int node : List.of(1, 2, 3)) {
         String pod = Owned.name(set) + "-" + node;
-        wanted.put(pod, () -> start(pod, set.getSpec().getTemplate(), "r", node));
+        wanted.put(pod, () -> start(pod, set.getSpec().getTemplate(), revision, node));
       }
     }
-    for (Pod pod : owned.all(Pod.class)) {
+    for (Pod pod : owned().all(Pod.class)) {
       if (pod.isMarkedForDeletion() || wanted.remove(Owned.name(pod)) == null) {
         admin.resource(pod).withGracePeriod(0).delete();
       }
@@ -269,6 +282,34 @@ final class World implements AutoCloseable {
               budget.getMetadata().getGeneration()));
       admin.resource(budget).updateStatus();
     }
+  }
+
+  private String revision(PodTemplateSpec template) {
+    return "r" + Owned.digest(admin.getKubernetesSerialization().asJson(template));
+  }
+
+  /** Takes away an outdated pod that is not ready; or, when all are ready, any one. */
+  private void roll(DaemonSet set, String revision) {
+    List<Pod> pods =
+        admin
+            .pods()
+            .inNamespace(name)
+            .withLabelSelector(set.getSpec().getSelector())
+            .list()
+            .getItems();
+    List<Pod> outdated =
+        pods.stream()
+            .filter(pod -> !Owned.label(pod, "controller-revision-hash").equals(revision))
+            .toList();
+    outdated.stream()
+        .filter(pod -> !Pods.isReady(pod) || pods.stream().allMatch(Pods::isReady))
+        .findFirst()
+        .ifPresent(pod -> admin.resource(pod).withGracePeriod(0).delete());
+    DaemonSetStatus status = set.getStatus();
+    status.setObservedGeneration(set.getMetadata().getGeneration());
+    status.setCurrentNumberScheduled(3);
+    status.setUpdatedNumberScheduled(3 - outdated.size());
+    admin.resource(set).updateStatus();
   }
 
   private void start(String podName, PodTemplateSpec template, String revision, int node) {

@@ -52,6 +52,20 @@ class KeeperCodecTest {
     }
   }
 
+  /** An upgrade leaves the keeper alone: this is how the next release stays understood. */
+  @Test
+  void whatALaterReleaseAppendsIsPassedOver() {
+    for (KeeperMessage message : ALL) {
+      byte[] known = KeeperCodec.encode(message);
+      byte[] longer = Arrays.copyOf(known, known.length + 8);
+      CRC32C crc = new CRC32C();
+      crc.update(longer, 0, longer.length - 4);
+      ByteBuffer.wrap(longer).putInt(longer.length - 4, (int) crc.getValue());
+
+      assertThat(KeeperCodec.decode(longer)).isEqualTo(message);
+    }
+  }
+
   @Test
   void aNewerVersionIsRefusedWithTheCure() {
     byte[] bytes = KeeperCodec.encode(new KeeperMessage.Stop());

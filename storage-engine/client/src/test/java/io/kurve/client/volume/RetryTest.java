@@ -102,12 +102,7 @@ class RetryTest {
   }
 
   /** As a pod that is made anew: at its old address nobody even refuses. */
-  @Test
-  void aLeaderWithANewAddressIsFoundAfterOneTimeoutForAllItsCopysets() {
-    CopysetId second = new CopysetId(2);
-    int moved = test.chunkservers.leader(FIRST);
-    test.chunkservers.lead(second, moved);
-    test.write(Geometry.CHUNK_BYTES, block);
+  private void move(int moved) {
     for (int server = 0; server < FakeChunkservers.SERVERS; server++) {
       test.chunkservers.addresses.add(
           server == moved
@@ -119,6 +114,26 @@ class RetryTest {
             target.equals(FakeChunkservers.member(moved))
                 ? new Fate.Lose()
                 : FakeChunkservers.GOOD.fateOf(target, request);
+  }
+
+  @Test
+  void whatWaitsAtAnOldAddressGoesToTheNewOneWhenThatIsKnown() {
+    move(test.chunkservers.leader(FIRST));
+    var first = test.volume.write(0, ByteBuffer.wrap(block));
+    test.loop.advance(Duration.ofMillis(1900));
+
+    test.write(block.length, block);
+
+    test.end(first);
+    assertThat(test.retries("silence")).isEqualTo(1);
+  }
+
+  @Test
+  void aLeaderWithANewAddressIsFoundAfterOneTimeoutForAllItsCopysets() {
+    int moved = test.chunkservers.leader(FIRST);
+    test.chunkservers.lead(new CopysetId(2), moved);
+    test.write(Geometry.CHUNK_BYTES, block);
+    move(moved);
     long before = test.loop.nanoTime();
 
     test.write(0, block);
