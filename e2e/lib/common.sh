@@ -25,7 +25,7 @@ fail() {
 
 # Prints the comment at the top of the script that was called.
 usage() {
-  sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0" >&2
+  sed -n '/^# shellcheck/q; 2,/^[^#]/s/^# \{0,1\}//p' "$0" >&2
   exit 2
 }
 

@@ -52,6 +52,7 @@ spec:
           spec:
             properties:
               chunkservers:
+                description: "Which disks hold the data; each gets a chunkserver."
                 properties:
                   devices:
                     description: "An empty disk that one of these matches is formatted."
@@ -121,6 +122,7 @@ spec:
               etcd:
                 default:
                   members: 3
+                description: "The metadata store, which the operator runs."
                 properties:
                   members:
                     default: 3
@@ -150,6 +152,7 @@ spec:
               mds:
                 default:
                   replicas: 3
+                description: "The metadata servers; one of them leads."
                 properties:
                   replicas:
                     default: 3
@@ -162,6 +165,8 @@ spec:
                   replicas: 3
                   copysets: 16
                   deviceClass: "Any"
+                description: "With fewer than 3 replicas I/O waits whenever a disk\
+                  \ is away."
                 properties:
                   copysets:
                     default: 16
@@ -186,6 +191,8 @@ spec:
                 - message: "the pool can't be changed once the cluster is made"
                   rule: "self == oldSelf"
               roles:
+                description: "Resources, placement and patches for the pods of each\
+                  \ kind."
                 properties:
                   chunkserver:
                     properties:
@@ -587,8 +594,10 @@ spec:
                       - "Mounted"
                       - "NoFailureDomain"
                       - "NoStableName"
+                      - "NoSuchCluster"
                       - "NotSelected"
                       - "OnePoolOnly"
+                      - "OnlyShown"
                       - "PartitionTable"
                       - "PodNotReady"
                       - "ReadOnly"

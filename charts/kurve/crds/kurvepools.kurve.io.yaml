@@ -37,6 +37,10 @@ spec:
       name: "Free"
       priority: 0
       type: "string"
+    - jsonPath: ".status.conditions[?(@.type==\"Ready\")].message"
+      name: "Message"
+      priority: 1
+      type: "string"
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
@@ -124,8 +128,10 @@ spec:
                       - "Mounted"
                       - "NoFailureDomain"
                       - "NoStableName"
+                      - "NoSuchCluster"
                       - "NotSelected"
                       - "OnePoolOnly"
+                      - "OnlyShown"
                       - "PartitionTable"
                       - "PodNotReady"
                       - "ReadOnly"

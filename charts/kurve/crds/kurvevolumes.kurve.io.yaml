@@ -45,6 +45,10 @@ spec:
       name: "Handle"
       priority: 1
       type: "string"
+    - jsonPath: ".status.conditions[?(@.type==\"Ready\")].message"
+      name: "Message"
+      priority: 1
+      type: "string"
     name: "v1alpha1"
     schema:
       openAPIV3Schema:
@@ -77,9 +81,6 @@ spec:
                 maxLength: 16
                 pattern: "^[1-9][0-9]{0,8}(Mi|Gi|Ti)$"
                 type: "string"
-                x-kubernetes-validations:
-                - message: "a volume only grows"
-                  rule: "!quantity(self).isLessThan(quantity(oldSelf))"
             required:
             - "pool"
             - "size"
@@ -121,8 +122,10 @@ spec:
                       - "Mounted"
                       - "NoFailureDomain"
                       - "NoStableName"
+                      - "NoSuchCluster"
                       - "NotSelected"
                       - "OnePoolOnly"
+                      - "OnlyShown"
                       - "PartitionTable"
                       - "PodNotReady"
                       - "ReadOnly"
@@ -160,6 +163,7 @@ spec:
                 description: "The volumeHandle of a PersistentVolume for it."
                 type: "string"
               size:
+                maxLength: 32
                 type: "string"
               used:
                 description: "In segments of 1 GiB that have been written to."
@@ -169,6 +173,11 @@ spec:
         x-kubernetes-validations:
         - message: "a volume's name has at most 63 characters"
           rule: "size(self.metadata.name) <= 63"
+        - message: "a volume only grows; a size that was refused can be taken back\
+            \ to status.size"
+          rule: "!quantity(self.spec.size).isLessThan(quantity(oldSelf.spec.size))\
+            \ || has(oldSelf.status) && oldSelf.status.conditions.exists(one, one.reason\
+            \ == 'Refused') && !(has(oldSelf.status.size) && quantity(self.spec.size).isLessThan(quantity(oldSelf.status.size)))"
         required:
         - "spec"
     served: true

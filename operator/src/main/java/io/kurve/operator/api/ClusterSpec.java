@@ -21,25 +21,31 @@ import org.jspecify.annotations.Nullable;
 public record ClusterSpec(
     @JsonPropertyDescription("Of all its pods; the operator's own if none is named.")
         @Nullable String image,
-    @Default("{\"members\":3}")
+    @JsonPropertyDescription("The metadata store, which the operator runs.")
+        @Default("{\"members\":3}")
         @ValidationRule(
             value = Forms.UNCHANGED,
             message = "etcd can't be changed once the cluster is made")
         Etcd etcd,
-    @Default("{\"replicas\":3}") Mds mds,
-    @Required Chunkservers chunkservers,
+    @JsonPropertyDescription("The metadata servers; one of them leads.")
+        @Default("{\"replicas\":3}")
+        Mds mds,
+    @JsonPropertyDescription("Which disks hold the data; each gets a chunkserver.") @Required
+        Chunkservers chunkservers,
     @JsonPropertyDescription("Replicas lie on nodes that differ in this label.")
         @Default("kubernetes.io/hostname")
         @ValidationRule(
             value = Forms.UNCHANGED,
             message = "the failure domain can't be changed once the cluster is made")
         String failureDomainLabel,
-    @Default("{\"replicas\":3,\"copysets\":16,\"deviceClass\":\"Any\"}")
+    @JsonPropertyDescription("With fewer than 3 replicas I/O waits whenever a disk is away.")
+        @Default("{\"replicas\":3,\"copysets\":16,\"deviceClass\":\"Any\"}")
         @ValidationRule(
             value = Forms.UNCHANGED,
             message = "the pool can't be changed once the cluster is made")
         Pool pool,
-    @Nullable Roles roles,
+    @JsonPropertyDescription("Resources, placement and patches for the pods of each kind.")
+        @Nullable Roles roles,
     @JsonPropertyDescription(
             "Retain leaves disks, metadata and key: the same cluster applied again finds them.")
         @Default("Retain")

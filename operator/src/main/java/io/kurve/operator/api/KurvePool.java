@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 @AdditionalPrinterColumn(name = "Domain", jsonPath = ".spec.failureDomainLabel")
 @AdditionalPrinterColumn(name = "Capacity", jsonPath = ".status.capacity")
 @AdditionalPrinterColumn(name = "Free", jsonPath = ".status.free")
+@AdditionalPrinterColumn(name = "Message", jsonPath = Condition.OF_READY + ".message", priority = 1)
 public final class KurvePool extends CustomResource<KurvePool.Spec, KurvePool.Status> {
 
   private static final long serialVersionUID = 1;

@@ -28,9 +28,16 @@ import org.jspecify.annotations.Nullable;
 @AdditionalPrinterColumn(name = "Ready", jsonPath = Condition.OF_READY + ".status")
 @AdditionalPrinterColumn(name = "Health", jsonPath = Condition.OF_READY + ".reason")
 @AdditionalPrinterColumn(name = "Handle", jsonPath = ".status.handle", priority = 1)
+@AdditionalPrinterColumn(name = "Message", jsonPath = Condition.OF_READY + ".message", priority = 1)
 @ValidationRule(
     value = "size(self.metadata.name) <= 63",
     message = "a volume's name has at most 63 characters")
+@ValidationRule(
+    value =
+        "!quantity(self.spec.size).isLessThan(quantity(oldSelf.spec.size))"
+            + " || has(oldSelf.status) && oldSelf.status.conditions.exists(one, one.reason == 'Refused')"
+            + " && !(has(oldSelf.status.size) && quantity(self.spec.size).isLessThan(quantity(oldSelf.status.size)))",
+    message = "a volume only grows; a size that was refused can be taken back to status.size")
 public final class KurveVolume extends CustomResource<KurveVolume.Spec, KurveVolume.Status> {
 
   private static final long serialVersionUID = 1;
@@ -48,9 +55,6 @@ public final class KurveVolume extends CustomResource<KurveVolume.Spec, KurveVol
           @Required
           @Pattern("^[1-9][0-9]{0,8}(Mi|Gi|Ti)$")
           @Size(max = 16)
-          @ValidationRule(
-              value = "!quantity(self).isLessThan(quantity(oldSelf))",
-              message = "a volume only grows")
           String size,
       @JsonPropertyDescription("Several nodes can have it at once.")
           @Default("false")
@@ -73,7 +77,7 @@ public final class KurveVolume extends CustomResource<KurveVolume.Spec, KurveVol
   public record Status(
       @JsonPropertyDescription("The volumeHandle of a PersistentVolume for it.")
           @Nullable String handle,
-      @Nullable String size,
+      @Size(max = 32) @Nullable String size,
       @JsonPropertyDescription("In segments of 1 GiB that have been written to.")
           @Nullable String used,
       @Nullable String attachedTo,

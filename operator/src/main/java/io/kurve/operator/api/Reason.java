@@ -38,9 +38,11 @@ public enum Reason {
   DiskOffline(true),
   DiskFailed(true),
   OnePoolOnly(true),
+  NoSuchCluster(true),
   ClusterNotReady(false),
   Refused(true),
   VolumeGone(true),
+  OnlyShown(true),
   GrowthWaits(true),
   HostSilent(true);
 

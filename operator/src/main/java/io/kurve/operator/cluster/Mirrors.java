@@ -23,6 +23,8 @@ import java.util.stream.Collectors;
 /** Shows each volume of a cluster as a KurveVolume. */
 final class Mirrors {
 
+  private static final String LABEL = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";
+
   private Mirrors() {}
 
   static void keep(Pass pass, ClusterStatus status) {
@@ -51,12 +53,26 @@ final class Mirrors {
             mirror,
             pass.id(),
             volume,
-            health.holds() ? growth.orElse(health) : health);
+            health.holds() ? growth.or(() -> wishes(mirror, volume)).orElse(health) : health);
       }
     }
     objects.stream()
         .filter(object -> isMirror(pass, object) && !shown.contains(Owned.name(object)))
         .forEach(object -> pass.client().resource(object).delete());
+  }
+
+  /** Empty unless somebody has changed a mirror, and expects something of that. */
+  private static Optional<Finding> wishes(KurveVolume mirror, Provisioned volume) {
+    KurveVolume.Spec spec = mirror.getSpec();
+    return spec.deletionPolicy() == KurveVolume.DeletionPolicy.Retain
+            && Quantities.bytes(spec.size()) <= volume.volume().sizeBytes()
+        ? Optional.empty()
+        : Optional.of(
+            new Finding(
+                true,
+                Reason.OnlyShown,
+                "this object only shows its volume, so its spec does nothing — change the claim; or, if there is none, take it over: kubectl label kurvevolume %s %s-"
+                    .formatted(Owned.name(mirror), KurveVolume.MIRROR)));
   }
 
   static boolean isMirror(Pass pass, KurveVolume object) {
@@ -67,7 +83,7 @@ final class Mirrors {
   private static String name(Pass pass, Volume volume, Map<String, KurveVolume> byName) {
     KurveVolume other = byName.get(volume.name());
     boolean free = other == null || other.getSpec().pool().equals(pass.name());
-    return free && volume.name().matches("[-a-z0-9]+")
+    return free && volume.name().matches(LABEL + "(\\." + LABEL + ")*")
         ? volume.name()
         : pass.name() + "-volume-" + volume.id().value();
   }

@@ -5,6 +5,7 @@ import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.unit.TimeSpan;
 import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.Condition;
+import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurvePool;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
@@ -20,6 +21,8 @@ import java.util.Optional;
  * there.
  */
 final class Pools {
+
+  private static final KurvePool.Status UNKNOWN = new KurvePool.Status(null, null, List.of());
 
   private Pools() {}
 
@@ -42,17 +45,29 @@ final class Pools {
                 : Finding.not(
                     Reason.OnePoolOnly,
                     "a cluster has one pool for now, under its own name and as its spec.pool says — delete this one");
-        pass.around()
-            .statuses()
-            .write(
-                pool,
-                KurvePool.Status::conditions,
-                Map.of(Condition.READY, finding),
-                conditions ->
-                    new KurvePool.Status(
-                        own ? figures.capacity() : null, own ? figures.free() : null, conditions));
+        show(pass, pool, finding, own ? figures : UNKNOWN);
+      } else if (pass.client()
+              .resources(KurveCluster.class)
+              .withName(pool.getSpec().cluster())
+              .get()
+          == null) {
+        String why =
+            "there is no KurveCluster "
+                + pool.getSpec().cluster()
+                + " — apply it, or delete this pool";
+        show(pass, pool, Finding.not(Reason.NoSuchCluster, why), UNKNOWN);
       }
     }
+  }
+
+  private static void show(Pass pass, KurvePool pool, Finding finding, KurvePool.Status figures) {
+    pass.around()
+        .statuses()
+        .write(
+            pool,
+            KurvePool.Status::conditions,
+            Map.of(Condition.READY, finding),
+            conditions -> new KurvePool.Status(figures.capacity(), figures.free(), conditions));
   }
 
   /** With what the MDS has: one that is made anew changes nothing. */

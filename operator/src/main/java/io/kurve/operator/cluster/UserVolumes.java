@@ -41,7 +41,7 @@ public final class UserVolumes {
       report(
           object,
           Finding.not(
-              Reason.ClusterNotReady,
+              Reason.NoSuchCluster,
               "there is no pool " + object.getSpec().pool() + " — see `kubectl get kurvepools`"));
       return;
     }

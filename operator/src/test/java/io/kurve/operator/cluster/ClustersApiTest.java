@@ -1,6 +1,7 @@
 package io.kurve.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
@@ -540,13 +541,14 @@ class ClustersApiTest {
         .anyMatch(event -> event.getMessage().contains("kubectl get kurvedisks"));
   }
 
-  @Test
-  void aSecondPoolIsToldThatItIsNone() {
+  @ParameterizedTest
+  @EnumSource(names = {"OnePoolOnly", "NoSuchCluster"})
+  void anotherPoolIsToldThatItIsNone(Reason why) {
     ready();
     String second = world.name + "-second";
     world.create(
         "{apiVersion: kurve.io/v1alpha1, kind: KurvePool, metadata: {name: %s}, spec: {cluster: %s, volumeDefaults: {retention: 5m}}}"
-            .formatted(second, world.name));
+            .formatted(second, why == Reason.OnePoolOnly ? world.name : "none"));
     world.pass();
 
     assertThat(
@@ -558,8 +560,44 @@ class ClustersApiTest {
                 .getStatus()
                 .conditions())
         .map(Condition::reason)
-        .containsExactly(Reason.OnePoolOnly);
+        .containsExactly(why);
     assertThat(world.engine.policy.retention()).isEqualTo(Duration.ofHours(24));
+  }
+
+  private KurveVolume volume(String name) {
+    return world.admin.resources(KurveVolume.class).withName(name).require();
+  }
+
+  @Test
+  void aSizeThatWasRefusedCanBeTakenBackAndADottedNameIsShownOnce() {
+    ready();
+    String name = world.name + ".dotted";
+    world.create(
+        "{apiVersion: kurve.io/v1alpha1, kind: KurveVolume, metadata: {name: %s}, spec: {pool: %s, size: 32Mi}}"
+            .formatted(name, world.name));
+    Consumer<String> ask =
+        size -> world.patch(KurveVolume.class, name, "{'spec':{'size':'" + size + "'}}");
+    world.userVolumes().keep(name);
+    ask.accept("100Ti");
+    assertThatThrownBy(() -> ask.accept("32Mi"))
+        .as("it may be growing")
+        .hasMessageContaining("only grows");
+    world.userVolumes().keep(name);
+
+    assertThatThrownBy(() -> ask.accept("16Mi")).hasMessageContaining("only grows");
+    ask.accept("32Mi");
+    world.userVolumes().keep(name);
+    world.pass();
+
+    assertThat(volume(name).getStatus().conditions()).allMatch(Condition::holds);
+    assertThat(
+            world
+                .admin
+                .resources(KurveVolume.class)
+                .withLabel(KurveVolume.MIRROR, world.name)
+                .list()
+                .getItems())
+        .isEmpty();
   }
 
   @Test
@@ -574,10 +612,14 @@ class ClustersApiTest {
     world.pass();
     assertThat(world.engine.volumes).hasSize(1);
 
+    world.patch(KurveVolume.class, world.name, "{'spec':{'deletionPolicy':'Delete'}}");
+    world.pass();
+    assertThat(volume(world.name).getStatus().conditions())
+        .map(Condition::reason)
+        .containsExactly(Reason.OnlyShown);
+
     world.patch(
-        KurveVolume.class,
-        world.name,
-        "{'metadata':{'labels':{'kurve.io/mirror-of':null}},'spec':{'deletionPolicy':'Delete'}}");
+        KurveVolume.class, world.name, "{'metadata':{'labels':{'kurve.io/mirror-of':null}}}");
     world.userVolumes().keep(world.name);
     assertThat(world.userVolumes().release(world.name)).isTrue();
 

@@ -158,6 +158,7 @@ final class FakeEngine implements Engine {
               .filter(one -> one.volume().id().equals(arguments[0]))
               .findFirst()
               .orElseThrow(() -> new KurveException(ErrorCode.NOT_FOUND, "no such volume", ""));
+      case "resize" -> throw new KurveException(ErrorCode.NO_SPACE, "the pool is too small", "");
       case "delete" -> volumes.values().removeIf(one -> one.volume().id().equals(arguments[0]));
       case "permitStop" -> {
         orders.add("permit " + arguments[0]);

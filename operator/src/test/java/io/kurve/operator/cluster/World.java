@@ -320,7 +320,9 @@ final class World implements AutoCloseable {
     pod.getMetadata().getLabels().put("controller-revision-hash", revision);
     pod.setSpec(template.getSpec());
     String home = pod.getMetadata().getAnnotations().getOrDefault("kurve.io/node", node(node));
-    boolean scheduled = !cordoned.contains(home);
+    boolean daemon =
+        List.of("disk-agent", "keeper", "volume-host").contains(Owned.label(pod, Owned.ROLE));
+    boolean scheduled = daemon || !cordoned.contains(home);
     pod.getSpec().setNodeName(scheduled ? home : null);
     if (pod.getSpec().getVolumes().stream().noneMatch(volume -> volume.getName().equals("data"))) {
       pod.getSpec()

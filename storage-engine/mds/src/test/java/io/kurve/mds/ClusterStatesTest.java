@@ -332,6 +332,13 @@ class ClusterStatesTest {
   }
 
   @Test
+  void aNewMdsDoesNotSayThatVolumesWaitBeforeItHasHeardOfTheDisks() {
+    List.of(1, 2, 3).forEach(disk -> cluster.stop(cluster.disk(disk)));
+    cluster.restartMds();
+    assertThat(status().reasons().getFirst().text()).contains("has just begun to lead");
+  }
+
+  @Test
   void aPoolWaitsForItsDisksAndSaysForHowMany() {
     TestCluster young = new TestCluster();
     young.bootstrap(3, 4);

@@ -309,7 +309,9 @@ final class Diagnosis {
     aggregate(
         ReasonCode.COPYSET_NO_LEADER,
         copyset -> presence.hasQuorumLately(copyset) && presence.leaderLately(copyset).isEmpty(),
-        "have no leader at the moment: their volumes wait",
+        presence.heardOfAll()
+            ? "have no leader at the moment: their volumes wait"
+            : "have named no leader yet to this MDS, which has just begun to lead; their I/O may well go on",
         "wait some seconds; if it stays, see the chunkservers' logs");
     aggregate(
         ReasonCode.COPYSET_DEGRADED,
