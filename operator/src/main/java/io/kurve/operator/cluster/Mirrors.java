@@ -58,7 +58,12 @@ final class Mirrors {
     }
     objects.stream()
         .filter(object -> isMirror(pass, object) && !shown.contains(Owned.name(object)))
-        .forEach(object -> pass.client().resource(object).delete());
+        // Not one that a user has just taken over.
+        .forEach(object ->
+            pass.client()
+                .resource(object)
+                .lockResourceVersion(object.getMetadata().getResourceVersion())
+                .delete());
   }
 
   /** Empty unless somebody has changed a mirror, and expects something of that. */

@@ -46,11 +46,8 @@ final class Pools {
                     Reason.OnePoolOnly,
                     "a cluster has one pool for now, under its own name and as its spec.pool says — delete this one");
         show(pass, pool, finding, own ? figures : UNKNOWN);
-      } else if (pass.client()
-              .resources(KurveCluster.class)
-              .withName(pool.getSpec().cluster())
-              .get()
-          == null) {
+      } else if (pass.client().resources(KurveCluster.class).list().getItems().stream()
+          .noneMatch(cluster -> Owned.name(cluster).equals(pool.getSpec().cluster()))) {
         String why =
             "there is no KurveCluster "
                 + pool.getSpec().cluster()

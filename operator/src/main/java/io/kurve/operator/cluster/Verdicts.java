@@ -1,6 +1,5 @@
 package io.kurve.operator.cluster;
 
-import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
@@ -91,10 +90,7 @@ final class Verdicts {
           role.label(),
           pass.owned().of(Pod.class, role).stream()
               .filter(Pods::isRunning)
-              .flatMap(pod ->
-                  pod.getSpec().getContainers().stream()
-                      .filter(one -> one.getName().equals("kurve")))
-              .map(Container::getImage)
+              .map(pod -> Pods.image(pod.getSpec()))
               .distinct()
               .sorted()
               .toList());

@@ -10,9 +10,10 @@ import io.kurve.operator.kubernetes.Pods;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * A cluster's volume hosts. A node's I/O waits for its host, so they get a change last, when all
+ * A cluster's volume hosts. A node's I/O waits for its host, so they get a new image last, when all
  * servers have taken it: a bad image stops at a member of etcd. Kubernetes replaces them, one node
  * at a time.
  */
@@ -31,9 +32,7 @@ final class VolumeHosts {
    */
   static Finding follow(Pass pass, Finding servers) {
     List<Pod> pods = pass.owned().of(Pod.class, PodRole.VOLUME_HOST);
-    // What mends a host that can't start must not wait for a roll that stands still.
-    boolean broken = pods.stream().anyMatch(Pods::failsToStart);
-    if (set(pass).isPresent() && (servers.holds() || broken)) {
+    if (set(pass).filter(set -> servers.holds() || needNotWait(pass, set, pods)).isPresent()) {
       apply(pass);
     }
     if (!servers.holds() || set(pass).filter(VolumeHosts::isRolling).isEmpty()) {
@@ -43,6 +42,23 @@ final class VolumeHosts {
         Reason.Rolling,
         "the volume hosts are being replaced"
             + Verdicts.notReady(pods).map(why -> "; " + why).orElse(""));
+  }
+
+  /** The roll may stand still: a way back to an image that works must not wait for it. */
+  private static boolean needNotWait(Pass pass, DaemonSet set, List<Pod> pods) {
+    DaemonSet wanted =
+        pass.client()
+            .getKubernetesSerialization()
+            .convertValue(pass.manifests().daemonSet(PodRole.VOLUME_HOST), DaemonSet.class);
+    String image = Pods.image(wanted.getSpec().getTemplate().getSpec());
+    boolean oneIsAway =
+        !pods.stream().allMatch(Pods::isReady)
+            || pods.size() < set.getStatus().getDesiredNumberScheduled();
+    boolean works =
+        Stream.of(PodRole.ETCD, PodRole.VOLUME_HOST, PodRole.KEEPER)
+            .flatMap(role -> pass.owned().of(Pod.class, role).stream())
+            .anyMatch(pod -> Pods.isReady(pod) && Pods.image(pod.getSpec()).equals(image));
+    return image.equals(Pods.image(set.getSpec().getTemplate().getSpec())) || (oneIsAway && works);
   }
 
   private static boolean isRolling(DaemonSet set) {

@@ -203,7 +203,7 @@ public final class Manifests {
     ObjectNode patch = JsonNodeFactory.instance.objectNode();
     if (changes.placement() != null) {
       patch.set("spec", templates.tree(changes.placement()));
-      if (role == PodRole.CHUNKSERVER) {
+      if (role == PodRole.CHUNKSERVER || role == PodRole.DISK_AGENT) {
         // Its own stay, and come last: of a user's for the same taint, the first counts.
         patch.withArray("/spec/tolerations").addAll(pod.withArray("/spec/tolerations"));
       }

@@ -1,10 +1,11 @@
 package io.kurve.operator.kubernetes;
 
+import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
-import io.fabric8.kubernetes.api.model.ContainerStatus;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodCondition;
+import io.fabric8.kubernetes.api.model.PodSpec;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -27,14 +28,13 @@ public final class Pods {
         .anyMatch(one -> one.getState().getRunning() != null);
   }
 
-  /** Whether it has ended, or Kubernetes waits for more than the making of its container. */
-  public static boolean failsToStart(Pod pod) {
-    return pod.getStatus().getContainerStatuses().stream()
-        .map(ContainerStatus::getState)
-        .anyMatch(state ->
-            (state.getTerminated() != null && !pod.isMarkedForDeletion())
-                || (state.getWaiting() != null
-                    && !"ContainerCreating".equals(state.getWaiting().getReason())));
+  /** Of Kurve's own container; a patch may have added others. */
+  public static String image(PodSpec pod) {
+    return pod.getContainers().stream()
+        .filter(one -> one.getName().equals("kurve"))
+        .map(Container::getImage)
+        .findFirst()
+        .orElseThrow();
   }
 
   /** How its container ended last, if it has. */

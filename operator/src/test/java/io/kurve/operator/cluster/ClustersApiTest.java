@@ -391,6 +391,12 @@ class ClustersApiTest {
     }
     assertThat(world.owned().all(Pod.class)).filteredOn(pod -> !Pods.isReady(pod)).hasSize(1);
     assertThat(world.condition(Report.UP_TO_DATE).message()).contains("its last words");
+    world.owned().delete(world.pods(PodRole.VOLUME_HOST).getFirst());
+    world.pass();
+    assertThat(world.owned().of(DaemonSet.class, PodRole.VOLUME_HOST))
+        .as("though one of them is away")
+        .map(set -> Pods.image(set.getSpec().getTemplate().getSpec()))
+        .containsExactly("kurve:1");
 
     world.broken = _ -> false;
     world.patch(KurveCluster.class, world.name, "{'spec':{'image':null}}");
@@ -548,7 +554,7 @@ class ClustersApiTest {
     String second = world.name + "-second";
     world.create(
         "{apiVersion: kurve.io/v1alpha1, kind: KurvePool, metadata: {name: %s}, spec: {cluster: %s, volumeDefaults: {retention: 5m}}}"
-            .formatted(second, why == Reason.OnePoolOnly ? world.name : "none"));
+            .formatted(second, why == Reason.OnePoolOnly ? world.name : "''"));
     world.pass();
 
     assertThat(
