@@ -28,6 +28,7 @@ import io.kurve.core.metadata.ChunkserverRegistry.Newcomer;
 import io.kurve.core.metadata.ChunkserverRegistry.Registration;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.time.EventLoop;
+import io.kurve.mds.record.StoredRecord.CopysetRecord;
 import io.kurve.mds.record.StoredRecord.DurableRecord;
 import io.kurve.protocol.data.DataHandler;
 import io.kurve.testkit.disk.VolatileDisk;
@@ -40,10 +41,12 @@ import io.prometheus.client.CollectorRegistry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** One chunkserver process with its disk; the disk outlives the process. */
@@ -69,10 +72,11 @@ final class SimChunkserver {
   /** A copy of the disk, with the log that lies on it. */
   private record OldDisk(
       VolatileDisk.Image image, KeptLogs log, Map<CopysetKey, Long> durable, long seenRevision) {
-    /** Whether the MDS has it on record that the store knew more than this. */
-    boolean isKnownToBeOld(DurableRecord record) {
+    /** Whether the MDS has it on record that the store knew more, in copysets that count. */
+    boolean isKnownToBeOld(DurableRecord record, Predicate<CopysetKey> counts) {
       return record.seenRevision() > seenRevision
           || record.durableIndexes().entrySet().stream()
+              .filter(known -> counts.test(known.getKey()))
               .anyMatch(known -> durable.getOrDefault(known.getKey(), -1L) < known.getValue());
     }
   }
@@ -98,7 +102,7 @@ final class SimChunkserver {
 
   /** Whether its disk was emptied, so that it is another store now. */
   boolean isEmptied() {
-    return touched && !isOld;
+    return storeId.equals(FormattedDisks.WIPED);
   }
 
   /** For a while there is no room in the log. */
@@ -155,7 +159,10 @@ final class SimChunkserver {
               cluster.raft().durableIndexes(self),
               now.get().memory.seen().metastoreRevision());
     } else if (othersAreWhole()
-        && cluster.durable(self.chunkserver()).filter(copy::isKnownToBeOld).isPresent()) {
+        && cluster
+            .durable(self.chunkserver())
+            .filter(record -> copy.isKnownToBeOld(record, _ -> true))
+            .isPresent()) {
       touched = true;
       isOld = true;
       process.kill("an old copy of its disk is put in its place");
@@ -180,11 +187,28 @@ final class SimChunkserver {
   /** What must hold after each event. */
   void check() {
     if (isOld && running().isPresent()) {
-      throw new AssertionError(process + " runs with an old copy of its disk");
+      if (lacksWhatCounts(running().get().self())) {
+        throw new AssertionError(process + " runs with an old copy of its disk");
+      }
+      isOld = false;
     }
     if (process.isUp() && !disk.hasPower()) {
       process.kill("its disk has no power");
     }
+  }
+
+  /** What the copy lacks may be only of replicas that were moved away meanwhile. */
+  private boolean lacksWhatCounts(ReplicaId self) {
+    Predicate<CopysetKey> isMember =
+        key ->
+            cluster
+                .records()
+                .anyMatch(record ->
+                    record instanceof CopysetRecord copyset
+                        && copyset.copyset().equals(key)
+                        && copyset.hasMember(self));
+    return Objects.requireNonNull(old)
+        .isKnownToBeOld(cluster.durable(self.chunkserver()).orElseThrow(), isMember);
   }
 
   SimProcess process() {
