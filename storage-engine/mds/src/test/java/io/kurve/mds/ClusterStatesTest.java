@@ -334,7 +334,10 @@ class ClusterStatesTest {
   @Test
   void aNewMdsDoesNotSayThatVolumesWaitBeforeItHasHeardOfTheDisks() {
     List.of(1, 2, 3).forEach(disk -> cluster.stop(cluster.disk(disk)));
-    cluster.restartMds();
+    cluster.cutMdsOff();
+    cluster.run(Duration.ofSeconds(10));
+    cluster.startMds();
+    cluster.run(Duration.ofSeconds(1));
     assertThat(status().reasons().getFirst().text()).contains("has just begun to lead");
   }
 

@@ -179,11 +179,15 @@ final class TestCluster {
   }
 
   void restartMds() {
+    startMds();
+    until(() -> mds.notReady().isEmpty());
+  }
+
+  void startMds() {
     session = store.connect();
     commands = new CutCommands(chunkservers);
     mds = newMds();
     mds.start();
-    until(() -> mds.notReady().isEmpty());
   }
 
   Disk addDisk(int number, String server) {
