@@ -328,7 +328,7 @@ final class KeeperLink implements Keeping {
     lock.lock();
     try {
       if (deposited.remove(attachment) != null && channel != null) {
-        channel.send(new KeeperMessage.Remove(attachment));
+        channel.sendWaiting(new KeeperMessage.Remove(attachment));
         done = new CompletableFuture<>();
         unanswered.add(done);
       }

@@ -6,18 +6,26 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keeper's command line.
  *
  * @param run the volume host's
  * @param output where what the volume host prints goes
+ * @param listener an inherited descriptor that listens at the socket
  * @param command that starts the volume host; none when a supervisor does
  */
 record KeeperArguments(
-    Path socket, Path run, Path readyFile, Optional<Path> output, List<String> command) {
+    Path socket,
+    Path run,
+    Path readyFile,
+    Optional<Path> output,
+    OptionalInt listener,
+    List<String> command) {
   static final String HELP =
       """
       Usage: kurve keeper --socket FILE --run-dir DIR --ready-file FILE [--output FILE] -- COMMAND...
@@ -27,6 +35,7 @@ record KeeperArguments(
         --run-dir DIR      the volume host's
         --ready-file FILE  written when the socket is there
         --output FILE      gets what the volume host prints
+        --listener NUMBER  an inherited descriptor that listens at that socket already
         COMMAND...         starts the volume host: kurve volume-host ...
         --restarted-by supervisor
                            somebody else starts the volume host, which is told so too; then
@@ -37,7 +46,7 @@ record KeeperArguments(
 
   static final String REPLACE = "--replace";
   private static final Set<String> KNOWN =
-      Set.of("socket", "run-dir", "ready-file", "output", "restarted-by");
+      Set.of("socket", "run-dir", "ready-file", "output", "listener", "restarted-by");
 
   static KeeperArguments parse(List<String> arguments) {
     int end = arguments.indexOf("--");
@@ -55,7 +64,15 @@ record KeeperArguments(
         path(values, "run-dir"),
         path(values, "ready-file"),
         Optional.ofNullable(values.get("output")).map(Path::of),
+        descriptor(values.get("listener")),
         List.copyOf(command));
+  }
+
+  private static OptionalInt descriptor(@Nullable String number) {
+    if (number != null && !number.matches("[0-9]{1,9}")) {
+      throw wrong("--listener " + number + " is no descriptor's number");
+    }
+    return number == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(number));
   }
 
   RestartedBy restartedBy() {

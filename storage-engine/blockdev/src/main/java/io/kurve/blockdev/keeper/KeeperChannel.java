@@ -43,6 +43,21 @@ public final class KeeperChannel implements AutoCloseable {
         .map(message -> new Received(KeeperCodec.decode(message.bytes()), message.descriptors()));
   }
 
+  /**
+   * As {@link #receive}, but also what was sent by one that has died with answers unread: the
+   * kernel tells of that first, and once.
+   */
+  Optional<Received> receiveEvenOfTheDead() throws PosixException {
+    try {
+      return receive();
+    } catch (PosixException e) {
+      if (!e.is(Errno.ECONNRESET)) {
+        throw e;
+      }
+      return receive();
+    }
+  }
+
   public void send(KeeperMessage message, Integer... descriptors) throws PosixException {
     sockets.send(socket, KeeperCodec.encode(message), List.of(descriptors));
   }

@@ -79,19 +79,29 @@ final class KeeperProcess {
   static KeeperProcess start(KeeperArguments arguments, Posix posix) throws IOException {
     Files.createDirectories(arguments.run());
     FileChannel lockFile = lockAlone(arguments.run().resolve("keeper.lock"));
-    Files.deleteIfExists(arguments.socket());
-    int listener = new PosixSockets().listen(arguments.socket().toString());
-    Files.setPosixFilePermissions(arguments.socket(), PosixFilePermissions.fromString("rw-------"));
+    int listener =
+        arguments.listener().isPresent()
+            ? arguments.listener().getAsInt()
+            : listen(arguments.socket());
     KeeperProcess keeper = new KeeperProcess(arguments, posix, listener, lockFile);
-    daemon("accept", keeper::accept);
     boolean hostLives = keeper.isHostAlive();
+    // Before anything else is told: a successor must not be served while a stranger is not known
+    // of.
+    keeper.tell(() -> keeper.core.begin(hostLives));
     if (hostLives) {
       LOG.info("a volume host of an earlier keeper lives: waiting for what it has");
       daemon("stranger", keeper::watchStranger);
     }
-    keeper.tell(() -> keeper.core.begin(hostLives));
+    daemon("accept", keeper::accept);
     Files.writeString(arguments.readyFile(), arguments.socket() + "\n");
     return keeper;
+  }
+
+  private static int listen(Path socket) throws IOException {
+    Files.deleteIfExists(socket);
+    int listener = new PosixSockets().listen(socket.toString());
+    Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-------"));
+    return listener;
   }
 
   private static FileChannel lockAlone(Path file) throws IOException {
@@ -160,16 +170,22 @@ final class KeeperProcess {
   private void accept() throws IOException {
     while (true) {
       KeeperChannel channel = new KeeperChannel(sockets, sockets.accept(listener));
-      daemon("connection", () -> serve(channel));
+      if (ProcessHandle.of(channel.peer().pid()).isPresent()) {
+        daemon("connection", () -> serve(channel));
+      } else {
+        // It has deposited while this keeper started, and died: all is read before its successor is
+        // heard.
+        serve(channel);
+      }
     }
   }
 
   private void serve(KeeperChannel channel) throws IOException {
     PosixSockets.Peer peer = channel.peer();
     try {
-      for (Optional<KeeperChannel.Received> next = channel.receive();
+      for (Optional<KeeperChannel.Received> next = channel.receiveEvenOfTheDead();
           next.isPresent();
-          next = channel.receive()) {
+          next = channel.receiveEvenOfTheDead()) {
         KeeperChannel.Received received = next.get();
         tell(() -> handle(channel, peer.pid(), received));
       }
