@@ -58,6 +58,11 @@ public final class KeeperChannel implements AutoCloseable {
     }
   }
 
+  /** Whether receiving would not wait. */
+  boolean hasArrived() throws PosixException {
+    return posix.awaitReadable(socket, 0);
+  }
+
   public void send(KeeperMessage message, Integer... descriptors) throws PosixException {
     sockets.send(socket, KeeperCodec.encode(message), List.of(descriptors));
   }

@@ -6,6 +6,7 @@ import io.kurve.blockdev.posix.ProcessProtection;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -35,6 +36,8 @@ public final class KeeperMain {
       new ProcessProtection(posix).apply();
       KeeperProcess keeper = KeeperProcess.start(wanted, posix);
       Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(keeper), "shut-down"));
+      // Only now can it be told to stop without losing what waits at its socket.
+      Files.writeString(wanted.readyFile(), wanted.socket() + "\n");
       System.exit(keeper.awaitEnd());
     } catch (KurveException refusal) {
       System.err.println("kurve keeper: " + refusal.oneLine());

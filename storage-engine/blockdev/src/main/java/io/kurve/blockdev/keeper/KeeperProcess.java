@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -28,15 +29,19 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A keeper on this machine: does what {@link KeeperCore} decides. Each connection and each process
- * that it watches has a thread; what they tell is handled one at a time.
+ * A keeper on this machine: does what {@link KeeperCore} decides. Its socket, its timer and each
+ * process that it watches have a thread; what they tell is handled one at a time, and only after
+ * all that has arrived at the socket. So when a host's end is told, all that it has deposited is
+ * held.
  */
 final class KeeperProcess {
   private static final Logger LOG = LoggerFactory.getLogger(KeeperProcess.class);
@@ -46,12 +51,11 @@ final class KeeperProcess {
   private static final Duration PATIENT_HAND_OVER = Duration.ofSeconds(28);
 
   private static final Duration STOP = Duration.ofSeconds(60);
+  private static final Duration ACCEPT_AGAIN = Duration.ofSeconds(1);
   private static final Duration LOOK = Duration.ofMillis(100);
 
   private final KeeperArguments arguments;
-  private final PosixSockets sockets = new PosixSockets();
   private final PosixProcesses processes;
-  private final int listener;
   private final FileChannel lockFile;
   private final CompletableFuture<Integer> end = new CompletableFuture<>();
   private final ScheduledExecutorService timer =
@@ -61,18 +65,19 @@ final class KeeperProcess {
   private final ReentrantLock lock = new ReentrantLock();
 
   private final KeeperCore core;
+  private final KeeperSocket socket;
   private final Deposits deposits;
   private final Map<Long, KeeperChannel> hosts = new TreeMap<>();
   private final Map<Long, Integer> watched = new TreeMap<>();
   private final List<KeeperChannel> askers = new ArrayList<>();
 
-  private KeeperProcess(
-      KeeperArguments arguments, Posix posix, int listener, FileChannel lockFile) {
+  private KeeperProcess(KeeperArguments arguments, Posix posix, int listener, FileChannel lockFile)
+      throws PosixException {
     this.arguments = arguments;
     this.core = new KeeperCore(arguments.restartedBy());
     this.processes = new PosixProcesses(posix);
     this.deposits = new Deposits(posix);
-    this.listener = listener;
+    this.socket = new KeeperSocket(posix, listener);
     this.lockFile = lockFile;
   }
 
@@ -85,16 +90,23 @@ final class KeeperProcess {
             : listen(arguments.socket());
     KeeperProcess keeper = new KeeperProcess(arguments, posix, listener, lockFile);
     boolean hostLives = keeper.isHostAlive();
-    // Before anything else is told: a successor must not be served while a stranger is not known
-    // of.
-    keeper.tell(() -> keeper.core.begin(hostLives));
+    keeper.begin(hostLives);
+    return keeper;
+  }
+
+  private void begin(boolean hostLives) {
+    lock.lock();
+    try {
+      // Before anything is read: a successor must not be served while a stranger is not known of.
+      core.begin(hostLives).forEach(this::perform);
+    } finally {
+      lock.unlock();
+    }
     if (hostLives) {
       LOG.info("a volume host of an earlier keeper lives: waiting for what it has");
-      daemon("stranger", keeper::watchStranger);
+      daemon("stranger", this::watchStranger);
     }
-    daemon("accept", keeper::accept);
-    Files.writeString(arguments.readyFile(), arguments.socket() + "\n");
-    return keeper;
+    daemon("socket", this::watchSocket);
   }
 
   private static int listen(Path socket) throws IOException {
@@ -167,83 +179,83 @@ final class KeeperProcess {
     lockFile.close();
   }
 
-  private void accept() throws IOException {
-    while (true) {
-      KeeperChannel channel = new KeeperChannel(sockets, sockets.accept(listener));
-      if (ProcessHandle.of(channel.peer().pid()).isPresent()) {
-        daemon("connection", () -> serve(channel));
-      } else {
-        // It has deposited while this keeper started, and died: all is read before its successor is
-        // heard.
-        serve(channel);
-      }
+  private void watchSocket() throws PosixException {
+    while (!end.isDone()) {
+      socket.awaitArrival();
+      tell(List::of);
     }
   }
 
-  private void serve(KeeperChannel channel) throws IOException {
-    PosixSockets.Peer peer = channel.peer();
+  /** Takes deposits at once, and notes what else is to be told when all of them are in. */
+  private final class Arrivals implements KeeperSocket.Reader {
+    private final List<Supplier<List<Action>>> events = new ArrayList<>();
+
+    @Override
+    public void heard(KeeperSocket.Connection from, KeeperChannel.Received received) {
+      switch (received.message()) {
+        case KeeperMessage.Succeed _ -> events.add(() -> ofHost(from, core::succeeds));
+        case KeeperMessage.Serving _ -> events.add(() -> ofHost(from, core::serving));
+        case KeeperMessage.Replace _ -> events.add(() -> replace(from.channel()));
+        case KeeperMessage.Deposit deposit -> {
+          if (received.descriptors().size() != Deposits.DESCRIPTORS) {
+            deposits.close(received.descriptors());
+            throw new KurveException(
+                ErrorCode.INTERNAL, deposit.kept().attachment() + " came without descriptors", "");
+          }
+          answer(from.channel(), put(deposit.kept(), received.descriptors()));
+        }
+        case KeeperMessage.Remove remove -> {
+          deposits.remove(remove.attachment());
+          answer(from.channel(), new KeeperMessage.Done());
+        }
+        case KeeperMessage.Given _,
+            KeeperMessage.AllGiven _,
+            KeeperMessage.HandOver _,
+            KeeperMessage.Stop _,
+            KeeperMessage.Done _,
+            KeeperMessage.Refused _ -> {}
+      }
+    }
+
+    @Override
+    public void ended(KeeperSocket.Connection connection) {
+      events.add(() -> {
+        hosts.remove(connection.pid(), connection.channel());
+        askers.remove(connection.channel());
+        try {
+          connection.channel().close();
+        } catch (PosixException e) {
+          LOG.error("the connection of process {} was not closed", connection.pid(), e);
+        }
+        return List.of();
+      });
+    }
+  }
+
+  /** The word of one that has ended counts for nothing: a keeper might leave on it. */
+  private List<Action> ofHost(KeeperSocket.Connection from, LongFunction<List<Action>> event) {
+    if (!lives(from.pid())) {
+      return List.of();
+    }
+    hosts.put(from.pid(), from.channel());
+    return event.apply(from.pid());
+  }
+
+  private boolean lives(long pid) {
     try {
-      for (Optional<KeeperChannel.Received> next = channel.receiveEvenOfTheDead();
-          next.isPresent();
-          next = channel.receiveEvenOfTheDead()) {
-        KeeperChannel.Received received = next.get();
-        tell(() -> handle(channel, peer.pid(), received));
-      }
-    } catch (PosixException | KurveException e) {
-      LOG.warn("the connection of process {} broke: {}", peer.pid(), e.getMessage());
-    } finally {
-      lock.lock();
-      try {
-        hosts.remove(peer.pid(), channel);
-        askers.remove(channel);
-        channel.close();
-      } finally {
-        lock.unlock();
-      }
+      return watch(pid, Optional.empty())
+          && !processes.hasEnded(Objects.requireNonNull(watched.get(pid)));
+    } catch (PosixException e) {
+      LOG.error("process {} can't be watched", pid, e);
+      return false;
     }
   }
 
-  private List<Action> handle(KeeperChannel channel, long pid, KeeperChannel.Received received) {
-    return switch (received.message()) {
-      case KeeperMessage.Succeed succeed -> {
-        hosts.put(pid, channel);
-        yield watch(pid, Optional.empty()) ? core.succeeds(pid) : List.of();
-      }
-      case KeeperMessage.Serving serving -> {
-        hosts.put(pid, channel);
-        List<Action> actions = new ArrayList<>(core.serving(pid));
-        if (!watch(pid, Optional.empty())) {
-          actions.addAll(core.ended(pid, -1, System.nanoTime()));
-        }
-        yield actions;
-      }
-      case KeeperMessage.Deposit deposit -> {
-        if (received.descriptors().size() != Deposits.DESCRIPTORS) {
-          deposits.close(received.descriptors());
-          throw new KurveException(
-              ErrorCode.INTERNAL, deposit.kept().attachment() + " came without descriptors", "");
-        }
-        answer(channel, put(deposit.kept(), received.descriptors()));
-        yield List.of();
-      }
-      case KeeperMessage.Remove remove -> {
-        deposits.remove(remove.attachment());
-        answer(channel, new KeeperMessage.Done());
-        yield List.of();
-      }
-      case KeeperMessage.Replace replace -> {
-        if (!hosts.containsValue(channel)) { // a host that wants to go hears HandOver
-          askers.add(channel);
-        }
-        yield core.replace();
-      }
-      case KeeperMessage.Given given -> List.of();
-      case KeeperMessage.AllGiven allGiven -> List.of();
-      case KeeperMessage.HandOver handOver -> List.of();
-      case KeeperMessage.Stop stop -> List.of();
-      case KeeperMessage.Done done -> List.of();
-      case KeeperMessage.Refused refused -> List.of();
-    };
+  private List<Action> replace(KeeperChannel asker) {
+    if (!hosts.containsValue(asker)) { // a host that wants to go hears HandOver
+      askers.add(asker);
+    }
+    return core.replace();
   }
 
   private KeeperMessage put(KeptAttachment kept, List<Integer> descriptors) {
@@ -260,13 +272,32 @@ final class KeeperProcess {
   private void tell(Supplier<List<Action>> event) {
     lock.lock();
     try {
-      // It holds nothing any more: no host may be let go on its word.
-      if (!end.isDone()) {
-        event.get().forEach(this::perform);
+      Arrivals arrivals = readAll();
+      arrivals.events.add(event);
+      for (Supplier<List<Action>> next : arrivals.events) {
+        // It holds nothing any more: no host may be let go on its word.
+        if (!end.isDone()) {
+          next.get().forEach(this::perform);
+        }
       }
     } finally {
       lock.unlock();
     }
+  }
+
+  /** Nothing may be decided without that, so it waits for as long as the kernel lacks room. */
+  private Arrivals readAll() {
+    Arrivals arrivals = new Arrivals();
+    while (!end.isDone()) {
+      try {
+        socket.readAll(arrivals);
+        break;
+      } catch (PosixException e) {
+        LOG.error("a connection can't be accepted: {}", e.getMessage());
+        LockSupport.parkNanos(ACCEPT_AGAIN.toNanos());
+      }
+    }
+    return arrivals;
   }
 
   private void perform(Action action) {
@@ -280,10 +311,11 @@ final class KeeperProcess {
       }
       case Action.Give give -> give(give.pid());
       case Action.AskHandOver ask -> {
-        Duration patience = deposits.allResend() ? HAND_OVER : PATIENT_HAND_OVER;
         LOG.info("asking volume host {} to hand over", ask.pid());
         if (answer(hosts.get(ask.pid()), new KeeperMessage.HandOver())) {
-          schedule(patience, () -> core.tookTooLong(ask.pid()));
+          // Asked late: a host of the keeper before may not have deposited yet.
+          schedule(HAND_OVER, () -> deposits.allResend() ? core.tookTooLong(ask.pid()) : List.of());
+          schedule(PATIENT_HAND_OVER, () -> core.tookTooLong(ask.pid()));
         } else {
           kill(ask.pid());
         }
@@ -327,7 +359,7 @@ final class KeeperProcess {
       LOG.info("volume host {} started", child.pid());
       core.started(child.pid(), System.nanoTime()).forEach(this::perform);
       if (!watch(child.pid(), Optional.of(child))) {
-        tellEnded(child.pid(), child.exitValue());
+        ended(child.pid(), child.exitValue()).forEach(this::perform);
       }
     } catch (IOException e) {
       // No reason to end: one that serves goes on, and what a dead one had is held until it works.
@@ -413,21 +445,18 @@ final class KeeperProcess {
         () -> {
           processes.awaitEnd(process);
           int code = child.isPresent() ? child.get().waitFor() : -1;
-          lock.lock();
-          try {
+          tell(() -> {
             watched.remove(pid);
             deposits.close(List.of(process));
-            tellEnded(pid, code);
-          } finally {
-            lock.unlock();
-          }
+            return ended(pid, code);
+          });
         });
     return true;
   }
 
-  private void tellEnded(long pid, int code) {
+  private List<Action> ended(long pid, int code) {
     LOG.info("volume host {} ended, code {}", pid, code);
-    core.ended(pid, code, System.nanoTime()).forEach(this::perform);
+    return core.ended(pid, code, System.nanoTime());
   }
 
   private void schedule(Duration delay, Supplier<List<Action>> event) {

@@ -62,6 +62,10 @@ public final class PosixProcesses {
     }
   }
 
+  public boolean hasEnded(int process) throws PosixException {
+    return posix.awaitReadable(process, 0);
+  }
+
   /** Waits until the process has ended, all its threads and descriptors with it. */
   public void awaitEnd(int process) throws PosixException {
     boolean ended = false;

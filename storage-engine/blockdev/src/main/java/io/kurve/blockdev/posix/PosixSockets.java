@@ -46,6 +46,9 @@ public final class PosixSockets {
   private static final int MSG_DONTWAIT = 0x40;
   private static final int MSG_NOSIGNAL = 0x4000;
   private static final int MSG_CMSG_CLOEXEC = 0x40000000;
+  private static final int EPOLL_CTL_ADD = 1;
+  private static final int EPOLLIN = 1;
+  private static final long EPOLL_EVENT_BYTES = 16;
   private static final int PATH_BYTES = 107;
   private static final int BACKLOG = 16;
   private static final long HEADER_BYTES = 56;
@@ -66,6 +69,10 @@ public final class PosixSockets {
       Posix.of("sendmsg", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT);
   private static final MethodHandle RECVMSG =
       Posix.of("recvmsg", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT);
+
+  private static final MethodHandle EPOLL_CREATE = Posix.of("epoll_create1", JAVA_INT, JAVA_INT);
+  private static final MethodHandle EPOLL_CTL =
+      Posix.of("epoll_ctl", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
 
   /** The process at the other end, when it connected. */
   public record Peer(long pid, int user) {}
@@ -104,6 +111,22 @@ public final class PosixSockets {
                 (int)
                     ACCEPT.invokeExact(
                         c, listener, MemorySegment.NULL, MemorySegment.NULL, SOCK_CLOEXEC));
+  }
+
+  /** A descriptor that is readable while one of the sockets is that it {@link #watch}es. */
+  public int watcher() throws PosixException {
+    return (int)
+        Posix.checked("epoll_create1", c -> (int) EPOLL_CREATE.invokeExact(c, Posix.O_CLOEXEC));
+  }
+
+  /** Until the socket is closed. */
+  public void watch(int watcher, int socket) throws PosixException {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment event = arena.allocate(EPOLL_EVENT_BYTES, 8);
+      event.set(JAVA_INT, 0, EPOLLIN);
+      Posix.check(
+          "epoll_ctl", c -> (int) EPOLL_CTL.invokeExact(c, watcher, EPOLL_CTL_ADD, socket, event));
+    }
   }
 
   /** Ends what both ends do with it; who waits in it comes back. */
