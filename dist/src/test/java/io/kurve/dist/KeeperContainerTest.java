@@ -39,7 +39,10 @@ final class KeeperContainerTest {
   @TempDir Path folder = Path.of("");
   private final List<Process> started = new ArrayList<>();
 
-  /** A host of the keeper before: says that it serves, and deposits all without waiting. */
+  /**
+   * A host of the keeper before: says that it serves, deposits all without waiting, asks for a
+   * successor, and dies.
+   */
   static final class Host {
     private Host() {}
 
@@ -50,8 +53,7 @@ final class KeeperContainerTest {
       keeper.send(new KeeperMessage.Serving());
       if (slow) {
         Files.createFile(Path.of(arguments[1]));
-        assertThat(keeper.receive().orElseThrow().message())
-            .isEqualTo(new KeeperMessage.HandOver());
+        var _ = (KeeperMessage.HandOver) keeper.receive().orElseThrow().message();
       }
       int descriptor = new Posix().open("/dev/null", Posix.O_RDONLY);
       for (int i = 1; i <= DEVICES; i++) {
@@ -64,7 +66,9 @@ final class KeeperContainerTest {
         keeper.sendWaiting(new KeeperMessage.Deposit(kept), descriptor, descriptor, descriptor);
       }
       if (slow) {
-        Thread.sleep(Duration.ofSeconds(4)); // longer than a host gets where a kill costs nothing
+        var _ = System.in.read();
+      } else {
+        keeper.send(new KeeperMessage.Replace());
       }
     }
   }
@@ -110,6 +114,10 @@ final class KeeperContainerTest {
       letKeeperStart();
 
       assertThat(given(successor)).isEqualTo(DEVICES);
+      successor.send(new KeeperMessage.Remove(new AttachmentId(1)));
+      assertThat(successor.receive().orElseThrow().message())
+          .as("it is not asked to hand over")
+          .isEqualTo(new KeeperMessage.Done());
     }
   }
 
@@ -141,9 +149,12 @@ final class KeeperContainerTest {
 
     try (KeeperChannel successor = succeed()) {
       letKeeperStart();
+      Patience.await(
+          "its time is over", PATIENCE, () -> !host.isAlive() || said().contains("gets more time"));
+      host.getOutputStream().close();
 
-      assertThat(given(successor)).isEqualTo(DEVICES);
       assertThat(host.waitFor()).as(said()).isZero();
+      assertThat(given(successor)).isEqualTo(DEVICES);
     }
   }
 

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * A cluster's volume hosts. A node's I/O waits for its host, so they get a new image last, when all
- * servers have taken it: a bad image stops at a member of etcd. Kubernetes replaces them, one node
- * at a time.
+ * servers have taken it: a bad image stops at a member of etcd or an MDS. Kubernetes replaces them,
+ * one node at a time.
  */
 final class VolumeHosts {
   private VolumeHosts() {}
@@ -54,8 +54,9 @@ final class VolumeHosts {
     boolean oneIsAway =
         !pods.stream().allMatch(Pods::isReady)
             || pods.size() < set.getStatus().getDesiredNumberScheduled();
+    // Not etcd, which runs no Java, nor a keeper, which is ready without a probe.
     boolean works =
-        Stream.of(PodRole.ETCD, PodRole.VOLUME_HOST, PodRole.KEEPER)
+        Stream.of(PodRole.MDS, PodRole.VOLUME_HOST)
             .flatMap(role -> pass.owned().of(Pod.class, role).stream())
             .anyMatch(pod -> Pods.isReady(pod) && Pods.image(pod.getSpec()).equals(image));
     return image.equals(Pods.image(set.getSpec().getTemplate().getSpec())) || (oneIsAway && works);

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -381,11 +382,20 @@ class ClustersApiTest {
 
   @Test
   void aBadImageStopsAtItsFirstPodAndIsTakenBack() {
+    badImage(pod -> !pod.contains("disk-agent")); // no I/O waits for that one
+  }
+
+  @Test
+  void soDoesOneInWhichOnlyEtcdWorks() {
+    badImage(pod -> !pod.contains("disk-agent") && !pod.contains("etcd"));
+  }
+
+  private void badImage(Predicate<String> broken) {
     ready();
-    world.broken = pod -> !pod.contains("disk-agent"); // no I/O waits for that one
+    world.broken = broken;
     world.patch(KurveCluster.class, world.name, "{'spec':{'image':'kurve:bad'}}");
     assertThat(world.pass()).as("up to date before Kubernetes has seen it").isFalse();
-    for (int i = 0; i < 4; i++) {
+    for (int i = 0; i < 10; i++) {
       world.pass();
       world.kubernetesActs();
     }

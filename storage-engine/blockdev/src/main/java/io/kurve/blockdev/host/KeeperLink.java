@@ -61,6 +61,9 @@ final class KeeperLink implements Keeping {
   /** Whether somebody reads what the keeper answers. */
   private volatile boolean listening;
 
+  /** Only for the thread that listens. */
+  private boolean askedToGo;
+
   private KeeperLink(Path socket, DescriptorOwner descriptors, KeeperChannel channel) {
     this.socket = socket;
     this.descriptors = descriptors;
@@ -230,7 +233,10 @@ final class KeeperLink implements Keeping {
         LOG.error("the keeper refuses: {}", refused.why());
         answered(false);
       }
-      case KeeperMessage.HandOver asked -> handOver.run();
+      case KeeperMessage.HandOver asked -> {
+        askedToGo = true;
+        handOver.run();
+      }
       case KeeperMessage.Stop asked -> stop.run();
       case KeeperMessage.Succeed other -> LOG.error("{}", unexpected(other).text());
       case KeeperMessage.Serving other -> LOG.error("{}", unexpected(other).text());
@@ -275,7 +281,9 @@ final class KeeperLink implements Keeping {
     try {
       KeeperChannel fresh = KeeperChannel.connect(socket);
       channel = fresh;
-      fresh.send(new KeeperMessage.Serving());
+      if (!askedToGo) { // a keeper that is to stop would leave on that word
+        fresh.send(new KeeperMessage.Serving());
+      }
       for (KeptAttachment kept : deposited.values()) {
         var unused = sendDeposit(fresh, kept);
       }

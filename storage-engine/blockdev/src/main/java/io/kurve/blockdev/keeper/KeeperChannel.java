@@ -21,7 +21,7 @@ public final class KeeperChannel implements AutoCloseable {
   private final int socket;
   private final AtomicBoolean ended = new AtomicBoolean();
 
-  KeeperChannel(PosixSockets sockets, int socket) {
+  private KeeperChannel(PosixSockets sockets, int socket) {
     this.sockets = sockets;
     this.socket = socket;
   }
@@ -29,6 +29,12 @@ public final class KeeperChannel implements AutoCloseable {
   public static KeeperChannel connect(Path path) throws PosixException {
     PosixSockets sockets = new PosixSockets();
     return new KeeperChannel(sockets, sockets.connect(path.toString()));
+  }
+
+  /** Waits for the next one. */
+  public static KeeperChannel accept(int listener) throws PosixException {
+    PosixSockets sockets = new PosixSockets();
+    return new KeeperChannel(sockets, sockets.accept(listener));
   }
 
   /**
@@ -56,6 +62,11 @@ public final class KeeperChannel implements AutoCloseable {
       }
       return receive();
     }
+  }
+
+  /** See {@link PosixSockets#watch}. */
+  void beWatchedBy(int watcher) throws PosixException {
+    sockets.watch(watcher, socket);
   }
 
   /** Whether receiving would not wait. */

@@ -78,6 +78,9 @@ final class KeeperCore {
   /** The active one has said that it has all descriptors, and was not asked to hand over since. */
   private boolean activeStays;
 
+  /** The active one will end, whatever it says. */
+  private boolean askedToGo;
+
   private OptionalLong active = OptionalLong.empty();
   private OptionalLong next = OptionalLong.empty();
   private boolean nextWaits;
@@ -103,6 +106,15 @@ final class KeeperCore {
   List<Action> begin(boolean hostLives) {
     strangerLives = hostLives;
     return hostLives || isSupervised() ? List.of() : List.of(new Action.Start());
+  }
+
+  boolean waitsForStranger() {
+    return strangerLives;
+  }
+
+  /** There is a device to lose now, even if its host has not been heard to serve. */
+  void deposited() {
+    everServed = true;
   }
 
   /** The run directory has become free without a word from who held it. */
@@ -152,7 +164,7 @@ final class KeeperCore {
   List<Action> serving(long pid) {
     if (isActive(pid)) {
       everServed = true;
-      activeStays = !nextWaits;
+      activeStays = !askedToGo;
       return mayLeave()
           ? List.of(new Action.Replaced(), new Action.End(0))
           : List.of(new Action.Replaced());
@@ -173,6 +185,7 @@ final class KeeperCore {
 
   private List<Action> askHandOver() {
     activeStays = false;
+    askedToGo = true;
     return List.of(new Action.AskHandOver(active.getAsLong()));
   }
 
@@ -216,6 +229,7 @@ final class KeeperCore {
     if (isActive(pid)) {
       active = OptionalLong.empty();
       activeStays = false;
+      askedToGo = false;
       boolean settled = nowNanos - startedNanos >= SETTLED.toNanos();
       shortLives = settled ? 0 : shortLives + 1;
       if (code == 0 && next.isEmpty()) {

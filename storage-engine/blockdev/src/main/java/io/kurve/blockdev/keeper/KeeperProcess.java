@@ -145,10 +145,20 @@ final class KeeperProcess {
   }
 
   private void watchStranger() throws IOException, InterruptedException {
-    while (isHostAlive()) {
+    while (strangerLives()) {
       Thread.sleep(LOOK);
     }
     tell(core::strangerEnded);
+  }
+
+  /** To look is to hold the run directory for a moment: never when a successor may want it. */
+  private boolean strangerLives() throws IOException {
+    lock.lock();
+    try {
+      return core.waitsForStranger() && isHostAlive();
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** Ends when there is no host any more and none is to come. */
@@ -189,13 +199,16 @@ final class KeeperProcess {
   /** Takes deposits at once, and notes what else is to be told when all of them are in. */
   private final class Arrivals implements KeeperSocket.Reader {
     private final List<Supplier<List<Action>>> events = new ArrayList<>();
+    private final List<KeeperSocket.Connection> ended = new ArrayList<>();
 
     @Override
     public void heard(KeeperSocket.Connection from, KeeperChannel.Received received) {
       switch (received.message()) {
         case KeeperMessage.Succeed _ -> events.add(() -> ofHost(from, core::succeeds));
         case KeeperMessage.Serving _ -> events.add(() -> ofHost(from, core::serving));
-        case KeeperMessage.Replace _ -> events.add(() -> replace(from.channel()));
+        // A host that has died since must not send its successor away.
+        case KeeperMessage.Replace _ ->
+            events.add(() -> ended.contains(from) ? List.of() : replace(from.channel()));
         case KeeperMessage.Deposit deposit -> {
           if (received.descriptors().size() != Deposits.DESCRIPTORS) {
             deposits.close(received.descriptors());
@@ -219,6 +232,7 @@ final class KeeperProcess {
 
     @Override
     public void ended(KeeperSocket.Connection connection) {
+      ended.add(connection);
       events.add(() -> {
         hosts.remove(connection.pid(), connection.channel());
         askers.remove(connection.channel());
@@ -261,6 +275,7 @@ final class KeeperProcess {
   private KeeperMessage put(KeptAttachment kept, List<Integer> descriptors) {
     try {
       deposits.put(kept, descriptors);
+      core.deposited();
       return new KeeperMessage.Done();
     } catch (PosixException e) {
       LOG.error("{} can't be held", kept.attachment(), e);
@@ -313,9 +328,7 @@ final class KeeperProcess {
       case Action.AskHandOver ask -> {
         LOG.info("asking volume host {} to hand over", ask.pid());
         if (answer(hosts.get(ask.pid()), new KeeperMessage.HandOver())) {
-          // Asked late: a host of the keeper before may not have deposited yet.
-          schedule(HAND_OVER, () -> deposits.allResend() ? core.tookTooLong(ask.pid()) : List.of());
-          schedule(PATIENT_HAND_OVER, () -> core.tookTooLong(ask.pid()));
+          schedule(HAND_OVER, () -> unlessItCostsErrors(ask.pid()));
         } else {
           kill(ask.pid());
         }
@@ -346,6 +359,18 @@ final class KeeperProcess {
     }
   }
 
+  /** Not known before: a host of an earlier keeper may be asked to go before it has deposited. */
+  private List<Action> unlessItCostsErrors(long pid) {
+    List<Action> due = core.tookTooLong(pid);
+    if (due.isEmpty() || deposits.allResend()) {
+      return due;
+    }
+    LOG.warn(
+        "volume host {} gets more time: this kernel does not send again what it would leave", pid);
+    schedule(PATIENT_HAND_OVER.minus(HAND_OVER), () -> core.tookTooLong(pid));
+    return List.of();
+  }
+
   private void startHost() {
     ProcessBuilder builder = new ProcessBuilder(arguments.command()).redirectErrorStream(true);
     builder.redirectOutput(
@@ -359,7 +384,8 @@ final class KeeperProcess {
       LOG.info("volume host {} started", child.pid());
       core.started(child.pid(), System.nanoTime()).forEach(this::perform);
       if (!watch(child.pid(), Optional.of(child))) {
-        ended(child.pid(), child.exitValue()).forEach(this::perform);
+        ended(child.pid(), child.destroyForcibly().onExit().join().exitValue())
+            .forEach(this::perform);
       }
     } catch (IOException e) {
       // No reason to end: one that serves goes on, and what a dead one had is held until it works.

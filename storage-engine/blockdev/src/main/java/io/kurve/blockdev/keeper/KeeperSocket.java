@@ -35,7 +35,6 @@ final class KeeperSocket {
     void ended(Connection connection);
   }
 
-  private final PosixSockets sockets = new PosixSockets();
   private final Posix posix;
   private final int listener;
   private final int watcher;
@@ -46,6 +45,7 @@ final class KeeperSocket {
   KeeperSocket(Posix posix, int listener) throws PosixException {
     this.posix = posix;
     this.listener = listener;
+    PosixSockets sockets = new PosixSockets();
     this.watcher = sockets.watcher();
     sockets.watch(watcher, listener);
   }
@@ -74,13 +74,12 @@ final class KeeperSocket {
   }
 
   private void accept() throws PosixException {
-    int socket = sockets.accept(listener);
+    KeeperChannel channel = KeeperChannel.accept(listener);
     try {
-      sockets.watch(watcher, socket);
-      connections.add(
-          new Connection(new KeeperChannel(sockets, socket), sockets.peer(socket).pid()));
+      channel.beWatchedBy(watcher);
+      connections.add(new Connection(channel, channel.peer().pid()));
     } catch (PosixException e) {
-      posix.close(socket);
+      channel.close();
       throw e;
     }
   }

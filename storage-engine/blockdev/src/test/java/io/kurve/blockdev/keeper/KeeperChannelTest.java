@@ -18,7 +18,7 @@ class KeeperChannelTest {
     int listener = sockets.listen(path.toString());
     KeeperChannel host = KeeperChannel.connect(path);
     host.send(new KeeperMessage.Serving());
-    try (KeeperChannel keeper = new KeeperChannel(sockets, sockets.accept(listener))) {
+    try (KeeperChannel keeper = KeeperChannel.accept(listener)) {
       keeper.send(new KeeperMessage.Done());
       host.close();
 

@@ -46,6 +46,14 @@ class KeeperCoreTest {
   }
 
   @Test
+  void whatADeadHostHasDepositedIsHeldThoughTheNextOneDoesNotStart() {
+    core.begin(false);
+    core.deposited();
+
+    assertThat(core.notStarted(0)).noneMatch(Action.End.class::isInstance);
+  }
+
+  @Test
   void aReplacementThatDoesNotStartChangesNothing() {
     serveFirst();
     core.replace();

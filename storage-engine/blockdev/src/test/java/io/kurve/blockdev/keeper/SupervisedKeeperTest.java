@@ -62,4 +62,14 @@ class SupervisedKeeperTest {
     assertThat(fresh.ended(FIRST, -1, 0)).noneMatch(Action.End.class::isInstance);
     assertThat(fresh.strangerEnded()).isEmpty();
   }
+
+  @Test
+  void aHostThatWasAskedToGoBeforeItServedIsNoneToLeaveTheDevicesTo() {
+    core.ended(FIRST, -1, 0);
+    core.succeeds(SECOND);
+    assertThat(core.replace()).containsExactly(new Action.AskHandOver(SECOND));
+    core.stop();
+
+    assertThat(core.serving(SECOND)).noneMatch(Action.End.class::isInstance);
+  }
 }
