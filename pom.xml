@@ -62,7 +62,7 @@
     <!-- Flags every Kurve JVM runs with; the launcher passes the same ones. -->
     <!-- Of what serves metrics: seconds for a request and an answer, connections, bytes of a header. -->
     <kurve.http.limits>-Dsun.net.httpserver.maxReqTime=5 -Dsun.net.httpserver.maxRspTime=30 -Djdk.httpserver.maxConnections=64 -Dsun.net.httpserver.maxReqHeaderSize=16384</kurve.http.limits>
-    <kurve.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dsofa.middleware.log.disable=true -Dcom.google.protobuf.use_unsafe_pre22_gencode=true ${kurve.http.limits}</kurve.jvm.flags>
+    <kurve.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dsofa.middleware.log.disable=true -Dcom.google.protobuf.use_unsafe_pre22_gencode=true -Dio.netty.jfr.enabled=false ${kurve.http.limits}</kurve.jvm.flags>
     <!-- -Dkurve.test.args="-Dkurve.simulation.seeds=5000" reaches the test JVM -->
     <kurve.test.args />
     <!-- After which the process tests of a module are ended. -->

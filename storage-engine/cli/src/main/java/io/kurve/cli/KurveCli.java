@@ -74,7 +74,8 @@ public final class KurveCli {
     Console console = new Console(out, errors);
     console.show(new ShownCommands(System.getProperty("kurve.command", "kurve")));
     try (Connections connections = new GrpcConnections()) {
-      return commandLine(new Session(console, connections)).execute(withHelp(arguments));
+      String[] words = withHelp(arguments);
+      return commandLine(new Session(console, connections), words).execute(words);
     } finally {
       out.flush();
     }
@@ -88,18 +89,26 @@ public final class KurveCli {
         : arguments;
   }
 
-  static CommandLine commandLine(Session session) {
-    CommandLine line =
-        new CommandLine(new Root())
-            .addSubcommand(new PlaygroundCommand(session))
-            .addSubcommand(new VolumeCommand(session))
-            .addSubcommand(new DiskCommand(session))
-            .addSubcommand(new ClusterCommand(session))
-            .addSubcommand(new StoreCommand(session))
-            .addSubcommand(new CopysetCommand(session))
-            .addSubcommand(new MetadataCommand(session))
-            .addSubcommand(new RecoverCommand(session))
-            .addSubcommand(new BenchCommand(session));
+  /** With only the command that the words name, if any: picocli is slow to read all. */
+  static CommandLine commandLine(Session session, String... words) {
+    List<Object> all =
+        List.of(
+            new PlaygroundCommand(session),
+            new VolumeCommand(session),
+            new DiskCommand(session),
+            new ClusterCommand(session),
+            new StoreCommand(session),
+            new CopysetCommand(session),
+            new MetadataCommand(session),
+            new RecoverCommand(session),
+            new BenchCommand(session));
+    String first = words.length == 0 ? "" : words[0];
+    List<Object> named =
+        all.stream()
+            .filter(command -> command.getClass().getAnnotation(Command.class).name().equals(first))
+            .toList();
+    CommandLine line = new CommandLine(new Root());
+    (named.isEmpty() ? all : named).forEach(line::addSubcommand);
     Map<String, String> codes = new LinkedHashMap<>();
     Arrays.stream(ExitCode.values())
         .forEach(code -> codes.put(" " + code.number(), code.meaning()));
@@ -113,7 +122,7 @@ public final class KurveCli {
     line.setExecutionExceptionHandler(
         (e, _, parsed) -> explain(session.console(), wantsJson(parsed.originalArgs()), e));
     line.setParameterExceptionHandler(
-        (e, words) -> session.console().failure(wantsJson(List.of(words)), Wording.of(e)));
+        (e, given) -> session.console().failure(wantsJson(List.of(given)), Wording.of(e)));
     line.setErr(new PrintWriter(session.console().err(), true, StandardCharsets.UTF_8));
     line.setOut(new PrintWriter(session.console().out(), true, StandardCharsets.UTF_8));
     return line;

@@ -72,7 +72,7 @@ class CommandLineTest {
         new Console(
             new PrintStream(out, false, StandardCharsets.UTF_8),
             new PrintStream(err, false, StandardCharsets.UTF_8));
-    return KurveCli.commandLine(new Session(console, fake)).execute(words);
+    return KurveCli.commandLine(new Session(console, fake), words).execute(words);
   }
 
   private int cluster(String... words) {
