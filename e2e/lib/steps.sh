@@ -147,6 +147,31 @@ take_out() {
 # signal NODE SIGNAL ARGUMENTS: to the server that was started with them. A node sees only its own processes.
 signal() { on "$1" pkill "-$2" --full "^java .* io.kurve.dist.Kurve $3"; }
 
+# relay POD PORT TEXT requests|answers: what that pod of Kurve sends to this port of other nodes and of Services goes
+# through e2e/lib/relay, which outlives a power cut of its node.
+relay() {
+  local address node
+  read -r address node <<<"$(system get "pod/$1" --output 'jsonpath={.status.podIP} {.spec.nodeName}')"
+  relay_net=$net-${node#node}
+  end_process relay
+  ip netns exec "$relay_net" "$e2e/lib/relay" 7999 "$3" "$4" >"$run/log/relay.log" 2>&1 </dev/null &
+  remember relay $!
+  disown
+  pause=0.1 within 10 "the relay listens" grep -q listening "$run/log/relay.log"
+  ip netns exec "$relay_net" nft --file - <<END
+table ip relay {
+  chain new { type nat hook prerouting priority -110; ip saddr $address ip daddr != ${address%.*}.0/24 tcp dport $2 redirect to :7999; }
+  chain old { type filter hook forward priority -1; ip saddr $address ct original ip daddr != ${address%.*}.0/24 tcp dport $2 reject with tcp reset; }
+}
+END
+}
+
+# Waits for that; later connections go their own way again.
+relay_holds() {
+  pause=0.1 within 90 "the relay holds something back" grep -q holding "$run/log/relay.log"
+  ip netns exec "$relay_net" nft delete table ip relay
+}
+
 # load POD CLAIM NODE: fio writes and verifies, round after round. Its first error is the end of the pod.
 load() {
   more="restartPolicy: Never" pod "$1" "$2" "$3" 'n=0; while fio --name=load --filename=/data/load --size=2m --bs=16k --rw=randwrite --direct=1 --rate_iops=60 --end_fsync=1 --verify=crc32c --verify_fatal=1 --verify_state_save=0 --randseed=$((n + 1)) --output=/tmp/fio; do n=$((n + 1)); echo $n; done; cat /tmp/fio; exit 1'
@@ -168,6 +193,21 @@ goes_on() {
   expect "fio in $1 has had no error" is Running field "pod/$1" '{.status.phase}'
   before=$(rounds "$1")
   within 180 "fio in $1 goes on" has_rounds "$1" $((${before:-0} + 2))
+}
+
+operators() {
+  system scale deployment/kurve-operator --replicas "$1" >/dev/null
+  within 120 "there are $1 operators" is "$1" eval 'system get pods --selector app.kubernetes.io/component=operator --output name | wc -l'
+}
+
+# everyday NODE: its chunkserver restarts and a volume comes and goes, while the pod load goes on.
+everyday() {
+  claim meanwhile scratch-ext4 64Mi
+  system delete pod "$(pod_on "$1" kurve.io/role=chunkserver)" >/dev/null
+  pod meanwhile meanwhile 2
+  inside meanwhile 'echo written >/data/file; sync /data/file'
+  remove pod/meanwhile pvc/meanwhile
+  goes_on load
 }
 
 attachment_of() { kurve volume info "$1" --output json | grep -o '"id":[0-9]*,"host"' | sed 's/[^0-9]//g; s/^/attachment-/'; }
