@@ -153,7 +153,7 @@ relay() {
   local address node
   read -r address node <<<"$(system get "pod/$1" --output 'jsonpath={.status.podIP} {.spec.nodeName}')"
   relay_net=$net-${node#node}
-  end_process relay
+  trap end_relay EXIT
   ip netns exec "$relay_net" "$e2e/lib/relay" 7999 "$3" "$4" >"$run/log/relay.log" 2>&1 </dev/null &
   remember relay $!
   disown
@@ -164,6 +164,11 @@ table ip relay {
   chain old { type filter hook forward priority -1; ip saddr $address ct original ip daddr != ${address%.*}.0/24 tcp dport $2 reject with tcp reset; }
 }
 END
+}
+
+end_relay() {
+  end_process relay
+  ip netns exec "$relay_net" nft 'add table ip relay; delete table ip relay'
 }
 
 # Waits for that; later connections go their own way again.

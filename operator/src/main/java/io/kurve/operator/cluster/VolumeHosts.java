@@ -54,9 +54,9 @@ final class VolumeHosts {
     boolean oneIsAway =
         !pods.stream().allMatch(Pods::isReady)
             || pods.size() < set.getStatus().getDesiredNumberScheduled();
-    // Not etcd, which runs no Java, nor a keeper, which is ready without a probe.
+    // Not etcd, which runs no Java. A keeper has the old image still when all hosts have lost it.
     boolean works =
-        Stream.of(PodRole.MDS, PodRole.VOLUME_HOST)
+        Stream.of(PodRole.MDS, PodRole.VOLUME_HOST, PodRole.KEEPER)
             .flatMap(role -> pass.owned().of(Pod.class, role).stream())
             .anyMatch(pod -> Pods.isReady(pod) && Pods.image(pod.getSpec()).equals(image));
     return image.equals(Pods.image(set.getSpec().getTemplate().getSpec())) || (oneIsAway && works);

@@ -21,6 +21,12 @@ spec:
             - /tmp/ready
             - --restarted-by
             - supervisor
+          # Only until it serves: the operator takes a ready keeper for proof that its image works.
+          startupProbe:
+            exec: {command: [test, -e, /tmp/ready]}
+            periodSeconds: 2
+            timeoutSeconds: 10
+            failureThreshold: 300
           resources:
             requests: {cpu: 100m, memory: 64Mi}
           volumeMounts:

@@ -444,6 +444,24 @@ class ClustersApiTest {
   }
 
   @Test
+  void theWayBackIsOpenWhenAllVolumeHostsAreBrokenAndNoServerCanBeReplaced() {
+    ready();
+    world.patch(KurveCluster.class, world.name, "{'spec':{'image':'kurve:2'}}");
+    world.settle();
+    world.broken = pod -> pod.contains("volume-host");
+    world.pods(PodRole.VOLUME_HOST).forEach(world.owned()::delete);
+    world.kubernetesActs();
+    List.of(1, 2, 3).forEach(world::cordon);
+
+    world.patch(KurveCluster.class, world.name, "{'spec':{'image':null}}");
+    world.pass();
+
+    assertThat(world.owned().of(DaemonSet.class, PodRole.VOLUME_HOST))
+        .map(set -> Pods.image(set.getSpec().getTemplate().getSpec()))
+        .containsExactly("kurve:1");
+  }
+
+  @Test
   void whileTheBudgetIsClosedNoPermitKeepsADiskFromBeingRebuilt() {
     ready();
     world.engine.troubles = List.of(new ClusterInspection.Reason("COPYSET_DEGRADED", "1", "", ""));

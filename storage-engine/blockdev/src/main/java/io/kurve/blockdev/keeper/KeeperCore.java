@@ -101,7 +101,8 @@ final class KeeperCore {
   }
 
   /**
-   * @param hostLives another keeper's host holds the run directory: it will say that it serves
+   * @param hostLives another keeper's host holds the run directory: it will say that it serves, or
+   *     deposit
    */
   List<Action> begin(boolean hostLives) {
     strangerLives = hostLives;
@@ -181,6 +182,20 @@ final class KeeperCore {
       return askHandOver();
     }
     return mayLeave() ? List.of(new Action.End(0)) : List.of();
+  }
+
+  /**
+   * A stranger that deposits without saying that it serves was asked to go by its own keeper. It is
+   * killed like any other if it hangs.
+   */
+  List<Action> depositsAlive(long pid) {
+    if (!strangerLives) {
+      return List.of();
+    }
+    strangerLives = false;
+    active = OptionalLong.of(pid);
+    askedToGo = true;
+    return nextWaits ? askHandOver() : List.of();
   }
 
   private List<Action> askHandOver() {

@@ -216,6 +216,7 @@ final class KeeperProcess {
                 ErrorCode.INTERNAL, deposit.kept().attachment() + " came without descriptors", "");
           }
           answer(from.channel(), put(deposit.kept(), received.descriptors()));
+          events.add(() -> ofHost(from, core::depositsAlive));
         }
         case KeeperMessage.Remove remove -> {
           deposits.remove(remove.attachment());

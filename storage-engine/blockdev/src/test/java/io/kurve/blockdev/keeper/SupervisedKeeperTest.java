@@ -72,4 +72,15 @@ class SupervisedKeeperTest {
 
     assertThat(core.serving(SECOND)).noneMatch(Action.End.class::isInstance);
   }
+
+  @Test
+  void aStrangerThatIsGoingIsNoneToLeaveTheDevicesToAndIsKilledWhenItHangs() {
+    KeeperCore fresh = new KeeperCore(RestartedBy.SUPERVISOR);
+    fresh.begin(true);
+    assertThat(fresh.depositsAlive(FIRST)).isEmpty();
+
+    assertThat(fresh.stop()).containsExactly(new Action.EndWhenEmpty());
+    assertThat(fresh.succeeds(SECOND)).containsExactly(new Action.AskHandOver(FIRST));
+    assertThat(fresh.tookTooLong(FIRST)).containsExactly(new Action.Kill(FIRST));
+  }
 }
