@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.apps.DaemonSet;
 import io.fabric8.kubernetes.api.model.apps.DaemonSetStatus;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
 import java.util.List;
@@ -54,12 +55,23 @@ final class VolumeHosts {
     boolean oneIsAway =
         !pods.stream().allMatch(Pods::isReady)
             || pods.size() < set.getStatus().getDesiredNumberScheduled();
-    // Not etcd, which runs no Java. A keeper has the old image still when all hosts have lost it.
+    // Not etcd, which runs no Java.
     boolean works =
-        Stream.of(PodRole.MDS, PodRole.VOLUME_HOST, PodRole.KEEPER)
-            .flatMap(role -> pass.owned().of(Pod.class, role).stream())
+        Stream.of(pass.owned().of(Pod.class, PodRole.MDS), pods, earlierKeepers(pass))
+            .flatMap(List::stream)
             .anyMatch(pod -> Pods.isReady(pod) && Pods.image(pod.getSpec()).equals(image));
     return image.equals(Pods.image(set.getSpec().getTemplate().getSpec())) || (oneIsAway && works);
+  }
+
+  /** They have the old image still when all hosts have lost it; a new one has any image at once. */
+  private static List<Pod> earlierKeepers(Pass pass) {
+    List<String> newest =
+        pass.owned().of(DaemonSet.class, PodRole.KEEPER).stream()
+            .map(set -> set.getMetadata().getGeneration().toString())
+            .toList();
+    return pass.owned().of(Pod.class, PodRole.KEEPER).stream()
+        .filter(pod -> !newest.contains(Owned.label(pod, "pod-template-generation")))
+        .toList();
   }
 
   private static boolean isRolling(DaemonSet set) {

@@ -386,8 +386,8 @@ class ClustersApiTest {
   }
 
   @Test
-  void soDoesOneInWhichOnlyEtcdWorks() {
-    badImage(pod -> !pod.contains("disk-agent") && !pod.contains("etcd"));
+  void soDoesOneInWhichOnlyEtcdAndKeepersWork() {
+    badImage(pod -> !pod.matches(".*(disk-agent|etcd|keeper).*"));
   }
 
   private void badImage(Predicate<String> broken) {
@@ -401,6 +401,13 @@ class ClustersApiTest {
     }
     assertThat(world.owned().all(Pod.class)).filteredOn(pod -> !Pods.isReady(pod)).hasSize(1);
     assertThat(world.condition(Report.UP_TO_DATE).message()).contains("its last words");
+    if (!broken.test("keeper")) {
+      world.owned().delete(world.pods(PodRole.KEEPER).getFirst());
+      world.kubernetesActs();
+      world.kubernetesActs();
+      assertThat(world.pods(PodRole.KEEPER))
+          .anyMatch(pod -> Pods.isReady(pod) && Pods.image(pod.getSpec()).equals("kurve:bad"));
+    }
     world.owned().delete(world.pods(PodRole.VOLUME_HOST).getFirst());
     world.pass();
     assertThat(world.owned().of(DaemonSet.class, PodRole.VOLUME_HOST))

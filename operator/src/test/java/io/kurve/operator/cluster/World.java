@@ -250,6 +250,11 @@ final class World implements AutoCloseable {
       if (set.getSpec().getUpdateStrategy().getType().equals("RollingUpdate")) {
         roll(set, revision);
       }
+      set.getSpec()
+          .getTemplate()
+          .getMetadata()
+          .getLabels()
+          .put("pod-template-generation", set.getMetadata().getGeneration().toString());
       for (int node : List.of(1, 2, 3)) {
         String pod = Owned.name(set) + "-" + node;
         wanted.put(pod, () -> start(pod, set.getSpec().getTemplate(), revision, node));

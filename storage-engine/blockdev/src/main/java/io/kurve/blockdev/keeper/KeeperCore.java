@@ -124,7 +124,7 @@ final class KeeperCore {
       return List.of();
     }
     strangerLives = false;
-    return goOn(List.of());
+    return goOn(isSupervised() && stopping ? List.of(new Action.EndWhenEmpty()) : List.of());
   }
 
   List<Action> started(long pid, long nowNanos) {
@@ -195,7 +195,10 @@ final class KeeperCore {
     strangerLives = false;
     active = OptionalLong.of(pid);
     askedToGo = true;
-    return nextWaits ? askHandOver() : List.of();
+    if (nextWaits) {
+      return askHandOver();
+    }
+    return isSupervised() || stopping ? List.of() : List.of(new Action.Start());
   }
 
   private List<Action> askHandOver() {
@@ -223,6 +226,9 @@ final class KeeperCore {
 
   List<Action> stop() {
     stopping = true;
+    if (isSupervised() && strangerLives) {
+      return List.of(); // it may be going, and has not deposited yet
+    }
     if (isSupervised()) {
       return List.of(mayLeave() ? new Action.End(0) : new Action.EndWhenEmpty());
     }

@@ -54,6 +54,14 @@ class KeeperCoreTest {
   }
 
   @Test
+  void aStrangerThatIsGoingGetsASuccessor() {
+    core.begin(true);
+
+    assertThat(core.depositsAlive(FIRST)).containsExactly(new Action.Start());
+    assertThat(core.depositsAlive(FIRST)).as("one").isEmpty();
+  }
+
+  @Test
   void aReplacementThatDoesNotStartChangesNothing() {
     serveFirst();
     core.replace();

@@ -83,4 +83,13 @@ class SupervisedKeeperTest {
     assertThat(fresh.succeeds(SECOND)).containsExactly(new Action.AskHandOver(FIRST));
     assertThat(fresh.tookTooLong(FIRST)).containsExactly(new Action.Kill(FIRST));
   }
+
+  @Test
+  void itDoesNotStopBeforeAStrangerHasSpokenOrEnded() {
+    KeeperCore fresh = new KeeperCore(RestartedBy.SUPERVISOR);
+    fresh.begin(true);
+
+    assertThat(fresh.stop()).isEmpty();
+    assertThat(fresh.strangerEnded()).containsExactly(new Action.EndWhenEmpty());
+  }
 }
