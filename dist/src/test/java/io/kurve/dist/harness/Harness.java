@@ -91,10 +91,11 @@ final class Harness implements AutoCloseable {
           compareReplicas();
         }
       } catch (AssertionError found) {
+        String evidence = Evidence.of(folder.resolve("journal"), cluster.servers());
         note(String.valueOf(found.getMessage()));
         throw new AssertionError(
-            "seed %d, round %d: %s%n  nemeses: %s%n  logs and journal: %s"
-                .formatted(seed, rounds, found.getMessage(), kinds, folder),
+            "seed %d, round %d: %s%n  nemeses: %s%n  logs and journal: %s%s"
+                .formatted(seed, rounds, found.getMessage(), kinds, folder, evidence),
             found);
       }
       shared = shared.next();
@@ -167,7 +168,7 @@ final class Harness implements AutoCloseable {
 
   private void round(
       Set<Nemesis.Kind> kinds, VolumeModel shared, VolumeModel exclusive, SeededRandom dice)
-      throws InterruptedException {
+      throws InterruptedException, IOException {
     note("round with " + kinds);
     long before = users.requests();
     Round round = new Round();

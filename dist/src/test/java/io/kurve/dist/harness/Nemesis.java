@@ -2,6 +2,7 @@ package io.kurve.dist.harness;
 
 import io.kurve.testkit.disk.VolatileDisk;
 import io.kurve.testkit.time.SeededRandom;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -82,16 +83,23 @@ final class Nemesis {
   }
 
   /** Until the round is over; what it did is undone then. */
-  void begin() {
+  void begin() throws IOException {
     List<Kind> losses = kinds.stream().filter(LOSSES::contains).toList();
     if (!losses.isEmpty()) {
+      // Before, not meanwhile: what a third disk has just missed would be on no disk at all.
+      if (kinds.contains(Kind.ROT)) {
+        rotNow(cluster.chunkservers().getFirst());
+      }
       act(oneOf(losses), Duration.ZERO);
     }
     if (kinds.contains(Kind.FULL)) {
       act(Kind.FULL, Duration.ZERO);
     }
     List<Kind> others =
-        kinds.stream().filter(kind -> kind != Kind.FULL && !LOSSES.contains(kind)).toList();
+        kinds.stream()
+            .filter(kind -> kind != Kind.FULL && !LOSSES.contains(kind))
+            .filter(kind -> kind != Kind.ROT || losses.isEmpty())
+            .toList();
     if (!others.isEmpty()) {
       var _ =
           round.start(
@@ -166,23 +174,22 @@ final class Nemesis {
     disk.restart();
   }
 
-  /** Of a disk that is in use. Only what is on it can rot, so all is written back before. */
   private void rot(Server server) {
-    var _ =
-        round.start(
-            "rot",
-            () -> {
-              if (server.lock().tryLock()) {
-                try {
-                  VolatileDisk disk = cluster.disk(server);
-                  disk.sync();
-                  disk.rot(Cluster.chunks())
-                      .ifPresent(at -> journal.accept("ROT of " + server.name() + " at " + at));
-                } finally {
-                  server.lock().unlock();
-                }
-              }
-            });
+    var _ = round.start("rot", () -> rotNow(server));
+  }
+
+  /** Of a disk that is in use. Only what is on it can rot, so all is written back before. */
+  private void rotNow(Server server) throws IOException {
+    if (server.lock().tryLock()) {
+      try {
+        VolatileDisk disk = cluster.disk(server);
+        disk.sync();
+        disk.rot(Cluster.chunks())
+            .ifPresent(at -> journal.accept("ROT of " + server.name() + " at " + at));
+      } finally {
+        server.lock().unlock();
+      }
+    }
   }
 
   /** Whether one is to be rebuilt from the others: until that is done none may be lost. */

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A time in which clients work and things go wrong; its threads, its end, its first failure. */
@@ -63,9 +64,12 @@ final class Round {
           alarm.run();
           if (System.nanoTime() >= end) {
             throw new Trouble(
-                "%s still waits %d s after all is mended, at %s"
+                "%s still waits %d s after all is mended%s, at %s"
                     .formatted(
-                        thread.getName(), limit.toSeconds(), List.of(thread.getStackTrace())));
+                        thread.getName(),
+                        limit.toSeconds(),
+                        failure.get() == null ? "" : " and after " + failure.get(),
+                        ownFrames(thread)));
           }
         }
       }
@@ -77,6 +81,13 @@ final class Round {
     if (first != null) {
       throw new AssertionError(first.toString(), first);
     }
+  }
+
+  private static List<String> ownFrames(Thread thread) {
+    return Stream.of(thread.getStackTrace())
+        .filter(frame -> frame.getClassName().startsWith("io.kurve."))
+        .map(frame -> frame.getFileName() + ":" + frame.getLineNumber())
+        .toList();
   }
 
   private synchronized List<Thread> all() {

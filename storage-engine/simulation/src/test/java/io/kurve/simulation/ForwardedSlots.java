@@ -53,8 +53,8 @@ class ForwardedSlots implements SlotStore {
   }
 
   @Override
-  public void lose(Slot slot, int block) {
-    slots.lose(slot, block);
+  public void lose(Slot slot, int block, int checksum) {
+    slots.lose(slot, block, checksum);
   }
 
   @Override

@@ -351,10 +351,10 @@ final class SimChunkserver {
     }
 
     private void beat(Reporter reporter, Copysets opened) {
-      memory.save();
+      var durable = memory.save();
       var _ =
           registry
-              .heartbeat(reporter.report(memory.seen()))
+              .heartbeat(reporter.report(durable))
               .whenComplete((reply, failure) -> {
                 if (failure == null) {
                   obey(reply, opened);

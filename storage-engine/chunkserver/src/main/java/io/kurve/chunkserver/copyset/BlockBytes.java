@@ -16,7 +16,8 @@ import java.util.Optional;
  * Some blocks of a chunk as they were on the disk, and digests of bytes: a block's checksum tells
  * damage, but its 32 bits don't tell one content from any other.
  *
- * @param unreadable by position; their bytes, checksums and digests mean nothing
+ * @param unreadable by position; their bytes and digests mean nothing, their checksums are the
+ *     table's, 0 where that is damaged
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 record BlockBytes(ByteBuffer data, int[] checksums, BitSet unreadable) {

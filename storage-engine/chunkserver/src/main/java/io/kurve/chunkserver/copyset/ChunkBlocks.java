@@ -174,7 +174,7 @@ public final class ChunkBlocks {
   /**
    * Empty when there is no such chunk.
    *
-   * @param lost blocks that are damaged on every replica
+   * @param lost blocks of which no good copy is to be had
    * @throws DamagedBlockException at another one whose entry is damaged
    */
   public Optional<BlockTable> table(ChunkId chunk, BitSet lost) throws IOException {
@@ -202,7 +202,7 @@ public final class ChunkBlocks {
    * Verified; empty when there is no such chunk.
    *
    * @param numbers of the blocks, rising
-   * @param lost blocks that are damaged on every replica
+   * @param lost blocks of which no good copy is to be had
    * @throws DamagedBlockException at another one that is damaged
    */
   public Optional<Blocks> blocks(ChunkId chunk, int[] numbers, BitSet lost) throws IOException {
@@ -229,7 +229,6 @@ public final class ChunkBlocks {
               written.set(i, all.get(numbers[i]));
             } else {
               read.data().put(i * Geometry.BLOCK_BYTES, new byte[Geometry.BLOCK_BYTES]);
-              read.checksums()[i] = 0;
             }
           }
           return Optional.of(new Blocks(read.data(), read.checksums(), written, read.unreadable()));

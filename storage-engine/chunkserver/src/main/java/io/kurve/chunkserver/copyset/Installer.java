@@ -46,8 +46,8 @@ import java.util.concurrent.locks.Lock;
  * <p>The source goes on applying meanwhile, so blocks may be newer than S, or a chunk gone: the
  * entries after S, which are applied next, write the same again.
  *
- * <p>A block that is damaged on every replica is damaged here, too: it must not keep the others
- * from being copied.
+ * <p>A block of which the source finds no good copy is damaged here, too: it must not keep the
+ * others from being copied. It keeps its checksum, by which a copy that turns up is known.
  *
  * <p>Reading all kept blocks can take longer than the source can keep its log under a load of
  * writes, and then the next install follows at once. It must not take as long again, or the replica
@@ -345,7 +345,7 @@ final class Installer {
         while (first < numbers.length) {
           int end = first + 1;
           if (fetched.lost().get(first)) {
-            store.lose(slot, numbers[first]);
+            store.lose(slot, numbers[first], fetched.checksums()[first]);
           } else if (!fetched.written().get(first)) {
             store.erase(slot, numbers[first], 1);
           } else {

@@ -72,7 +72,8 @@ public interface ReplicaPeer {
   /**
    * @param data the blocks in the order asked for
    * @param written which of them have data, by position
-   * @param lost which of them are damaged on every replica, by position; zeros stand for them
+   * @param lost of which the source finds no good copy, by position; zeros stand for them, and
+   *     their checksums are what they should have, 0 where that is not known
    */
   record Blocks(ByteBuffer data, int[] checksums, BitSet written, BitSet lost) {}
 }

@@ -11,6 +11,7 @@ import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
 import io.kurve.core.metadata.ChunkserverRegistry.Newcomer;
 import io.kurve.core.metadata.ChunkserverReport;
+import io.kurve.core.metadata.ChunkserverReport.Seen;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
@@ -69,11 +70,11 @@ final class Heartbeat {
 
   void beat() throws InterruptedException {
     // The MDS holds the store to what it reports: a later start must still know it.
-    memory.save();
+    Seen durable = memory.save();
     if (beats++ % REPAIRED_AGAIN_EACH == 0) {
       copysets.all().forEach(CopysetReplica::repairAgain);
     }
-    ChunkserverReport report = reporter.report(memory.seen());
+    ChunkserverReport report = reporter.report(durable);
     last = report;
     try {
       HeartbeatReply reply =

@@ -112,11 +112,13 @@ public final class StoreMemory implements SeenNumbers {
     }
   }
 
-  /** Makes all of it durable. */
-  public void save() {
+  /** Makes all of it durable, and tells what that is: {@link #seen} may be further by then. */
+  public Seen save() {
     lock.lock();
     try {
+      Seen saved = seen();
       store.remember(known);
+      return saved;
     } finally {
       lock.unlock();
     }

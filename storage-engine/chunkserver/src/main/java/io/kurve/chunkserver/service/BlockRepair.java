@@ -10,6 +10,7 @@ import io.kurve.core.id.ReplicaId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +43,9 @@ import org.slf4j.LoggerFactory;
  * <p>Else a copyset that lost a member could never be whole again: the block waits for a second
  * peer, and the new member waits for the block.
  *
+ * <p>Nor does a copyset wait for ever for a peer that may have the block and says nothing: it would
+ * stand still, or stay short of a replica, for one block (ADR 054).
+ *
  * <p>Blocks: called on the repair thread only.
  */
 final class BlockRepair {
@@ -48,12 +53,21 @@ final class BlockRepair {
   private static final int ROUNDS = 5;
   private static final Duration PEER_DEADLINE = Duration.ofSeconds(2);
 
+  /** Longer than a restart takes. */
+  private static final Duration GONE = Duration.ofSeconds(30);
+
   enum Outcome {
     REPAIRED,
     /** Every replica is damaged there. */
     LOST,
+    /** None that answers has it, and the others have long been silent. It is tried again, too. */
+    UNFOUND,
     /** Some peer could not be asked, or is behind: {@link #repeat} tries again. */
-    NOT_NOW
+    NOT_NOW;
+
+    boolean waits() {
+      return this == UNFOUND || this == NOT_NOW;
+    }
   }
 
   private final CopysetStateMachine machine;
@@ -62,6 +76,10 @@ final class BlockRepair {
   private final Consumer<ReplicaId> handOver;
   private final ServiceMetrics metrics;
   private final String disk;
+  private final LongSupplier nanoTime;
+
+  /** Since when each has left all questions for the outstanding blocks unanswered. */
+  private final Map<ReplicaId, Long> silentSinceNanos = new HashMap<>();
 
   /** Found bad and not good again since; so few that nobody minds the memory. */
   private final Set<Place> outstanding = ConcurrentHashMap.newKeySet();
@@ -80,13 +98,15 @@ final class BlockRepair {
       Function<ReplicaId, ReplicaService> services,
       Consumer<ReplicaId> handOver,
       ServiceMetrics metrics,
-      String disk) {
+      String disk,
+      LongSupplier nanoTime) {
     this.machine = machine;
     this.peers = peers;
     this.services = services;
     this.handOver = handOver;
     this.metrics = metrics;
     this.disk = disk;
+    this.nanoTime = nanoTime;
     metrics.watch(disk);
   }
 
@@ -94,9 +114,12 @@ final class BlockRepair {
     metrics.damagedBlock(disk);
     log.warn("{}: block {} of {} in {} is damaged", disk, block, address, machine.copyset());
     Place place = new Place(address, block);
+    if (outstanding.isEmpty()) {
+      silentSinceNanos.clear();
+    }
     outstanding.add(place);
     Outcome outcome = attempt(place, ROUNDS, true);
-    if (outcome == Outcome.NOT_NOW) {
+    if (outcome.waits()) {
       log.warn(
           "{}: block {} of {} in {} can't be repaired now",
           disk,
@@ -114,7 +137,7 @@ final class BlockRepair {
    */
   void repeat() throws InterruptedException {
     Outcome outcome = Outcome.REPAIRED;
-    while (!waiting.isEmpty() && outcome != Outcome.NOT_NOW) {
+    while (!waiting.isEmpty() && !outcome.waits()) {
       Place place = waiting.removeFirst();
       if (outstanding.contains(place)) {
         outcome = attempt(place, 1, false);
@@ -154,7 +177,7 @@ final class BlockRepair {
             address,
             machine.copyset());
       }
-      case NOT_NOW -> waiting.add(place);
+      case UNFOUND, NOT_NOW -> waiting.add(place);
     }
     return outcome;
   }
@@ -196,7 +219,20 @@ final class BlockRepair {
     if (mayHandOver && own.isEmpty() && !whole.isEmpty()) {
       handOver.accept(whole.getFirst());
     }
-    return told.size() == asked.size() && whole.isEmpty() ? Outcome.LOST : Outcome.NOT_NOW;
+    if (!whole.isEmpty()) {
+      return Outcome.NOT_NOW;
+    }
+    if (told.size() == asked.size()) {
+      return Outcome.LOST;
+    }
+    return asked.stream().allMatch(peer -> told.containsKey(peer) || isGone(peer))
+        ? Outcome.UNFOUND
+        : Outcome.NOT_NOW;
+  }
+
+  private boolean isGone(ReplicaId peer) {
+    long now = nanoTime.getAsLong();
+    return now - silentSinceNanos.getOrDefault(peer, now) >= GONE.toNanos();
   }
 
   private static boolean isWhole(@Nullable RepairBlocks answer) {
@@ -251,7 +287,9 @@ final class BlockRepair {
                 .readForRepair(machine.copyset(), request)
                 .toCompletableFuture()
                 .get(PEER_DEADLINE.toMillis(), TimeUnit.MILLISECONDS));
+        silentSinceNanos.remove(peer);
       } catch (ExecutionException | TimeoutException e) {
+        silentSinceNanos.putIfAbsent(peer, nanoTime.getAsLong());
         log.info("{} can't help with {}: {}", peer, request, e.toString());
       }
     }

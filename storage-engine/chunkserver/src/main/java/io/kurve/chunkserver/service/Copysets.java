@@ -310,7 +310,8 @@ public final class Copysets {
           var unused = log.transferLeadership(better);
         },
         metrics,
-        storage.disk());
+        storage.disk(),
+        pools.nanoTime());
   }
 
   private List<ReplicaId> others(ReplicatedLog<CommandReply> log) {

@@ -199,15 +199,11 @@ final class LeaderChanges {
       leave(change, term, Replies.failed(ErrorCode.UNAVAILABLE, String.valueOf(e.getMessage())));
       return;
     }
-    if (present.isEmpty()) {
-      leave(
-          change,
-          term,
-          Replies.failed(ErrorCode.UNAVAILABLE, "the block's checksum is damaged: read it first"));
-    } else if (change.expects(present.getAsInt())) {
+    if (present.isPresent() && change.expects(present.getAsInt())) {
       propose(change, term);
     } else {
-      proof.ask(permission -> leave(change, term, mismatch(term, present.getAsInt(), permission)));
+      // Also when the entry is damaged: the client reads anew, and that has the block repaired.
+      proof.ask(permission -> leave(change, term, mismatch(term, present.orElse(0), permission)));
     }
   }
 

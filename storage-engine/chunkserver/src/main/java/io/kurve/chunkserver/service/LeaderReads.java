@@ -237,7 +237,7 @@ final class LeaderReads {
                         + " is damaged on all replicas"));
             return;
           }
-          case NOT_NOW -> {
+          case UNFOUND, NOT_NOW -> {
             finish(
                 read,
                 Replies.failed(

@@ -147,8 +147,8 @@ public final class ReplicaDoor implements ReplicaService {
   }
 
   /**
-   * What is damaged here is repaired first: a new replica gets a damaged block only if there is no
-   * other.
+   * What is damaged here is repaired first: a new replica gets a damaged block only if no other is
+   * to be had.
    */
   private final class Question<T> {
     private final CopysetReplica replica;
@@ -211,7 +211,7 @@ public final class ReplicaDoor implements ReplicaService {
                     case REPAIRED -> {
                       var unused = ask();
                     }
-                    case LOST -> {
+                    case LOST, UNFOUND -> {
                       repairsLeft++;
                       lose(damage.block());
                     }

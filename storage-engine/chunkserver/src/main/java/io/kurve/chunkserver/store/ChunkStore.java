@@ -322,10 +322,17 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
   }
 
   @Override
-  public void lose(Slot slot, int block) {
+  public void lose(Slot slot, int block, int checksum) {
     begin(slot, block, 1);
     try {
-      table.lose(slot, block);
+      if (checksum == 0) {
+        table.lose(slot, block);
+      } else {
+        // Not what the slot's last owner left there, whatever its checksum is.
+        disk.write(
+            layout.blockOffset(slot.number(), block), ByteBuffer.allocate(Geometry.BLOCK_BYTES));
+        table.write(slot, block, 1, new int[] {checksum});
+      }
     } catch (IOException e) {
       throw halt("can't mark block " + block + " of " + slot + " on " + disk.name(), e);
     }

@@ -71,8 +71,12 @@ public interface SlotStore {
    */
   void startWriteBack(Slot slot, int firstBlock, int count);
 
-  /** No replica has it any more: it is damaged until it is written again. */
-  void lose(Slot slot, int block);
+  /**
+   * No copy of it is to be had: it is damaged until it is written again.
+   *
+   * @param checksum that it should have; 0 when nobody knows
+   */
+  void lose(Slot slot, int block, int checksum);
 
   /** The blocks read as zeros again. */
   void erase(Slot slot, int firstBlock, int count);

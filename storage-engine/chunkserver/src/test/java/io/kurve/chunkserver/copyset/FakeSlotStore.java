@@ -106,13 +106,13 @@ public final class FakeSlotStore implements SlotStore {
   }
 
   public void damageEntry(Slot slot, int block) {
-    lose(slot, block);
+    lose(slot, block, 0);
   }
 
   @Override
-  public synchronized void lose(Slot slot, int block) {
+  public synchronized void lose(Slot slot, int block, int checksum) {
     blocks(live, slot.number())
-        .put(block, new Block(new byte[Geometry.BLOCK_BYTES], 0, true, true));
+        .put(block, new Block(new byte[Geometry.BLOCK_BYTES], checksum, true, checksum == 0));
   }
 
   /** The last durable control state of the tests' copyset. */

@@ -15,6 +15,7 @@ import io.kurve.chunkserver.service.ServicePools;
 import io.kurve.chunkserver.service.UnreachableReplica;
 import io.kurve.chunkserver.store.ChunkStore;
 import io.kurve.core.data.ReplicaMessages.FetchBlocks;
+import io.kurve.core.disk.Disk;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ChunkserverId;
@@ -39,6 +40,7 @@ import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.testkit.disk.ForwardedDisk;
 import io.kurve.testkit.disk.VolatileDisk;
 import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.kurve.testkit.log.FakeReplicatedLogs;
@@ -47,6 +49,7 @@ import io.kurve.testkit.time.ManualEventLoop;
 import io.kurve.testkit.time.SeededRandom;
 import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -92,7 +95,9 @@ class HeartbeatTest {
           new ServicePools(loop, loop, (end, atMost) -> {}, loop::nanoTime),
           ServiceLimits.defaults(),
           new ServiceMetrics(new CollectorRegistry()));
+  private Runnable afterDurableWrite = () -> {};
   private final ChunkStore store = openStore();
+  private final StoreMemory memory = new StoreMemory(store);
   private final Heartbeat heartbeat =
       new Heartbeat(
           mds,
@@ -104,7 +109,7 @@ class HeartbeatTest {
               logs::space,
               Optional::empty,
               copysets),
-          new StoreMemory(store),
+          memory,
           new KnownAddresses(),
           copysets,
           introduced::add);
@@ -182,10 +187,18 @@ class HeartbeatTest {
 
   HeartbeatTest() throws IOException {}
 
-  private static ChunkStore openStore() throws IOException {
+  private ChunkStore openStore() throws IOException {
     VolatileDisk disk = new VolatileDisk("disk-1", 256L << 20, new SeededRandom(1));
     ChunkserverWorld.format(1, disk);
-    return ChunkStore.open(disk, ChunkserverWorld.CLUSTER, new HaltingFaultHandler());
+    Disk watched =
+        new ForwardedDisk(disk) {
+          @Override
+          public void writeDurably(long offset, ByteBuffer source) throws IOException {
+            super.writeDurably(offset, source);
+            afterDurableWrite.run();
+          }
+        };
+    return ChunkStore.open(watched, ChunkserverWorld.CLUSTER, new HaltingFaultHandler());
   }
 
   @AfterEach
@@ -282,5 +295,20 @@ class HeartbeatTest {
       heartbeat.beat();
       assertThat(heartbeat.hasCaughtUp()).isTrue();
     }
+  }
+
+  /** Else the store, killed just then, would come back as one that has lost its memory. */
+  @Test
+  void itReportsNoRevisionThatAKillWouldTake() throws Exception {
+    heartbeat.beat();
+    var _ = memory.accept(new Authority(new MdsTerm(1), 5, 1));
+    afterDurableWrite =
+        () -> {
+          var _ = memory.accept(new Authority(new MdsTerm(1), 6, 1));
+        };
+
+    heartbeat.beat();
+
+    assertThat(mds.reports.getLast().seen().metastoreRevision()).isEqualTo(5);
   }
 }

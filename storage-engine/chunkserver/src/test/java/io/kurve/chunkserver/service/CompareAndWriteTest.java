@@ -222,4 +222,17 @@ class CompareAndWriteTest {
       }
     }
   }
+
+  /** It read at another leader. Sent again and again, the write would never bring a repair. */
+  @Test
+  void whoComparesWithADamagedEntryIsSentToReadAgain() {
+    var _ = world.write(1, 101, 0, 5);
+    settle();
+    world.store.damageEntry(world.store.slotOf(101), 0);
+
+    Answer compare = world.compareAndWrite(2, 0, 6, ServiceWorld.crc(5));
+    settle();
+
+    assertThat(compare.get()).isEqualTo(new DataReply.Mismatch(0));
+  }
 }

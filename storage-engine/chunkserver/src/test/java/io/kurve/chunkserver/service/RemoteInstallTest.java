@@ -9,6 +9,7 @@ import io.kurve.chunkserver.copyset.Samples;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.log.LogPosition;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -150,10 +151,8 @@ class RemoteInstallTest {
 
   private static CopysetStateMachine installedFrom(ServiceWorld source) throws Exception {
     ServiceWorld empty = new ServiceWorld();
-    empty.peers.put(ServiceWorld.SECOND, new SynchronousReplica(source));
-    CopysetStateMachine machine = empty.replica.machine();
-    var _ = machine.install(ServiceWorld.SECOND, source.replica.machine().restored());
-    return machine;
+    install(empty, source);
+    return empty.replica.machine();
   }
 
   @Test
@@ -190,5 +189,72 @@ class RemoteInstallTest {
     for (int block = 30; block < 40; block++) {
       assertThat(copied.slice(block * 4096, 4096)).isEqualTo(Samples.filled(1, block + 1));
     }
+  }
+
+  /** The third disk is lost, so nothing is committed before the second replica is whole. */
+  @Test
+  void rule16ABlockThatOnlyASilentPeerMayHaveHoldsAnInstallUpForHalfAMinute() throws Exception {
+    ServiceWorld leader = leaderOfEightBlocks();
+    ServiceWorld third = new ServiceWorld();
+    third.log.replicate(leader.log);
+    leader.store.damage(leader.store.slotOf(101), 1);
+    leader.store.damage(leader.store.slotOf(101), 2);
+    leader.store.damageEntry(leader.store.slotOf(101), 3);
+    ServiceWorld behind = new ServiceWorld();
+    leader.peers.put(ServiceWorld.SECOND, new SynchronousReplica(behind));
+
+    assertThatThrownBy(() -> install(behind, leader)).hasMessageContaining("is damaged here");
+    leader.loop.advance(Duration.ofSeconds(29));
+    assertThatThrownBy(() -> install(behind, leader)).hasMessageContaining("is damaged here");
+    leader.loop.advance(Duration.ofSeconds(1));
+    install(behind, leader);
+
+    assertThat(damagedOfEight(behind)).hasToString("{1, 2, 3}");
+    assertThat(leader.read(101, 1).code()).as("not lost yet").isEqualTo("UNAVAILABLE");
+    leader.peers.put(ServiceWorld.THIRD, new SynchronousReplica(third));
+    assertThat(leader.read(101, 1).get())
+        .isInstanceOfSatisfying(
+            DataReply.Data.class, read -> assertThat(read.data()).isEqualTo(Samples.filled(1, 2)));
+  }
+
+  @Test
+  void rule16TheLastGoodCopyOutlivesAnInstallFromOneThatWasGivenADamagedBlock() throws Exception {
+    ServiceWorld leader = leaderOfEightBlocks();
+    ServiceWorld third = new ServiceWorld();
+    third.log.replicate(leader.log);
+    leader.store.damage(leader.store.slotOf(101), 1);
+    ServiceWorld second = new ServiceWorld();
+    assertThatThrownBy(() -> install(second, leader)).hasMessageContaining("is damaged here");
+    leader.loop.advance(Duration.ofSeconds(30));
+    install(second, leader);
+
+    install(third, second);
+
+    assertThat(damagedOfEight(second)).hasToString("{1}");
+    assertThat(damagedOfEight(third)).hasToString("{}");
+  }
+
+  private static ServiceWorld leaderOfEightBlocks() throws Exception {
+    ServiceWorld leader = new ServiceWorld().ready(10);
+    for (int block = 0; block < 8; block++) {
+      var unused = leader.write(block + 1, 101, block, block + 1);
+    }
+    leader.log.applyAll();
+    leader.log.checkpoint().toCompletableFuture().get();
+    return leader;
+  }
+
+  private static void install(ServiceWorld target, ServiceWorld source) throws Exception {
+    target.peers.put(ServiceWorld.SECOND, new SynchronousReplica(source));
+    var _ =
+        target.replica.machine().install(ServiceWorld.SECOND, source.replica.machine().restored());
+  }
+
+  private static BitSet damagedOfEight(ServiceWorld world) throws Exception {
+    return world
+        .replica
+        .machine()
+        .blocks()
+        .read(Samples.chunk(101), 0, 8, ByteBuffer.allocate(8 * 4096), new int[8]);
   }
 }

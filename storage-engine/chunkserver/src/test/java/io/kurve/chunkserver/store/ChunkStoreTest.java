@@ -71,7 +71,7 @@ final class ChunkStoreTest {
     write(store, slot, 0, blocks(1, 5));
     store.erase(slot, 2, 1);
     disk.write(store.layout().blockOffset(slot.number(), 3), blocks(666, 1));
-    store.lose(slot, 4);
+    store.lose(slot, 4, 0);
 
     ByteBuffer target = zeros(2);
     int[] checksums = new int[2];
@@ -89,6 +89,21 @@ final class ChunkStoreTest {
     }
     disk.dropCache();
     assertThat(store.readIfCached(slot, 0, 2, zeros(2), checksums)).isFalse();
+  }
+
+  @Test
+  void aLostBlockIsDamagedAndKeepsTheChecksumThatItShouldHave() throws Exception {
+    ChunkStore store = open(disk);
+    Slot slot = store.allocate(chunk(101), COPYSET_A);
+    write(store, slot, 0, blocks(1, 1));
+    int wanted = BlockChecksum.of(blocks(1, 1));
+
+    store.lose(slot, 0, wanted);
+
+    assertThat(store.read(slot, 0, 1, zeros(1), new int[1])).hasToString("{0}");
+    int[] checksums = new int[1];
+    assertThat(store.checksums(slot, 0, 1, checksums)).hasToString("{}");
+    assertThat(checksums).containsExactly(wanted);
   }
 
   @Test

@@ -84,7 +84,8 @@ public final class ReplicaMessages {
   /**
    * @param data the blocks in the order of the request; zeros for those never written
    * @param written by position in the request
-   * @param lost by position in the request: damaged on every replica, zeros stand for them
+   * @param lost by position in the request: no good copy is to be had; zeros stand for them, and
+   *     their checksums are what they should have, 0 where that is not known
    */
   public record FetchedBlocks(
       ByteBuffer data, int[] checksums, BitSet written, BitSet lost, long appliedIndex) {}

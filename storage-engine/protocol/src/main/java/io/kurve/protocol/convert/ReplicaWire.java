@@ -304,8 +304,9 @@ public final class ReplicaWire {
     BitSet lost = BitSet.valueOf(message.getLost().toByteArray());
     require(lost.length() <= checksums.length, "blocks that were asked for");
     // They come with a checksum that is not theirs, so that nobody takes them for zeros.
-    lost.stream().forEach(position -> checksums[position] = BlockChecksum.ZERO_BLOCK);
-    Payloads.verifyBlocks(frame, checksums);
+    int[] ofPayload = checksums.clone();
+    lost.stream().forEach(position -> ofPayload[position] = BlockChecksum.ZERO_BLOCK);
+    Payloads.verifyBlocks(frame, ofPayload);
     return new ReplicaMessages.FetchedBlocks(
         frame.payload(),
         checksums,

@@ -249,8 +249,10 @@ class PeersTest {
     assertThat(fetched.data()).isEqualTo(ReplicaSamples.fetched().data());
     assertThat(fetched.written()).isEqualTo(ReplicaSamples.fetched().written());
     assertThat(fetched.lost().isEmpty()).isTrue();
-    assertThat(get(replica.fetchBlocks(DataPlane.COPYSET, ReplicaSamples.FETCH_LOST)).lost().get(0))
-        .isTrue();
+    ReplicaMessages.FetchedBlocks lost =
+        get(replica.fetchBlocks(DataPlane.COPYSET, ReplicaSamples.FETCH_LOST));
+    assertThat(lost.lost().get(0)).isTrue();
+    assertThat(lost.checksums()).containsExactly(77);
     assertThatThrownBy(() ->
             get(
                 replica.readForRepair(

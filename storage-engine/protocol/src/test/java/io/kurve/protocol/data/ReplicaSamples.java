@@ -89,7 +89,7 @@ final class ReplicaSamples implements ReplicaService {
     BitSet lost = new BitSet();
     lost.set(0);
     return new ReplicaMessages.FetchedBlocks(
-        ByteBuffer.allocate(Geometry.BLOCK_BYTES), new int[1], new BitSet(), lost, 78);
+        ByteBuffer.allocate(Geometry.BLOCK_BYTES), new int[] {77}, new BitSet(), lost, 78);
   }
 
   @Override
