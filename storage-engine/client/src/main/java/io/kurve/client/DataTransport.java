@@ -13,7 +13,7 @@ public interface DataTransport {
    * once; the asker watches the time.
    *
    * @param reply called at most once, on any thread; never from within this call. The blocks of a
-   *     read may have been damaged on their way
+   *     read are lent until it returns, and may have been damaged on their way
    */
   void send(CopysetPlacement.Member target, DataRequest request, Consumer<DataReply> reply);
 }

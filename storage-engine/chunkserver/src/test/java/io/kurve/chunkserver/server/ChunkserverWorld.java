@@ -327,7 +327,7 @@ final class ChunkserverWorld implements AutoCloseable {
                 Duration.ZERO),
             chunk,
             operation),
-        answer::complete);
+        reply -> answer.complete(reply.kept()));
     return answer.orTimeout(10, TimeUnit.SECONDS).join();
   }
 

@@ -40,8 +40,7 @@ final class Roles {
    * What replicas may hold in memory at most. G1 leaves the buffers of large writes where they are,
    * while other collectors copy them around, and its periodic collection gives the heap back once a
    * chunkserver idles. It marks late, because nearly all that fills the heap is such buffers, which
-   * any collection of the young generation frees. Netty's search for leaked buffers takes stack
-   * traces; tests have it.
+   * any collection of the young generation frees.
    */
   private static final List<String> CHUNKSERVER_FLAGS =
       List.of(
@@ -52,8 +51,7 @@ final class Roles {
           "-XX:G1PeriodicGCInterval=20000",
           "-XX:InitiatingHeapOccupancyPercent=85",
           "-XX:-G1UseAdaptiveIHOP",
-          "-XX:-ClassUnloadingWithConcurrentMark",
-          "-Dio.netty.leakDetection.level=disabled");
+          "-XX:-ClassUnloadingWithConcurrentMark");
 
   private final Layout layout;
   private final Settings settings;

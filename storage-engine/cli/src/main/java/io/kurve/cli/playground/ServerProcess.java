@@ -286,7 +286,6 @@ final class ServerProcess {
             flag.startsWith("--")
                 || flag.startsWith("-D")
                 || flag.startsWith("-XX:AOTCache=")
-                || flag.matches("-XX:\\w*Inline.*")
                 || flag.startsWith("-Xlog:"))
         .filter(flag -> !flag.startsWith("-DKURVE_LOG") && !flag.startsWith("-Dkurve.command="))
         .toList();

@@ -104,7 +104,10 @@ final class Call {
         .send(
             target.get().member(),
             request,
-            reply -> calls.turn().enter(() -> replied(thisTry, reply)));
+            lent -> {
+              DataReply reply = calls.turn().beginsAtOnce() ? lent : lent.kept();
+              calls.turn().enter(() -> replied(thisTry, reply));
+            });
   }
 
   void checkSilence(long nowNanos) {

@@ -18,6 +18,11 @@ final class Turn {
     this.loop = loop;
   }
 
+  /** Whether a task that this thread enters now has run when that call returns. */
+  boolean beginsAtOnce() {
+    return loop.inLoop() && !running;
+  }
+
   void enter(Runnable task) {
     if (loop.inLoop()) {
       run(task);

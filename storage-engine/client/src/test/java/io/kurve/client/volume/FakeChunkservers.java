@@ -143,7 +143,8 @@ public final class FakeChunkservers implements DataTransport {
   }
 
   @Override
-  public void send(Member target, DataRequest request, Consumer<DataReply> reply) {
+  public void send(Member target, DataRequest request, Consumer<DataReply> asker) {
+    Consumer<DataReply> reply = answer -> lend(answer.kept(), asker);
     check(request);
     sent.add(new Sent(target, request, loop.nanoTime()));
     if (down.contains(target.dataAddress())) {
@@ -178,6 +179,14 @@ public final class FakeChunkservers implements DataTransport {
 
   static DataReply.Failed failed(ErrorCode code, Optional<ReplicaId> leader) {
     return new DataReply.Failed(code, leader, "by the script");
+  }
+
+  /** As the network does: its memory is used for something else at once. */
+  private static void lend(DataReply answer, Consumer<DataReply> asker) {
+    asker.accept(answer);
+    if (answer instanceof DataReply.Data lent) {
+      Arrays.fill(lent.data().array(), (byte) 0x55);
+    }
   }
 
   private void later(Duration delay, Runnable task) {

@@ -268,6 +268,21 @@ class RetryTest {
   }
 
   @Test
+  void blocksThatComeOnAnotherThreadAreKeptUntilTheirTurn() {
+    test.write(0, block);
+    test.chunkservers.script = (_, _) -> new Fate.Hold();
+    ByteBuffer target = ByteBuffer.allocate(block.length);
+    var read = test.volume.read(0, target).toCompletableFuture();
+    test.loop.runUntilIdle();
+
+    test.chunkservers.releaseHeld();
+    test.loop.runUntilIdle();
+
+    assertThat(read).isCompleted();
+    assertThat(target.array()).isEqualTo(block);
+  }
+
+  @Test
   void rule13AWriteThatArrivesAfterItsRetryAndANewerWriteIsRefused() {
     byte[] newer = test.bytes(Geometry.BLOCK_BYTES);
     boolean[] first = {true};

@@ -11,7 +11,7 @@ public sealed interface DataReply {
   record Done() implements DataReply {}
 
   /**
-   * @param data belongs to the receiver, who releases it
+   * @param data lent to who is told of it, until that call returns; see {@link DataReply#kept}
    * @param checksums CRC32C of each block, from the store's own table
    */
   record Data(ByteBuffer data, int[] checksums) implements DataReply {}
@@ -27,4 +27,11 @@ public sealed interface DataReply {
    * @param leader who leads, if known
    */
   record Failed(ErrorCode code, Optional<ReplicaId> leader, String why) implements DataReply {}
+
+  /** This, for who looks at it later. */
+  default DataReply kept() {
+    return this instanceof Data(ByteBuffer lent, int[] checksums)
+        ? new Data(ByteBuffer.allocate(lent.remaining()).put(lent.duplicate()).flip(), checksums)
+        : this;
+  }
 }

@@ -19,6 +19,10 @@ public interface Disk extends AutoCloseable {
 
   long sizeBytes();
 
+  /**
+   * What was written last. Long ones cost less into memory that is aligned, as for {@link
+   * #readDirect}.
+   */
   void read(long offset, ByteBuffer target) throws IOException;
 
   /**

@@ -31,8 +31,9 @@ public final class FileDisk implements Disk {
   private final NativeFile direct;
 
   /** Of a file, which has a lock that writes would wait for; a block device has none. */
-  private final @Nullable SubmittedWrites submitted;
+  private final @Nullable SubmittedTransfers submitted;
 
+  private final LongReads longReads;
   private final FileChannel lock;
   private final long sizeBytes;
 
@@ -40,13 +41,14 @@ public final class FileDisk implements Disk {
       Path path,
       NativeFile cached,
       NativeFile direct,
-      @Nullable SubmittedWrites submitted,
+      @Nullable SubmittedTransfers submitted,
       FileChannel lock)
       throws IOException {
     this.path = path;
     this.cached = cached;
     this.direct = direct;
     this.submitted = submitted;
+    this.longReads = new LongReads(path, direct, Files.isRegularFile(path));
     this.lock = lock;
     // A block device reports no size through stat: the end is found by seeking, as the channel
     // does.
@@ -86,18 +88,18 @@ public final class FileDisk implements Disk {
       throws IOException {
     @Nullable NativeFile cached = null;
     @Nullable NativeFile direct = null;
-    @Nullable SubmittedWrites submitted = null;
+    @Nullable SubmittedTransfers submitted = null;
     try {
       claim(path, lock, cachedFlags == NativeFile.READ_ONLY);
       cached = NativeFile.open(path, cachedFlags);
       direct = NativeFile.open(path, directFlags);
-      submitted = submits ? SubmittedWrites.open(path) : null;
+      submitted = submits ? SubmittedTransfers.open(path) : null;
       return new FileDisk(path, cached, direct, submitted, lock);
     } catch (IOException | RuntimeException e) {
       try (lock;
           NativeFile _ = cached;
           NativeFile _ = direct;
-          SubmittedWrites _ = submitted) {
+          SubmittedTransfers _ = submitted) {
         if (e instanceof NativeException failed && failed.errno() == NativeFile.EBUSY) {
           throw inUse(path);
         }
@@ -137,7 +139,9 @@ public final class FileDisk implements Disk {
 
   @Override
   public void read(long offset, ByteBuffer target) throws IOException {
-    cached.readFully(offset, target);
+    if (!longReads.read(offset, target)) {
+      cached.readFully(offset, target);
+    }
   }
 
   @Override
@@ -209,7 +213,8 @@ public final class FileDisk implements Disk {
     try (lock;
         cached;
         direct;
-        submitted) {
+        submitted;
+        longReads) {
       // Nothing else: what was written without a sync is the kernel's now.
     }
   }

@@ -96,6 +96,19 @@ final class NativeFile implements AutoCloseable {
   private static final MethodHandle CLOSE =
       function("close", FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
 
+  private static final MethodHandle SYSTEM_CALL =
+      function(
+          "syscall",
+          FunctionDescriptor.of(
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_LONG,
+              ValueLayout.JAVA_LONG),
+          Linker.Option.firstVariadicArg(1));
+
   /** A system call that failed. */
   static final class NativeException extends IOException {
     private static final long serialVersionUID = 1;
@@ -360,6 +373,15 @@ final class NativeFile implements AutoCloseable {
       }
     } catch (Throwable e) {
       throw asThrown(e);
+    }
+  }
+
+  /** One that the C library has no function for. */
+  static long systemCall(MemorySegment state, int number, long a, long b, long c, long d) {
+    try {
+      return (long) SYSTEM_CALL.invokeExact(state, (long) number, a, b, c, d, 0L);
+    } catch (Throwable e) {
+      throw new IllegalStateException("a system call threw " + e, e);
     }
   }
 

@@ -8,6 +8,8 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.unit.ByteSize;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.MappedByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -81,6 +83,53 @@ final class FileDiskTest {
         assertThat(read.flip()).isEqualTo(written.slice(8192 - 5000, 5000));
       }
       assertThat(disk.readIfCached(disk.sizeBytes() - 4096, read.clear())).isFalse();
+    }
+  }
+
+  @Test
+  void aLongReadGivesWhatWasWrittenLastWhereverThatIs() throws IOException {
+    try (Disk disk = FileDisk.open(file)) {
+      ByteBuffer written = ByteBuffer.allocate(LongReads.LEAST_BYTES);
+      fill(written, 6);
+      disk.write(4096, written);
+      disk.dropCache();
+      ByteBuffer read = Disk.allocateAligned(LongReads.LEAST_BYTES);
+
+      disk.read(4096, read);
+      assertThat(read.flip()).isEqualTo(written.flip());
+
+      ByteBuffer askew = Disk.allocateAligned(2 * read.capacity()).slice(16, read.capacity());
+      disk.read(4096, askew);
+      assertThat(askew.flip()).isEqualTo(written);
+
+      disk.write(8192, ByteBuffer.allocate(4096));
+      disk.read(4096, read);
+      assertThat(read.flip()).isEqualTo(written.put(4096, new byte[4096]));
+      assertThatThrownBy(() -> disk.read(disk.sizeBytes() - 4096, read))
+          .hasMessageContaining("ends before");
+    }
+  }
+
+  @Test
+  void aLongReadLeavesAColdCacheCold() throws IOException {
+    String[] kernel = System.getProperty("os.version").split("\\D", -1);
+    boolean tells =
+        Integer.parseInt(kernel[0]) * 100 + Integer.parseInt(kernel[1]) >= 605
+            && Files.getFileStore(file).type().matches("ext4|xfs");
+    try (Disk disk = FileDisk.open(file);
+        FileChannel other = FileChannel.open(file)) {
+      disk.write(0, ByteBuffer.allocate(LongReads.LEAST_BYTES));
+      disk.dropCache();
+      MappedByteBuffer pages = other.map(FileChannel.MapMode.READ_ONLY, 0, 4096);
+
+      disk.read(0, Disk.allocateAligned(LongReads.LEAST_BYTES));
+      // Linux 6.5 tells what it has cached; other file systems may have all in memory.
+      if (tells) {
+        assertThat(pages.isLoaded()).isFalse();
+      }
+
+      disk.read(0, Disk.allocateAligned(LongReads.LEAST_BYTES - 4096));
+      assertThat(pages.isLoaded()).isTrue();
     }
   }
 

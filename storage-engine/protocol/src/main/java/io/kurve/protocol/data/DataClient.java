@@ -71,9 +71,9 @@ public final class DataClient implements AutoCloseable {
    *
    * @param request a write's data must stay unchanged until the answer
    * @param answer told exactly once, on a network thread, which it must not block. A read's blocks
-   *     are as many as were asked for and a heap buffer of the receiver's; it compares them with
-   *     their checksums where it uses them, so that nothing between here and there goes unnoticed,
-   *     and nothing is summed twice. When the connection or the time ({@code remaining}) is lost:
+   *     are as many as were asked for and lent until it returns; it compares them with their
+   *     checksums where it uses them, so that nothing between here and there goes unnoticed, and
+   *     nothing is summed twice. When the connection or the time ({@code remaining}) is lost:
    *     UNKNOWN_OUTCOME if a change may have reached the server, else UNAVAILABLE; REFUSED when
    *     another store, cluster or version is there.
    */

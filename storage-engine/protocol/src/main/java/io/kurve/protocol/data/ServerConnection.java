@@ -3,6 +3,7 @@ package io.kurve.protocol.data;
 import io.kurve.core.checksum.BlockChecksum;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
+import io.kurve.core.disk.Disk;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.RequestId;
@@ -143,7 +144,12 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
         memory = connection.payloadBuffer(wanted);
         lent = memory;
       }
-      return memory == null ? ByteBuffer.allocate(wanted) : memory.nioBuffer(0, wanted).slice();
+      if (memory == null) {
+        return ByteBuffer.allocate(wanted);
+      }
+      ByteBuffer all = memory.nioBuffer(0, memory.capacity());
+      ByteBuffer aligned = all.alignedSlice(Disk.ALIGNMENT);
+      return (aligned.remaining() >= wanted ? aligned : all.slice()).slice(0, wanted);
     }
 
     @Override

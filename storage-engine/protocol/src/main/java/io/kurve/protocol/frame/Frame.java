@@ -36,7 +36,10 @@ public record Frame(FrameType type, long correlation, byte[] header, List<ByteBu
     this(type, correlation, header, List.of(payload));
   }
 
-  /** Of a frame that was received: a heap buffer of its own, of exactly its size. */
+  /**
+   * Of a frame that was received: a heap buffer of its own, of exactly its size. That of a data
+   * reply is lent, until its handler returns.
+   */
   public ByteBuffer payload() {
     if (parts.size() != 1) {
       throw new IllegalStateException("a payload in " + parts.size() + " parts");

@@ -1,5 +1,6 @@
 package io.kurve.protocol.frame;
 
+import io.kurve.core.disk.Disk;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -10,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /** One connection that speaks in frames. Methods but {@link #close} are for its loop. */
 public final class FrameConnection {
+  private static final int POOLED_BYTES = 1 << 20;
+
   private final Channel channel;
   private final FrameDecoder decoder = new FrameDecoder();
 
@@ -70,13 +73,15 @@ public final class FrameConnection {
 
   /**
    * Memory from which a payload leaves without a copy; to be released when its frame is gone. From
-   * any thread.
+   * any thread. It is one block longer, so that there is an aligned part of that size in it, unless
+   * that is more than Netty keeps in its pools.
    *
    * @return null for a short payload, which is copied anyway, and when there is no such memory left
    */
   public @Nullable ByteBuf payloadBuffer(int bytes) {
     try {
-      return bytes < FrameEncoder.LONG_BYTES ? null : channel.alloc().directBuffer(bytes, bytes);
+      int whole = bytes + Disk.ALIGNMENT <= POOLED_BYTES ? bytes + Disk.ALIGNMENT : bytes;
+      return bytes < FrameEncoder.LONG_BYTES ? null : channel.alloc().directBuffer(whole, whole);
     } catch (OutOfMemoryError heldByUnreadAnswers) {
       // Thrown here it would end the process; if it lasts, the write ends this connection only.
       return null;

@@ -5,14 +5,16 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Cuts a byte stream into frames. Lengths are compared with the limits of the frame's type before
  * anything is allocated; header and payload go straight into arrays of their exact sizes, so each
- * byte is copied once. The first violation is logged in one line and closes the connection; what
- * follows on it is dropped unread.
+ * byte is copied once; but the blocks of a read, which their receiver copies at once, are only lent
+ * to it: where they arrived, or in pooled memory. The first violation is logged in one line and
+ * closes the connection; what follows on it is dropped unread.
  */
 final class FrameDecoder extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(FrameDecoder.class);
@@ -31,6 +33,11 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
   private FrameType type = FrameType.HELLO;
   private byte[] header = NOTHING;
   private byte[] payload = NOTHING;
+  private int payloadBytes;
+
+  /** Where the payload of a data reply gathers that comes in pieces. */
+  private @Nullable ByteBuf pieces;
+
   private int filled;
   private boolean authenticated;
 
@@ -74,11 +81,35 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
         }
       }
       case PAYLOAD -> {
-        if (fill(in, payload)) {
-          emit(context);
+        if (type == FrameType.DATA_REPLY) {
+          lend(context, in);
+        } else if (fill(in, payload)) {
+          emit(context, ByteBuffer.wrap(payload));
         }
       }
       case BROKEN -> throw new IllegalStateException("reading on a broken connection");
+    }
+  }
+
+  private void lend(ChannelHandlerContext context, ByteBuf in) {
+    ByteBuf all = pieces;
+    if (all == null && in.readableBytes() >= payloadBytes) {
+      ByteBuffer arrived = in.nioBuffer(in.readerIndex(), payloadBytes).slice();
+      in.skipBytes(payloadBytes);
+      emit(context, arrived);
+      return;
+    }
+    if (all == null) {
+      all = context.alloc().heapBuffer(payloadBytes, payloadBytes);
+    }
+    pieces = all.writeBytes(in, Math.min(payloadBytes - all.readableBytes(), in.readableBytes()));
+    if (all.readableBytes() == payloadBytes) {
+      pieces = null;
+      try {
+        emit(context, all.nioBuffer().slice());
+      } finally {
+        all.release();
+      }
     }
   }
 
@@ -98,8 +129,8 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
     }
     if (part == Part.PAYLOAD) {
       verifyHead();
-      if (payload.length == 0) {
-        emit(context);
+      if (payloadBytes == 0) {
+        emit(context, Frame.NO_PAYLOAD);
       }
     }
   }
@@ -127,11 +158,13 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
           known + (authenticated ? " frame after the handshake" : " frame before the handshake"));
     }
     type = known;
-    header = allocate("header", fields.getInt(8), known.maxHeaderBytes());
-    payload = allocate("payload", fields.getInt(12), known.maxPayloadBytes());
+    int headerBytes = allowed("header", fields.getInt(8), known.maxHeaderBytes());
+    payloadBytes = allowed("payload", fields.getInt(12), known.maxPayloadBytes());
+    header = headerBytes == 0 ? NOTHING : new byte[headerBytes];
+    payload = payloadBytes == 0 || type == FrameType.DATA_REPLY ? NOTHING : new byte[payloadBytes];
   }
 
-  private byte[] allocate(String what, int length, int limit) throws FrameViolation {
+  private int allowed(String what, int length, int limit) throws FrameViolation {
     if (length < 0 || length > limit) {
       throw new FrameViolation(
           type
@@ -143,7 +176,7 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
               + limit
               + " are allowed");
     }
-    return length == 0 ? NOTHING : new byte[length];
+    return length;
   }
 
   private void verifyHead() throws FrameViolation {
@@ -159,13 +192,8 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private void emit(ChannelHandlerContext context) {
-    Frame frame =
-        new Frame(
-            type,
-            ByteBuffer.wrap(preamble).getLong(16),
-            header,
-            payload.length == 0 ? Frame.NO_PAYLOAD : ByteBuffer.wrap(payload));
+  private void emit(ChannelHandlerContext context, ByteBuffer bytes) {
+    Frame frame = new Frame(type, ByteBuffer.wrap(preamble).getLong(16), header, bytes);
     part = Part.PREAMBLE;
     filled = 0;
     header = NOTHING;
@@ -180,6 +208,10 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
           "connection with {} ended in the middle of a frame", context.channel().remoteAddress());
     }
     part = Part.BROKEN;
+    if (pieces != null) {
+      pieces.release();
+      pieces = null;
+    }
     context.fireChannelInactive();
   }
 

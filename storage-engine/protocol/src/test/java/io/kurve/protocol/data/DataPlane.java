@@ -149,7 +149,7 @@ final class DataPlane implements AutoCloseable {
   static DataReply call(DataClient client, HostAndPort address, DataRequest request)
       throws InterruptedException, ExecutionException, TimeoutException {
     CompletableFuture<DataReply> answer = new CompletableFuture<>();
-    client.send(address, request, answer::complete);
+    client.send(address, request, reply -> answer.complete(reply.kept()));
     return answer.get(10, TimeUnit.SECONDS);
   }
 

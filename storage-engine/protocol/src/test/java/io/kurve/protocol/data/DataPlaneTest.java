@@ -119,7 +119,7 @@ class DataPlaneTest {
           new DataRequest.Read(blocks(i), blocks(i % 3 == 0 ? 128 : 1 + i % 17));
       CompletableFuture<DataReply> answer = new CompletableFuture<>();
       answers.put(read, answer);
-      client.send(server.address(), request(read), answer::complete);
+      client.send(server.address(), request(read), reply -> answer.complete(reply.kept()));
     }
     for (var answer : answers.entrySet()) {
       assertThat(((DataReply.Data) answer.getValue().get(10, TimeUnit.SECONDS)).data())
@@ -338,7 +338,10 @@ class DataPlaneTest {
         plane.server(narrow, (request, responder) -> held.add(responder), Optional.empty());
     DataClient client = plane.client(plane.client());
     CompletableFuture<DataReply> first = new CompletableFuture<>();
-    client.send(server.address(), request(new DataRequest.Read(0, blocks(2))), first::complete);
+    client.send(
+        server.address(),
+        request(new DataRequest.Read(0, blocks(2))),
+        reply -> first.complete(reply.kept()));
     DataResponder responder = held.take();
     assertThat(code(call(client, server.address(), request(new DataRequest.Read(0, blocks(2))))))
         .isEqualTo(ErrorCode.OVERLOAD);

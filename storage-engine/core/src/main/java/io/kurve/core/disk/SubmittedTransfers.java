@@ -3,11 +3,8 @@ package io.kurve.core.disk;
 import io.kurve.core.disk.NativeFile.NativeException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -15,10 +12,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One write at a time, handed to the kernel and waited for, instead of one system call that does
- * both. A file system holds its lock of the file for as long as a direct write's call lasts, the
- * device's flush included, and every write through the cache waits for it. A write that was only
- * submitted (Linux' io_submit) gives the lock up when it is under way.
+ * One write or read at a time, handed to the kernel and waited for, instead of one system call that
+ * does both. A file system holds its lock of the file for as long as a direct write's call lasts,
+ * the device's flush included, and every write through the cache waits for it. A write that was
+ * only submitted (Linux' io_submit) gives the lock up when it is under way.
  *
  * <pre>
  *   pwrite:     lock ├─── write ─────── flush ───┤ unlock
@@ -29,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Nobody else sees a difference: the call returns when the write is durable, or fails as it did.
  * Where the kernel has no room for it or a container forbids it, there is none.
  */
-final class SubmittedWrites implements AutoCloseable {
+final class SubmittedTransfers implements AutoCloseable {
 
   /** The numbers of the four system calls, in the order below. */
   record Calls(int setup, int destroy, int getEvents, int submit) {}
@@ -44,25 +41,13 @@ final class SubmittedWrites implements AutoCloseable {
   private static final int REQUEST_MEMORY = 24;
   private static final int REQUEST_LENGTH = 32;
   private static final int REQUEST_OFFSET = 40;
+  private static final short READ = 0;
   private static final short WRITE = 1;
   private static final int EVENT_BYTES = 32;
   private static final int EVENT_RESULT = 16;
   private static final int EAGAIN = 11;
 
   private static final @Nullable Calls CALLS = calls(System.getProperty("os.arch"));
-  private static final MethodHandle SYSTEM_CALL =
-      NativeFile.function(
-          "syscall",
-          FunctionDescriptor.of(
-              ValueLayout.JAVA_LONG,
-              ValueLayout.JAVA_LONG,
-              ValueLayout.JAVA_LONG,
-              ValueLayout.JAVA_LONG,
-              ValueLayout.JAVA_LONG,
-              ValueLayout.JAVA_LONG,
-              ValueLayout.JAVA_LONG),
-          Linker.Option.firstVariadicArg(1));
-
   private final Path path;
   private final Calls calls;
   private final MemorySegment state;
@@ -77,7 +62,8 @@ final class SubmittedWrites implements AutoCloseable {
   private volatile boolean closed;
   private boolean freed;
 
-  private SubmittedWrites(Path path, Calls calls, Arena arena, MemorySegment state, long context) {
+  private SubmittedTransfers(
+      Path path, Calls calls, Arena arena, MemorySegment state, long context) {
     this.path = path;
     this.calls = calls;
     this.state = state;
@@ -99,25 +85,17 @@ final class SubmittedWrites implements AutoCloseable {
    * @param path for what errors say
    * @return null where the kernel gives none
    */
-  static @Nullable SubmittedWrites open(Path path) {
+  static @Nullable SubmittedTransfers open(Path path) {
     if (CALLS == null) {
       return null;
     }
     Arena arena = Arena.ofAuto();
     MemorySegment state = arena.allocate(NativeFile.STATE);
     MemorySegment context = arena.allocate(ValueLayout.JAVA_LONG);
-    if (call(state, CALLS.setup, 1, context.address(), 0, 0) != 0) {
+    if (NativeFile.systemCall(state, CALLS.setup, 1, context.address(), 0, 0) != 0) {
       return null;
     }
-    return new SubmittedWrites(path, CALLS, arena, state, context.get(ValueLayout.JAVA_LONG, 0));
-  }
-
-  private static long call(MemorySegment state, int number, long a, long b, long c, long d) {
-    try {
-      return (long) SYSTEM_CALL.invokeExact(state, (long) number, a, b, c, d, 0L);
-    } catch (Throwable e) {
-      throw new IllegalStateException("a system call threw " + e, e);
-    }
+    return new SubmittedTransfers(path, CALLS, arena, state, context.get(ValueLayout.JAVA_LONG, 0));
   }
 
   /**
@@ -127,11 +105,25 @@ final class SubmittedWrites implements AutoCloseable {
    * @return false when nothing was begun: another write is under way, or the kernel has no room
    */
   boolean write(NativeFile file, long offset, ByteBuffer source) throws IOException {
+    return transfer(WRITE, file, offset, source);
+  }
+
+  /**
+   * As {@link #write}, the other way.
+   *
+   * @return false also when less came than there is room for; then the position is as it was
+   */
+  boolean read(NativeFile file, long offset, ByteBuffer target) throws IOException {
+    return transfer(READ, file, offset, target);
+  }
+
+  private boolean transfer(short operation, NativeFile file, long offset, ByteBuffer buffer)
+      throws IOException {
     if (!busy.tryLock()) {
       return false;
     }
     try {
-      return !freed && submit(file, offset, MemorySegment.ofBuffer(source), source);
+      return !freed && submit(operation, file, offset, buffer);
     } finally {
       busy.unlock();
       if (closed) {
@@ -140,48 +132,53 @@ final class SubmittedWrites implements AutoCloseable {
     }
   }
 
-  private boolean submit(NativeFile file, long offset, MemorySegment memory, ByteBuffer source)
+  private boolean submit(short operation, NativeFile file, long offset, ByteBuffer buffer)
       throws IOException {
+    MemorySegment memory = MemorySegment.ofBuffer(buffer);
     request.fill((byte) 0);
-    request.set(ValueLayout.JAVA_SHORT, REQUEST_OPERATION, WRITE);
+    request.set(ValueLayout.JAVA_SHORT, REQUEST_OPERATION, operation);
     request.set(ValueLayout.JAVA_INT, REQUEST_DESCRIPTOR, file.descriptor());
     request.set(ValueLayout.JAVA_LONG, REQUEST_MEMORY, memory.address());
     request.set(ValueLayout.JAVA_LONG, REQUEST_LENGTH, memory.byteSize());
     request.set(ValueLayout.JAVA_LONG, REQUEST_OFFSET, offset);
     try {
-      if (call(state, calls.submit, context, 1, requests.address(), 0) != 1) {
+      if (NativeFile.systemCall(state, calls.submit, context, 1, requests.address(), 0) != 1) {
         if (NativeFile.errno(state) == EAGAIN) {
           return false;
         }
-        throw failed(offset, NativeFile.errno(state));
+        throw failed(operation, offset, NativeFile.errno(state));
       }
-      long result = awaitResult(offset);
+      long result = awaitResult(operation, offset);
       if (result < 0) {
-        throw failed(offset, (int) -result);
+        throw failed(operation, offset, (int) -result);
+      }
+      if (operation == READ && result != memory.byteSize()) {
+        return false;
       }
       NativeFile.requireWhole(result, memory.byteSize(), path, offset);
     } finally {
-      // The kernel has read the bytes by their address only.
-      Reference.reachabilityFence(source);
+      // The kernel knows the bytes by their address only.
+      Reference.reachabilityFence(buffer);
     }
-    source.position(source.limit());
+    buffer.position(buffer.limit());
     return true;
   }
 
   /** The call may be interrupted, the write can't: it is waited for until it has ended. */
-  private long awaitResult(long offset) throws IOException {
+  private long awaitResult(short operation, long offset) throws IOException {
     long ended;
     do {
-      ended = call(state, calls.getEvents, context, 1, 1, event.address());
+      ended = NativeFile.systemCall(state, calls.getEvents, context, 1, 1, event.address());
     } while (ended == 0 || (ended < 0 && NativeFile.errno(state) == NativeFile.EINTR));
     if (ended < 0) {
-      throw failed(offset, NativeFile.errno(state));
+      throw failed(operation, offset, NativeFile.errno(state));
     }
     return event.get(ValueLayout.JAVA_LONG, EVENT_RESULT);
   }
 
-  private NativeException failed(long offset, int errno) {
-    return new NativeException("can't write " + path + " at " + offset, errno);
+  private NativeException failed(short operation, long offset, int errno) {
+    return new NativeException(
+        (operation == READ ? "can't read " : "can't write ") + path + " at " + offset, errno);
   }
 
   /** A write that is under way ends first, and is not waited for: a disk may hang. */
@@ -196,7 +193,7 @@ final class SubmittedWrites implements AutoCloseable {
       try {
         if (!freed) {
           freed = true;
-          long unused = call(state, calls.destroy, context, 0, 0, 0);
+          long unused = NativeFile.systemCall(state, calls.destroy, context, 0, 0, 0);
         }
       } finally {
         busy.unlock();
