@@ -346,6 +346,7 @@ final class Installer {
           int end = first + 1;
           if (fetched.lost().get(first)) {
             store.lose(slot, numbers[first], fetched.checksums()[first]);
+            sound.clear(numbers[first]);
           } else if (!fetched.written().get(first)) {
             store.erase(slot, numbers[first], 1);
           } else {

@@ -56,6 +56,12 @@ final class BlockRepair {
   /** Longer than a restart takes. */
   private static final Duration GONE = Duration.ofSeconds(30);
 
+  /** While a block waits its peers are asked each ten seconds. */
+  private static final Duration FORGOTTEN = Duration.ofSeconds(25);
+
+  /** One that is gone and hangs would else cost each block its deadline. */
+  private static final Duration NOT_ASKED = Duration.ofSeconds(5);
+
   enum Outcome {
     REPAIRED,
     /** Every replica is damaged there. */
@@ -78,14 +84,24 @@ final class BlockRepair {
   private final String disk;
   private final LongSupplier nanoTime;
 
-  /** Since when each has left all questions for the outstanding blocks unanswered. */
-  private final Map<ReplicaId, Long> silentSinceNanos = new HashMap<>();
+  private final Map<ReplicaId, Silence> silences = new HashMap<>();
 
   /** Found bad and not good again since; so few that nobody minds the memory. */
   private final Set<Place> outstanding = ConcurrentHashMap.newKeySet();
 
   /** Those of them that wait for a peer, the longest waiting first. */
   private final SequencedSet<Place> waiting = new LinkedHashSet<>();
+
+  /** The first and the last of a row of questions that a peer has not answered. */
+  private record Silence(long firstNanos, long lastNanos) {
+    boolean isLong() {
+      return lastNanos - firstNanos >= GONE.toNanos();
+    }
+
+    Silence continued(Silence next) {
+      return next.firstNanos - lastNanos > FORGOTTEN.toNanos() ? next : new Silence(firstNanos, next.lastNanos);
+    }
+  }
 
   private record Place(ChunkAddress address, int block) {}
 
@@ -114,9 +130,6 @@ final class BlockRepair {
     metrics.damagedBlock(disk);
     log.warn("{}: block {} of {} in {} is damaged", disk, block, address, machine.copyset());
     Place place = new Place(address, block);
-    if (outstanding.isEmpty()) {
-      silentSinceNanos.clear();
-    }
     outstanding.add(place);
     Outcome outcome = attempt(place, ROUNDS, true);
     if (outcome.waits()) {
@@ -231,8 +244,13 @@ final class BlockRepair {
   }
 
   private boolean isGone(ReplicaId peer) {
-    long now = nanoTime.getAsLong();
-    return now - silentSinceNanos.getOrDefault(peer, now) >= GONE.toNanos();
+    Silence silence = silences.get(peer);
+    return silence != null && silence.isLong();
+  }
+
+  private boolean isWorthAsking(ReplicaId peer) {
+    Silence silence = silences.get(peer);
+    return silence == null || !silence.isLong() || nanoTime.getAsLong() - silence.lastNanos() >= NOT_ASKED.toNanos();
   }
 
   private static boolean isWhole(@Nullable RepairBlocks answer) {
@@ -278,7 +296,7 @@ final class BlockRepair {
   private Map<ReplicaId, RepairBlocks> ask(List<ReplicaId> asked, ReadForRepair request)
       throws InterruptedException {
     Map<ReplicaId, RepairBlocks> answers = new LinkedHashMap<>();
-    for (ReplicaId peer : asked) {
+    for (ReplicaId peer : asked.stream().filter(this::isWorthAsking).toList()) {
       try {
         answers.put(
             peer,
@@ -287,9 +305,10 @@ final class BlockRepair {
                 .readForRepair(machine.copyset(), request)
                 .toCompletableFuture()
                 .get(PEER_DEADLINE.toMillis(), TimeUnit.MILLISECONDS));
-        silentSinceNanos.remove(peer);
+        silences.remove(peer);
       } catch (ExecutionException | TimeoutException e) {
-        silentSinceNanos.putIfAbsent(peer, nanoTime.getAsLong());
+        long now = nanoTime.getAsLong();
+        silences.merge(peer, new Silence(now, now), Silence::continued);
         log.info("{} can't help with {}: {}", peer, request, e.toString());
       }
     }

@@ -154,6 +154,7 @@ public final class Copysets {
     ReplicatedLog<CommandReply> replicated = logs.open(copyset, founders, observed);
     observed.hadAtStart(replicated.status().indexes().durable().index());
     LeaderProof proof = proof(machine, replicated);
+    LeaderReads reads = new LeaderReads(machine, proof, shared, repair(machine, replicated), pools.repairs());
     CopysetReplica replica =
         new CopysetReplica(
             machine,
@@ -164,9 +165,10 @@ public final class Copysets {
                 machine,
                 replicated,
                 proof,
+                reads,
                 shared,
                 slow -> others(replicated).forEach(other -> tell(other, copyset, slow))),
-            new LeaderReads(machine, proof, shared, repair(machine, replicated), pools.repairs()));
+            reads);
     running.put(copyset, replica);
     return replica;
   }

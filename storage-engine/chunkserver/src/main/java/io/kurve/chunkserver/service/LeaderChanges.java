@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.service;
 
+import io.kurve.core.data.ChunkAddress;
 import io.kurve.chunkserver.copyset.Command.BlockChange;
 import io.kurve.chunkserver.copyset.Command.Write;
 import io.kurve.chunkserver.copyset.CommandCodec;
@@ -42,6 +43,7 @@ final class LeaderChanges {
   private final CopysetStateMachine machine;
   private final ReplicatedLog<CommandReply> log;
   private final LeaderProof proof;
+  private final LeaderReads reads;
   private final Doorkeeping shared;
   private final Consumer<SlowWrite> followers;
 
@@ -57,11 +59,13 @@ final class LeaderChanges {
       CopysetStateMachine machine,
       ReplicatedLog<CommandReply> log,
       LeaderProof proof,
+      LeaderReads reads,
       Doorkeeping shared,
       Consumer<SlowWrite> followers) {
     this.machine = machine;
     this.log = log;
     this.proof = proof;
+    this.reads = reads;
     this.shared = shared;
     this.followers = followers;
   }
@@ -199,11 +203,32 @@ final class LeaderChanges {
       leave(change, term, Replies.failed(ErrorCode.UNAVAILABLE, String.valueOf(e.getMessage())));
       return;
     }
-    if (present.isPresent() && change.expects(present.getAsInt())) {
+    if (present.isEmpty()) {
+      mendFirst(change, term);
+    } else if (change.expects(present.getAsInt())) {
       propose(change, term);
     } else {
-      // Also when the entry is damaged: the client reads anew, and that has the block repaired.
-      proof.ask(permission -> leave(change, term, mismatch(term, present.orElse(0), permission)));
+      proof.ask(permission -> leave(change, term, mismatch(term, present.getAsInt(), permission)));
+    }
+  }
+
+  /** The client has read it elsewhere, and only sends this again: no read would bring a repair. */
+  private void mendFirst(PendingChange change, Term term) {
+    ChunkAddress address = change.change().address();
+    int block = change.change().firstBlock();
+    try {
+      reads.mend(
+          address,
+          block,
+          outcome ->
+              leave(
+                  change,
+                  term,
+                  outcome == BlockRepair.Outcome.LOST
+                      ? Replies.lost(address, block)
+                      : Replies.failed(ErrorCode.UNAVAILABLE, "the block's checksum was damaged")));
+    } catch (RejectedExecutionException e) {
+      leave(change, term, Replies.failed(ErrorCode.OVERLOAD, "too many damaged blocks wait for repair"));
     }
   }
 

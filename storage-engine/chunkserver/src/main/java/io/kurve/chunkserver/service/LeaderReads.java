@@ -162,7 +162,7 @@ final class LeaderReads {
   }
 
   /**
-   * For another replica that is to get the block, and can't while it is damaged here.
+   * For who can't go on while the block is damaged here: an install, or a comparison.
    *
    * @throws RejectedExecutionException when too many wait for it
    */
@@ -228,13 +228,7 @@ final class LeaderReads {
           case LOST -> {
             finish(
                 read,
-                Replies.failed(
-                    ErrorCode.DATA_LOST,
-                    "block "
-                        + (read.firstBlock() + i)
-                        + " of "
-                        + read.address()
-                        + " is damaged on all replicas"));
+                Replies.lost(read.address(), read.firstBlock() + i));
             return;
           }
           case UNFOUND, NOT_NOW -> {

@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.service;
 
+import io.kurve.core.data.ChunkAddress;
 import io.kurve.chunkserver.copyset.CommandReply;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.failure.ErrorCode;
@@ -51,6 +52,10 @@ final class Replies {
 
   static DataReply failed(ErrorCode code, String why) {
     return new DataReply.Failed(code, Optional.empty(), why);
+  }
+
+  static DataReply lost(ChunkAddress address, int block) {
+    return failed(ErrorCode.DATA_LOST, "block " + block + " of " + address + " is damaged on all replicas");
   }
 
   static DataReply notLeader(Optional<ReplicaId> leader, String why) {

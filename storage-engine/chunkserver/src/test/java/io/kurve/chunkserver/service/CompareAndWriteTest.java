@@ -223,16 +223,27 @@ class CompareAndWriteTest {
     }
   }
 
-  /** It read at another leader. Sent again and again, the write would never bring a repair. */
+  /** It read at another leader, and is only sent again. */
   @Test
-  void whoComparesWithADamagedEntryIsSentToReadAgain() {
+  void whoComparesWithADamagedEntryHasItRepairedOrHearsThatItIsLost() {
     var _ = world.write(1, 101, 0, 5);
     settle();
+    List<ServiceWorld> all = List.of(world, new ServiceWorld(), new ServiceWorld());
+    world.peers.put(ServiceWorld.SECOND, new SynchronousReplica(all.get(1)));
+    world.peers.put(ServiceWorld.THIRD, new SynchronousReplica(all.get(2)));
+    all.subList(1, 3).forEach(peer -> peer.log.replicate(world.log));
     world.store.damageEntry(world.store.slotOf(101), 0);
 
-    Answer compare = world.compareAndWrite(2, 0, 6, ServiceWorld.crc(5));
+    Answer first = world.compareAndWrite(2, 0, 6, ServiceWorld.crc(5));
+    settle();
+    Answer again = world.compareAndWrite(2, 0, 6, ServiceWorld.crc(5));
+    settle();
+    all.forEach(each -> each.store.damageEntry(each.store.slotOf(101), 0));
+    Answer hopeless = world.compareAndWrite(3, 0, 7, ServiceWorld.crc(6));
     settle();
 
-    assertThat(compare.get()).isEqualTo(new DataReply.Mismatch(0));
+    assertThat(first.code()).isEqualTo("UNAVAILABLE");
+    assertThat(again.get()).isEqualTo(new DataReply.Done());
+    assertThat(hopeless.code()).isEqualTo("DATA_LOST");
   }
 }

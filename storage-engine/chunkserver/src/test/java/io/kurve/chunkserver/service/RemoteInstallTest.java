@@ -203,15 +203,16 @@ class RemoteInstallTest {
     ServiceWorld behind = new ServiceWorld();
     leader.peers.put(ServiceWorld.SECOND, new SynchronousReplica(behind));
 
-    assertThatThrownBy(() -> install(behind, leader)).hasMessageContaining("is damaged here");
-    leader.loop.advance(Duration.ofSeconds(29));
-    assertThatThrownBy(() -> install(behind, leader)).hasMessageContaining("is damaged here");
-    leader.loop.advance(Duration.ofSeconds(1));
+    tryInVain(behind, leader, 1);
+    leader.loop.advance(Duration.ofMinutes(1));
+    tryInVain(behind, leader, 30);
     install(behind, leader);
 
     assertThat(damagedOfEight(behind)).hasToString("{1, 2, 3}");
     assertThat(leader.read(101, 1).code()).as("not lost yet").isEqualTo("UNAVAILABLE");
     leader.peers.put(ServiceWorld.THIRD, new SynchronousReplica(third));
+    assertThat(leader.read(101, 1).code()).as("not asked for each block").isEqualTo("UNAVAILABLE");
+    leader.loop.advance(Duration.ofSeconds(5));
     assertThat(leader.read(101, 1).get())
         .isInstanceOfSatisfying(
             DataReply.Data.class, read -> assertThat(read.data()).isEqualTo(Samples.filled(1, 2)));
@@ -224,14 +225,40 @@ class RemoteInstallTest {
     third.log.replicate(leader.log);
     leader.store.damage(leader.store.slotOf(101), 1);
     ServiceWorld second = new ServiceWorld();
-    assertThatThrownBy(() -> install(second, leader)).hasMessageContaining("is damaged here");
-    leader.loop.advance(Duration.ofSeconds(30));
+    tryInVain(second, leader, 30);
     install(second, leader);
 
     install(third, second);
 
     assertThat(damagedOfEight(second)).hasToString("{1}");
     assertThat(damagedOfEight(third)).hasToString("{}");
+  }
+
+  @Test
+  void aBlockThatWasGivenDamagedIsFetchedByTheNextInstall() throws Exception {
+    ServiceWorld leader = leaderOfEightBlocks();
+    ServiceWorld second = new ServiceWorld();
+    install(second, leader);
+    var _ = leader.write(9, 101, 1, 9);
+    leader.log.applyAll();
+    leader.log.checkpoint().toCompletableFuture().get();
+    leader.store.damage(leader.store.slotOf(101), 1);
+    tryInVain(second, leader, 30);
+    install(second, leader);
+    var _ = leader.write(10, 101, 1, 9);
+    leader.log.applyAll();
+    leader.log.checkpoint().toCompletableFuture().get();
+
+    install(second, leader);
+
+    assertThat(damagedOfEight(second)).hasToString("{}");
+  }
+
+  private static void tryInVain(ServiceWorld target, ServiceWorld source, int seconds) {
+    for (int second = 0; second < seconds; second++) {
+      assertThatThrownBy(() -> install(target, source)).hasMessageContaining("is damaged here");
+      source.loop.advance(Duration.ofSeconds(1));
+    }
   }
 
   private static ServiceWorld leaderOfEightBlocks() throws Exception {

@@ -16,7 +16,7 @@ public sealed interface DataReply {
    */
   record Data(ByteBuffer data, int[] checksums) implements DataReply {}
 
-  /** A compare-and-write found this checksum instead, 0 for a damaged one; nothing was written. */
+  /** A compare-and-write found this checksum instead; nothing was written. */
   record Mismatch(int present) implements DataReply {}
 
   /**

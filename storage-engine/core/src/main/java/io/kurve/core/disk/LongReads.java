@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Long reads of what the kernel's cache mostly lacks go past it, from the disk into the reader's
+ * Long reads of what the kernel's cache has nothing of go past it, from the disk into the reader's
  * memory (ADR 055). Safe for use by several threads.
  */
 final class LongReads implements AutoCloseable {
@@ -104,7 +104,7 @@ final class LongReads implements AutoCloseable {
     }
   }
 
-  /** Where some of it is not on the disk yet the kernel would write that first. */
+  /** Not one page: else a long read and a short one could tell different things of a block. */
   private boolean isCold(long offset, int bytes) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment range = arena.allocateFrom(ValueLayout.JAVA_LONG, offset, bytes);
@@ -113,9 +113,7 @@ final class LongReads implements AutoCloseable {
       return NativeFile.systemCall(
                   state, CACHE_STATE, direct.descriptor(), range.address(), pages.address(), 0)
               == 0
-          && pages.getAtIndex(ValueLayout.JAVA_LONG, 0) * Disk.ALIGNMENT < bytes / 2
-          && pages.getAtIndex(ValueLayout.JAVA_LONG, 1) == 0
-          && pages.getAtIndex(ValueLayout.JAVA_LONG, 2) == 0;
+          && pages.getAtIndex(ValueLayout.JAVA_LONG, 0) == 0;
     }
   }
 
