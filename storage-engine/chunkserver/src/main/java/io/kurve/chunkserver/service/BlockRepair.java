@@ -99,7 +99,9 @@ final class BlockRepair {
     }
 
     Silence continued(Silence next) {
-      return next.firstNanos - lastNanos > FORGOTTEN.toNanos() ? next : new Silence(firstNanos, next.lastNanos);
+      return next.firstNanos - lastNanos > FORGOTTEN.toNanos()
+          ? next
+          : new Silence(firstNanos, next.lastNanos);
     }
   }
 
@@ -250,7 +252,9 @@ final class BlockRepair {
 
   private boolean isWorthAsking(ReplicaId peer) {
     Silence silence = silences.get(peer);
-    return silence == null || !silence.isLong() || nanoTime.getAsLong() - silence.lastNanos() >= NOT_ASKED.toNanos();
+    return silence == null
+        || !silence.isLong()
+        || nanoTime.getAsLong() - silence.lastNanos() >= NOT_ASKED.toNanos();
   }
 
   private static boolean isWhole(@Nullable RepairBlocks answer) {

@@ -154,7 +154,8 @@ public final class Copysets {
     ReplicatedLog<CommandReply> replicated = logs.open(copyset, founders, observed);
     observed.hadAtStart(replicated.status().indexes().durable().index());
     LeaderProof proof = proof(machine, replicated);
-    LeaderReads reads = new LeaderReads(machine, proof, shared, repair(machine, replicated), pools.repairs());
+    LeaderReads reads =
+        new LeaderReads(machine, proof, shared, repair(machine, replicated), pools.repairs());
     CopysetReplica replica =
         new CopysetReplica(
             machine,

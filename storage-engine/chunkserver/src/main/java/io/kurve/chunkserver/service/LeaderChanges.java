@@ -1,12 +1,12 @@
 package io.kurve.chunkserver.service;
 
-import io.kurve.core.data.ChunkAddress;
 import io.kurve.chunkserver.copyset.Command.BlockChange;
 import io.kurve.chunkserver.copyset.Command.Write;
 import io.kurve.chunkserver.copyset.CommandCodec;
 import io.kurve.chunkserver.copyset.CommandReply;
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
 import io.kurve.chunkserver.service.ServiceMetrics.Stage;
+import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.ReplicaMessages.SlowWrite;
 import io.kurve.core.failure.ErrorCode;
@@ -228,7 +228,10 @@ final class LeaderChanges {
                       ? Replies.lost(address, block)
                       : Replies.failed(ErrorCode.UNAVAILABLE, "the block's checksum was damaged")));
     } catch (RejectedExecutionException e) {
-      leave(change, term, Replies.failed(ErrorCode.OVERLOAD, "too many damaged blocks wait for repair"));
+      leave(
+          change,
+          term,
+          Replies.failed(ErrorCode.OVERLOAD, "too many damaged blocks wait for repair"));
     }
   }
 

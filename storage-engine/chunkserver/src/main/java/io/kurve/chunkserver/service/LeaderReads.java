@@ -226,9 +226,7 @@ final class LeaderReads {
         switch (repair.repair(read.address(), read.firstBlock() + i)) {
           case REPAIRED -> {}
           case LOST -> {
-            finish(
-                read,
-                Replies.lost(read.address(), read.firstBlock() + i));
+            finish(read, Replies.lost(read.address(), read.firstBlock() + i));
             return;
           }
           case UNFOUND, NOT_NOW -> {

@@ -1,7 +1,7 @@
 package io.kurve.chunkserver.service;
 
-import io.kurve.core.data.ChunkAddress;
 import io.kurve.chunkserver.copyset.CommandReply;
+import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.ReplicaId;
@@ -55,7 +55,8 @@ final class Replies {
   }
 
   static DataReply lost(ChunkAddress address, int block) {
-    return failed(ErrorCode.DATA_LOST, "block " + block + " of " + address + " is damaged on all replicas");
+    return failed(
+        ErrorCode.DATA_LOST, "block " + block + " of " + address + " is damaged on all replicas");
   }
 
   static DataReply notLeader(Optional<ReplicaId> leader, String why) {
