@@ -86,6 +86,10 @@ final class Nemesis {
   void begin() throws IOException {
     List<Kind> losses = kinds.stream().filter(LOSSES::contains).toList();
     if (!losses.isEmpty()) {
+      // Else a power cut could take from a second disk what has rotted on the third.
+      for (Server server : cluster.chunkservers()) {
+        cluster.disk(server).sync();
+      }
       // Before, not meanwhile: what a third disk has just missed would be on no disk at all.
       if (kinds.contains(Kind.ROT)) {
         rotNow(cluster.chunkservers().getFirst());

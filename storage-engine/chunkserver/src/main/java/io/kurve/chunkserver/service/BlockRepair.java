@@ -56,9 +56,6 @@ final class BlockRepair {
   /** Longer than a restart takes. */
   private static final Duration GONE = Duration.ofSeconds(30);
 
-  /** While a block waits its peers are asked each ten seconds. */
-  private static final Duration FORGOTTEN = Duration.ofSeconds(25);
-
   /** One that is gone and hangs would else cost each block its deadline. */
   private static final Duration NOT_ASKED = Duration.ofSeconds(5);
 
@@ -99,9 +96,7 @@ final class BlockRepair {
     }
 
     Silence continued(Silence next) {
-      return next.firstNanos - lastNanos > FORGOTTEN.toNanos()
-          ? next
-          : new Silence(firstNanos, next.lastNanos);
+      return new Silence(firstNanos, next.lastNanos);
     }
   }
 
@@ -132,6 +127,10 @@ final class BlockRepair {
     metrics.damagedBlock(disk);
     log.warn("{}: block {} of {} in {} is damaged", disk, block, address, machine.copyset());
     Place place = new Place(address, block);
+    if (waiting.stream().noneMatch(outstanding::contains)) {
+      // Nobody was asked meanwhile.
+      silences.clear();
+    }
     outstanding.add(place);
     Outcome outcome = attempt(place, ROUNDS, true);
     if (outcome.waits()) {

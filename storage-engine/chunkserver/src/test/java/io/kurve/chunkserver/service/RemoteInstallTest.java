@@ -203,8 +203,6 @@ class RemoteInstallTest {
     ServiceWorld behind = new ServiceWorld();
     leader.peers.put(ServiceWorld.SECOND, new SynchronousReplica(behind));
 
-    tryInVain(behind, leader, 1);
-    leader.loop.advance(Duration.ofMinutes(1));
     tryInVain(behind, leader, 30);
     install(behind, leader);
 
@@ -232,6 +230,21 @@ class RemoteInstallTest {
 
     assertThat(damagedOfEight(second)).hasToString("{1}");
     assertThat(damagedOfEight(third)).hasToString("{}");
+  }
+
+  @Test
+  void aPeerThatWasSilentAboutABlockThatIsGoodAgainHasItsFullTime() throws Exception {
+    ServiceWorld leader = leaderOfEightBlocks();
+    ServiceWorld second = new ServiceWorld();
+    leader.store.damage(leader.store.slotOf(101), 1);
+    tryInVain(second, leader, 29);
+    var _ = leader.write(9, 101, 1, 9);
+    leader.log.applyAll();
+    assertThat(leader.replica.damagedBlocks()).isZero();
+
+    leader.store.damage(leader.store.slotOf(101), 2);
+
+    tryInVain(second, leader, 30);
   }
 
   @Test
