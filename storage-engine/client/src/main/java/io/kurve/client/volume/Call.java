@@ -5,6 +5,7 @@ import io.kurve.core.checksum.BlockChecksum;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.RequestId;
 import io.kurve.core.unit.Geometry;
 import java.time.Duration;
@@ -93,21 +94,53 @@ final class Call {
     int thisTry = ++tries;
     awaitingReply = true;
     sentNanos = calls.ports().loop().nanoTime();
+    send(
+        target.get(),
+        subject.operation(),
+        timeout,
+        lent -> {
+          DataReply reply = calls.turn().beginsAtOnce() ? lent : lent.kept();
+          calls.turn().enter(() -> replied(thisTry, reply));
+        });
+  }
+
+  private void send(
+      Route.Target to, DataRequest.Operation what, Duration remaining, Consumer<DataReply> reply) {
     DataRequest request =
-        new DataRequest(
-            calls.context(this, target.get(), timeout),
-            subject.place().address(),
-            subject.operation());
-    calls
-        .ports()
-        .transport()
-        .send(
-            target.get().member(),
-            request,
-            lent -> {
-              DataReply reply = calls.turn().beginsAtOnce() ? lent : lent.kept();
-              calls.turn().enter(() -> replied(thisTry, reply));
-            });
+        new DataRequest(calls.context(this, to, remaining), subject.place().address(), what);
+    calls.ports().transport().send(to.member(), request, reply);
+  }
+
+  boolean isAwaitingReply() {
+    return awaitingReply;
+  }
+
+  /**
+   * Asks all but the one that is waited for to read a block, which only a leader does. What they
+   * say about the leader is of no use: until they have elected they name the one that is gone.
+   */
+  void probeOthers() {
+    DataRequest.Read probe =
+        new DataRequest.Read(subject.operation().offset(), Geometry.BLOCK_BYTES);
+    for (Route.Target other : route().others(target.orElseThrow().member())) {
+      send(
+          other,
+          probe,
+          calls.times().tryTimeout(),
+          reply -> {
+            if (reply instanceof DataReply.Data) {
+              calls.turn().enter(() -> calls.foundLeader(route(), other.member().replica()));
+            }
+          });
+    }
+  }
+
+  /** Waits no longer for anybody else. */
+  void leaveFor(ReplicaId leader) {
+    if (awaitingReply && !target.orElseThrow().member().replica().equals(leader)) {
+      trouble(Retry.SILENCE);
+      attempt();
+    }
   }
 
   void checkSilence(long nowNanos) {
@@ -266,7 +299,7 @@ final class Call {
     calls.copysets().refresh(route().copyset());
   }
 
-  private Route route() {
+  Route route() {
     return subject.place().route();
   }
 

@@ -3,9 +3,11 @@ package io.kurve.client.volume;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
+import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.RequestId;
 import io.kurve.core.metadata.Volume;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -14,12 +16,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * All sub-requests of one volume that have no answer yet. One sweep now and then, instead of a
- * timer for each try, finds those whose server is silent, and says so when I/O stalls and goes on.
+ * timer for each try, finds those whose server is silent, looks for a successor of that server (ADR
+ * 056), and says so when I/O stalls and goes on.
  */
 final class DataCalls {
   private static final Logger LOG = LoggerFactory.getLogger(DataCalls.class);
   private static final Duration SWEEP = Duration.ofMillis(250);
   private static final long STALL_NANOS = Duration.ofSeconds(5).toNanos();
+
+  /** The usual election timeout: a leader that is gone has no successor sooner. */
+  private static final long PROBE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final VolumePorts ports;
   private final VolumeLimits.RetryTimes times;
@@ -107,6 +113,15 @@ final class DataCalls {
     }
   }
 
+  /** That replica has served a probe. */
+  void foundLeader(Route route, ReplicaId leader) {
+    if (route.follow(leader)) {
+      unanswered.stream()
+          .filter(call -> call.route() == route)
+          .forEach(call -> call.leaveFor(leader));
+    }
+  }
+
   private void sweepLater() {
     if (!sweeping) {
       sweeping = true;
@@ -117,6 +132,7 @@ final class DataCalls {
   private void sweep() {
     sweeping = false;
     long now = ports.loop().nanoTime();
+    Set<Route> probed = new HashSet<>();
     for (Call call : unanswered) {
       if (!call.isStalled() && now - call.startedNanos() >= STALL_NANOS) {
         call.markStalled();
@@ -126,11 +142,16 @@ final class DataCalls {
               "volume '{}': no answer from {} for {} s, request {}, last: {}. I/O waits and goes on"
                   + " when a majority of its chunkservers is back",
               session.volume().name(),
-              call.subject().place().route().copyset(),
+              call.route().copyset(),
               Duration.ofNanos(now - call.startedNanos()).toSeconds(),
               call.subject().id(),
               call.lastTrouble());
         }
+      }
+      if (call.isAwaitingReply()
+          && now - call.startedNanos() >= PROBE_NANOS
+          && probed.add(call.route())) {
+        call.probeOthers();
       }
       call.checkSilence(now);
     }

@@ -68,6 +68,14 @@ final class Route {
         : placement.map(p -> new Target(p.copyset(), p.members().get(believed)));
   }
 
+  /** All members but this one. */
+  List<Target> others(Member member) {
+    return placement.stream()
+        .flatMap(known -> known.members().stream().map(one -> new Target(known.copyset(), one)))
+        .filter(target -> !target.member().replica().equals(member.replica()))
+        .toList();
+  }
+
   /** Believes that the replica leads; false if it is no member that we know. */
   boolean follow(ReplicaId leader) {
     List<Member> members = members();

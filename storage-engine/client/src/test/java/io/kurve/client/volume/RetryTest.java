@@ -13,6 +13,7 @@ import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.CopysetId;
+import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.RequestId;
 import io.kurve.core.metadata.CopysetPlacement.Member;
 import io.kurve.core.metadata.HostAndPort;
@@ -23,9 +24,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
@@ -99,6 +102,54 @@ class RetryTest {
     test.write(0, block);
     assertThat(test.loop.nanoTime() - before).isLessThan(Duration.ofSeconds(3).toNanos());
     assertThat(test.retries("silence")).isEqualTo(1);
+  }
+
+  /** Until they have elected, the others name the one that hangs, and then nobody. */
+  @ParameterizedTest
+  @CsvSource({"1200, true", "2400, true", "2400, false", "3500, false", "7000, false"})
+  void theSuccessorOfAPausedLeaderIsFoundAsSoonAsItIsElected(long electedMillis, boolean named) {
+    int old = test.chunkservers.leader(FIRST);
+    Member paused = FakeChunkservers.member(old);
+    test.chunkservers.lead(FIRST, (old + 2) % 3);
+    long elected = test.loop.nanoTime() + Duration.ofMillis(electedMillis).toNanos();
+    Optional<ReplicaId> hint = named ? Optional.of(paused.replica()) : Optional.empty();
+    test.chunkservers.script =
+        (target, request) -> {
+          if (target.equals(paused)) {
+            return new Fate.Lose();
+          }
+          return test.loop.nanoTime() < elected
+              ? new Fate.Answer(FakeChunkservers.failed(ErrorCode.NOT_LEADER, hint))
+              : FakeChunkservers.GOOD.fateOf(target, request);
+        };
+    var first = test.volume.write(0, ByteBuffer.wrap(block));
+    test.loop.advance(Duration.ofMillis(1100));
+
+    test.write(block.length, block);
+    test.end(first);
+
+    assertThat(Duration.ofNanos(test.loop.nanoTime() - elected)).isLessThan(Duration.ofMillis(300));
+  }
+
+  @Test
+  void aLeaderThatIsOnlySlowIsLeftAloneAndTheOthersAreAskedLittle() {
+    Member slow = FakeChunkservers.member(test.chunkservers.leader(FIRST));
+    test.chunkservers.script =
+        (target, request) ->
+            target.equals(slow)
+                ? new Fate.Deliver(Duration.ofMillis(1900))
+                : FakeChunkservers.GOOD.fateOf(target, request);
+
+    IntStream.range(0, 30)
+        .mapToObj(i -> test.volume.write((long) i * block.length, ByteBuffer.wrap(block)))
+        .toList()
+        .forEach(test::end);
+
+    assertThat(test.chunkservers.sent).filteredOn(sent -> sent.target().equals(slow)).hasSize(30);
+    assertThat(test.chunkservers.sent)
+        .filteredOn(sent -> !sent.target().equals(slow))
+        .hasSizeBetween(2, 8)
+        .allMatch(sent -> sent.request().operation() instanceof DataRequest.Read);
   }
 
   /** As a pod that is made anew: at its old address nobody even refuses. */
@@ -363,10 +414,13 @@ class RetryTest {
     int[] left = {4};
     test.chunkservers.script =
         (target, request) ->
-            left[0]-- > 0 ? new Fate.Lose() : FakeChunkservers.GOOD.fateOf(target, request);
+            request.operation() instanceof DataRequest.Read || left[0]-- > 0
+                ? new Fate.Lose()
+                : FakeChunkservers.GOOD.fateOf(target, request);
     test.write(0, block);
     assertThat(
             test.chunkservers.sent.stream()
+                .filter(sent -> sent.request().operation() instanceof DataRequest.Write)
                 .limit(5)
                 .map(sent -> sent.request().context().remaining()))
         .containsExactly(
