@@ -60,7 +60,7 @@ final class FailureIT {
     assertThat(caughtUp(killed, "log") + caughtUp(killed, "delta")).isPositive();
   }
 
-  /** Of what is being written: a segment lies on few copysets, and a follower's death is easy. */
+  /** Of what is being written: a segment lies on one copyset, and a follower's death is easy. */
   private String oneThatLeads(Written written) throws Exception {
     for (String name : List.of("chunkserver-1", "chunkserver-2", "chunkserver-3")) {
       double before = replicated(name);
@@ -83,28 +83,25 @@ final class FailureIT {
 
   @Test
   void aChunkserverThatHangsIsNotNoticedByFio() throws Exception {
-    for (String name : List.of("chunkserver-1", "chunkserver-3")) {
-      ProcessHandle hangs = playground.handle(name);
-      try (SteadyFio _ = SteadyFio.start(playground.device(), "256m")) {
-        try {
-          Written written = new Written(playground.device());
-          written.awaitProgress(Duration.ofSeconds(10));
-          try (StallWatch watch = StallWatch.of(written::sectors)) {
-            TestPlayground.signal(hangs, "STOP");
-            // What it leads stalls first: so more than what was in flight must be written, twice.
-            written.awaitProgress(RESUMES);
-            written.awaitProgress(RESUMES);
-            watch.print(name + " hung");
-          }
-          Deadline.await(
-              Duration.ofSeconds(10), "the MDS misses it", () -> !playground.health().equals("ok"));
+    try (SteadyFio _ = SteadyFio.start(playground.device(), "256m")) {
+      Written written = new Written(playground.device());
+      written.awaitProgress(Duration.ofSeconds(10));
+      ProcessHandle hangs = playground.handle(oneThatLeads(written));
+      try {
+        try (StallWatch watch = StallWatch.of(written::sectors)) {
+          TestPlayground.signal(hangs, "STOP");
           written.awaitProgress(RESUMES);
-        } finally {
-          TestPlayground.signal(hangs, "CONT");
+          written.awaitProgress(RESUMES);
+          watch.print("a chunkserver hung");
         }
+        Deadline.await(
+            Duration.ofSeconds(10), "the MDS misses it", () -> !playground.health().equals("ok"));
+        written.awaitProgress(RESUMES);
+      } finally {
+        TestPlayground.signal(hangs, "CONT");
       }
-      playground.awaitWhole();
     }
+    playground.awaitWhole();
   }
 
   @Test

@@ -103,10 +103,11 @@ class EveryTransactionTest {
   }
 
   private void live() {
-    cluster.bootstrap(3, 3);
+    // No two copysets have the same disks, so that each segment lies on all of them.
+    cluster.bootstrap(4, 3);
     cluster.afterBirth.run();
     cluster.mds.start();
-    for (int i = 1; i <= 3; i++) {
+    for (int i = 1; i <= 4; i++) {
       cluster.addDisk(i, "server-" + i);
     }
     Volume volume =
@@ -152,7 +153,7 @@ class EveryTransactionTest {
         .forEach(copyset -> assertThat(copyset.purged).containsKey(volume.id()));
     assertThat(leftovers(volume.id())).isEmpty();
     assertThat(new TreeSet<>(cluster.disks.values().stream().map(d -> d.id.orElseThrow()).toList()))
-        .hasSize(3);
+        .hasSize(4);
     assertThat(cluster.chunkservers.copysets).hasSize(3);
     assertThat(cluster.disks.values()).allMatch(disk -> disk.unconfirmed.isEmpty());
   }

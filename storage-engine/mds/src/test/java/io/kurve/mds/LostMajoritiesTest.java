@@ -225,10 +225,11 @@ class LostMajoritiesTest {
   /** The last replica lacks the newest grants: it admits who was fenced, and not who came then. */
   @Test
   void rule19NobodyLearnsOfTheNextGenerationBeforeItKnowsWhoMayWrite() {
-    Volume volume = cluster.create("v", 2 * GIB);
+    Volume volume = cluster.create("v", 4 * GIB);
     AttachmentId fenced = cluster.open("v", "host-1").attachment();
-    cluster.await(cluster.mds.metadata().segment(volume.id(), fenced, 0, true));
-    cluster.await(cluster.mds.metadata().segment(volume.id(), fenced, 1, true));
+    for (int segment = 0; segment < 4; segment++) {
+      cluster.await(cluster.mds.metadata().segment(volume.id(), fenced, segment, true));
+    }
     cluster
         .chunkservers
         .copysets
@@ -236,8 +237,9 @@ class LostMajoritiesTest {
         .forEach(copyset -> copyset.oldGrants = Optional.of(Map.copyOf(copyset.grants)));
     cluster.await(cluster.mds.metadata().close("host-1", fenced));
     AttachmentId holder = cluster.open("v", "host-2").attachment();
-    cluster.await(cluster.mds.metadata().segment(volume.id(), holder, 0, false));
-    cluster.await(cluster.mds.metadata().segment(volume.id(), holder, 1, false));
+    for (int segment = 0; segment < 4; segment++) {
+      cluster.await(cluster.mds.metadata().segment(volume.id(), holder, segment, false));
+    }
     goOnWithDiskOne();
     List<CopysetId> asked = List.copyOf(cluster.chunkservers.copysets.keySet());
     Set<CopysetKey> learned = new TreeSet<>();

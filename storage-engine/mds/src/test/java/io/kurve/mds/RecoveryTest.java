@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 class RecoveryTest {
   private static final Duration UNTIL_OFFLINE = Duration.ofSeconds(10);
 
-  private final TestCluster cluster = TestCluster.started(3, 4);
+  private TestCluster cluster = TestCluster.started(3, 4);
 
   private MetadataCopy export() {
     return cluster.await(CopyExport.read(cluster.store.connect(), cluster.loop, TestCluster.BIRTH));
@@ -148,6 +148,7 @@ class RecoveryTest {
 
   @Test
   void rule23WhatWasWrittenAfterTheCopyIsFoundAgainAndNothingIsDeleted() {
+    cluster = TestCluster.spreading();
     Volume kept = cluster.create("kept", 3 * GIB);
     Opened holder = cluster.open("kept", "host-1");
     SegmentMap first = write(kept, holder, 0);

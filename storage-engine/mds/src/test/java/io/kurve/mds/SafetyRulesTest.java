@@ -217,6 +217,7 @@ class SafetyRulesTest {
 
   @Test
   void rule19NoMappingIsAnsweredBeforeEachCopysetHasCommittedTheGrant() {
+    cluster = TestCluster.spreading();
     Volume volume = cluster.create("v", GIB);
     Opened opened = cluster.open("v", "host-1");
     CopysetId slow = cluster.chunkservers.copysets.keySet().iterator().next();
@@ -232,6 +233,7 @@ class SafetyRulesTest {
 
   @Test
   void rule19ACopysetWithoutQuorumHoldsTheFenceUpAndIsNamed() {
+    cluster = TestCluster.spreading();
     Volume volume = cluster.create("v", GIB);
     Opened old = cluster.open("v", "host-1");
     cluster.await(lookUp(volume, old, 0));
@@ -315,6 +317,7 @@ class SafetyRulesTest {
 
   @Test
   void rule20FencingOneOfThreeSharedWritersLeavesTheOthers() {
+    cluster = TestCluster.spreading();
     Volume volume =
         cluster.await(cluster.mds.volumes().create("r", new NewVolume("shared", GIB, 4096, true)));
     List<Opened> writers =

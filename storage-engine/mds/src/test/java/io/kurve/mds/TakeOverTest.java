@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class TakeOverTest {
   private static final Duration LEASE = Duration.ofSeconds(10);
 
-  private final TestCluster cluster = TestCluster.started(3, 4);
+  private final TestCluster cluster = TestCluster.spreading();
   private final Volume volume = cluster.create("v", 4 * GIB);
   private final Opened first = cluster.open("v", "host-1");
 

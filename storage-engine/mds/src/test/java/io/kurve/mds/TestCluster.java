@@ -143,6 +143,11 @@ final class TestCluster {
     return cluster;
   }
 
+  /** No two of its four copysets have the same disks, so that a segment lies on all of them. */
+  static TestCluster spreading() {
+    return started(4, 4);
+  }
+
   void bootstrap(int diskCount, int copysets) {
     await(
         ClusterBirth.bootstrap(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.CopysetId;
+import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.Volume;
@@ -27,9 +28,9 @@ class VolumeLifeTest {
     assertThat(mapping.segment()).isPresent();
     assertThat(mapping.segment().orElseThrow().copysets()).hasSize(64);
     assertThat(new HashSet<>(mapping.segment().orElseThrow().copysets()))
-        .as("one for each leader")
-        .hasSize(3);
-    assertThat(mapping.placements()).hasSize(3).allMatch(p -> p.leader().isPresent());
+        .as("all have the same disks")
+        .hasSize(1);
+    assertThat(mapping.placements()).hasSize(1).allMatch(p -> p.leader().isPresent());
     mapping
         .placements()
         .forEach(placement ->
@@ -69,14 +70,49 @@ class VolumeLifeTest {
   }
 
   @Test
-  void segmentsTakeTurnsUntilAllCopysetsHaveChunks() {
+  void segmentsTakeTurnsOnCopysetsAndLeaders() {
     Volume volume = cluster.create("large", 6 * GIB);
     Opened opened = cluster.open("large", "host-1");
-    Set<CopysetId> used = new HashSet<>();
+    List<CopysetPlacement> used = new ArrayList<>();
     for (int segment = 0; segment < 6; segment++) {
-      used.addAll(map(volume, opened, segment));
+      used.addAll(
+          cluster
+              .await(
+                  cluster.mds.metadata().segment(volume.id(), opened.attachment(), segment, true))
+              .placements());
     }
-    assertThat(used).hasSize(16);
+    assertThat(used).hasSize(6).doesNotHaveDuplicates();
+    assertThat(used.subList(0, 3).stream().map(CopysetPlacement::leader)).doesNotHaveDuplicates();
+    assertThat(used.subList(3, 6).stream().map(CopysetPlacement::leader)).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void smallVolumesThatMayGrowDoNotGatherInOneCopyset() {
+    TestCluster two = TestCluster.started(3, 2);
+    List<CopysetId> used = new ArrayList<>();
+    for (long bytes : List.of(GIB, GIB / 64, GIB / 64, GIB / 64)) {
+      Volume volume = two.create("v" + used.size(), bytes);
+      Opened opened = two.open(volume.name(), "host-1");
+      two.await(two.mds.metadata().segment(volume.id(), opened.attachment(), 0, true))
+          .placements()
+          .forEach(place -> used.add(place.copyset().id()));
+    }
+
+    assertThat(used).hasSize(4).filteredOn(used.getFirst()::equals).hasSize(2);
+  }
+
+  @Test
+  void aSegmentLiesOnAllDisks() {
+    TestCluster four = TestCluster.started(4, 16);
+    Volume volume = four.create("v", GIB);
+    Opened opened = four.open("v", "host-1");
+
+    SegmentMapping mapping =
+        four.await(four.mds.metadata().segment(volume.id(), opened.attachment(), 0, true));
+
+    assertThat(mapping.placements().stream().map(place -> Set.copyOf(place.members())))
+        .hasSize(4)
+        .doesNotHaveDuplicates();
   }
 
   private List<CopysetId> map(Volume volume, Opened opened, int segment) {

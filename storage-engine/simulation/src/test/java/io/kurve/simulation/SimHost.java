@@ -29,6 +29,7 @@ final class SimHost {
       new VolumeLimits(
           64,
           1 << 20,
+          16 << 10,
           256,
           4,
           new VolumeLimits.RetryTimes(

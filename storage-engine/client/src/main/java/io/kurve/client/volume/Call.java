@@ -34,12 +34,16 @@ import org.jspecify.annotations.Nullable;
 final class Call {
   private static final int WAITS_BEFORE_REFRESH = 3;
 
+  /** Their back-offs are half a second together. */
+  private static final int OVERLOADS_IN_WINDOW = 8;
+
   private final DataCalls calls;
   private final Subject subject;
   private final Consumer<DataReply> answer;
   private final BackOff backOff;
   private final long startedNanos;
   private Optional<Route.Target> target = Optional.empty();
+  private @Nullable WriteWindow window;
   private Duration timeout;
   private String lastTrouble = "nobody answered";
   private long sentNanos;
@@ -82,12 +86,27 @@ final class Call {
     stalled = true;
   }
 
+  void attemptIn(WriteWindow entered) {
+    window = entered;
+    attempt();
+  }
+
+  /** When all else is done: the next write goes where this one has learned to go. */
+  private void leaveWindow() {
+    WriteWindow left = window;
+    if (left != null) {
+      window = null;
+      calls.turn().enter(() -> left.leave(this));
+    }
+  }
+
   void attempt() {
     if (ended || calls.session().isFenced()) {
       return;
     }
     target = route().target();
     if (target.isEmpty()) {
+      leaveWindow();
       tryAgainLater();
       return;
     }
@@ -248,6 +267,10 @@ final class Call {
 
   private void trouble(Retry why) {
     awaitingReply = false;
+    // The next one would be refused as well.
+    if (why != Retry.OVERLOAD || waits >= OVERLOADS_IN_WINDOW) {
+      leaveWindow();
+    }
     calls.ports().metrics().retried(why);
     if (calls.ports().loop().nanoTime() - sentNanos >= timeout.toNanos()) {
       Duration longest = calls.times().longestTryTimeout();
@@ -305,6 +328,7 @@ final class Call {
 
   private void end(DataReply reply) {
     ended = true;
+    leaveWindow();
     calls.ended(this);
     answer.accept(reply);
   }

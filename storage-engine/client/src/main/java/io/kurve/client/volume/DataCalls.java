@@ -7,8 +7,10 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.RequestId;
 import io.kurve.core.metadata.Volume;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -28,24 +30,25 @@ final class DataCalls {
   private static final long PROBE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final VolumePorts ports;
-  private final VolumeLimits.RetryTimes times;
+  private final VolumeLimits limits;
   private final Session session;
   private final Copysets copysets;
   private final NumberWindow window;
   private final Turn turn;
   private final Set<Call> unanswered = new LinkedHashSet<>();
+  private final Map<Route, WriteWindow> writeWindows = new HashMap<>();
   private boolean sweeping;
   private int stalled;
 
   DataCalls(
       VolumePorts ports,
-      VolumeLimits.RetryTimes times,
+      VolumeLimits limits,
       Session session,
       Copysets copysets,
       NumberWindow window,
       Turn turn) {
     this.ports = ports;
-    this.times = times;
+    this.limits = limits;
     this.session = session;
     this.copysets = copysets;
     this.window = window;
@@ -63,7 +66,13 @@ final class DataCalls {
       RequestId id, Place place, DataRequest.Operation operation, Consumer<DataReply> answer) {
     Call call = new Call(this, new Call.Subject(id, place, operation), answer);
     unanswered.add(call);
-    call.attempt();
+    if (operation instanceof DataRequest.Write) {
+      writeWindows
+          .computeIfAbsent(place.route(), _ -> new WriteWindow(limits.bytesToCopyset()))
+          .enter(call);
+    } else {
+      call.attempt();
+    }
     sweepLater();
   }
 
@@ -75,7 +84,7 @@ final class DataCalls {
   }
 
   VolumeLimits.RetryTimes times() {
-    return times;
+    return limits.retry();
   }
 
   Session session() {
@@ -164,5 +173,6 @@ final class DataCalls {
     ports.metrics().stalled(-stalled);
     stalled = 0;
     unanswered.clear();
+    writeWindows.clear();
   }
 }

@@ -64,7 +64,7 @@ public final class OpenVolume implements BlockVolume {
     this.attachmentDeadlineNanos = limits.retry().attachmentDeadline().toNanos();
     Copysets copysets = new Copysets(ports, session, metadata);
     Segments segments = new Segments(ports, session, metadata, copysets);
-    DataCalls calls = new DataCalls(ports, limits.retry(), session, copysets, window, turn);
+    DataCalls calls = new DataCalls(ports, limits, session, copysets, window, turn);
     this.admission =
         new Admission(new Engine(limits, session, window, segments, copysets, calls, turn), ports);
     this.lease = new Lease(ports, session, metadata, turn, identity.opened().leaseDuration());

@@ -7,12 +7,14 @@ import java.time.Duration;
  *
  * @param numberSpan how far request numbers in flight may lie apart: bounds what copysets remember
  * @param bytesInFlight of all started requests together; a single larger request starts alone
+ * @param bytesToCopyset of writes on their first try to one copyset, whose leader takes 8 MiB
  * @param waitingRequests that are accepted beyond those in flight; one more is answered OVERLOAD
  * @param piecesOfRequest of one request that are under way at once
  */
 public record VolumeLimits(
     int numberSpan,
     long bytesInFlight,
+    long bytesToCopyset,
     int waitingRequests,
     int piecesOfRequest,
     RetryTimes retry,
@@ -36,6 +38,7 @@ public record VolumeLimits(
     return new VolumeLimits(
         512,
         64L << 20,
+        4L << 20,
         65_536,
         8,
         new RetryTimes(

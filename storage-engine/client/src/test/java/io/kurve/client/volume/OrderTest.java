@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 
 class OrderTest {
   private static final VolumeLimits SMALL =
-      new VolumeLimits(4, 1 << 20, 3, 2, VolumeLimits.defaults().retry(), Duration.ofMillis(100));
+      new VolumeLimits(
+          4, 1 << 20, 4 << 20, 3, 2, VolumeLimits.defaults().retry(), Duration.ofMillis(100));
 
   @Test
   void overlappingRequestsWaitForEachOtherAndOthersDoNot() {

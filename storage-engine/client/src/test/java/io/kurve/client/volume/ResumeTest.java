@@ -156,7 +156,8 @@ class ResumeTest {
   @Test
   void whatWasBegunGoesAheadOfWhatWaitsForRoom() {
     VolumeLimits small =
-        new VolumeLimits(4, 1 << 20, 8, 2, VolumeLimits.defaults().retry(), Duration.ofMillis(100));
+        new VolumeLimits(
+            4, 1 << 20, 1 << 20, 8, 2, VolumeLimits.defaults().retry(), Duration.ofMillis(100));
     TestVolume test = new TestVolume(1, AccessMode.EXCLUSIVE, small);
     test.write(0, new byte[4096]);
     BlockVolume next = resume(test, small, 6, 3L);

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -305,6 +306,56 @@ class RetryTest {
     assertThat(times.get(12) - times.get(11))
         .isBetween(Duration.ofMillis(250).toNanos(), Duration.ofMillis(501).toNanos());
     assertThat(test.retries("overload")).isEqualTo(12);
+  }
+
+  /** Of 1 MiB each, from the beginning of the first chunk on. */
+  private List<CompletableFuture<Void>> longWrites(int count) {
+    return IntStream.range(0, count)
+        .mapToObj(i -> test.volume.write((long) i << 20, ByteBuffer.allocate(1 << 20)))
+        .map(CompletionStage::toCompletableFuture)
+        .toList();
+  }
+
+  @Test
+  void aCopysetIsSentNoMoreWritesThanItTakesAndThoseInOrder() {
+    test.chunkservers.script = (_, _) -> new Fate.Hold();
+    List<CompletableFuture<Void>> writes = longWrites(12);
+    for (int round = 0; round < 3; round++) {
+      test.loop.advance(Duration.ofMillis(10));
+      assertThat(test.chunkservers.heldCount()).isEqualTo(4);
+      test.chunkservers.releaseHeld();
+    }
+    writes.forEach(test::end);
+
+    assertThat(test.chunkservers.sent.stream().map(sent -> sent.request().operation().offset()))
+        .hasSize(12)
+        .isSorted();
+  }
+
+  @Test
+  void aLeaderThatIsOverloadedIsNotSentAllThatWaits() {
+    test.chunkservers.script =
+        (_, _) -> new Fate.Answer(FakeChunkservers.failed(ErrorCode.OVERLOAD, Optional.empty()));
+
+    var _ = longWrites(12);
+    test.loop.advance(Duration.ofMillis(100));
+
+    assertThat(ids()).hasSize(4);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NO_SPACE", "OVERLOAD"})
+  void writesThatAreRefusedForEverHoldUpNoOthers(ErrorCode code) {
+    test.chunkservers.script =
+        (target, request) ->
+            request.operation().offset() < 8 << 20
+                ? new Fate.Answer(FakeChunkservers.failed(code, Optional.empty()))
+                : FakeChunkservers.GOOD.fateOf(target, request);
+
+    List<CompletableFuture<Void>> writes = longWrites(12);
+
+    writes.subList(8, 12).forEach(test::end);
+    assertThat(writes.subList(0, 8)).noneMatch(CompletableFuture::isDone);
   }
 
   @Test

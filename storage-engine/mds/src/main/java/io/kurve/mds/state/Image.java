@@ -70,6 +70,7 @@ public final class Image {
   private final Map<VolumeId, NavigableMap<Long, SegmentRecord>> segments = new TreeMap<>();
   private final NavigableMap<VolumeId, ProvisionRecord> provisions = new TreeMap<>();
   private final Map<CopysetId, Long> promisedChunks = new TreeMap<>();
+  private final Map<CopysetId, Long> mappedChunks = new TreeMap<>();
   private long revision;
   private long loads;
 
@@ -97,6 +98,7 @@ public final class Image {
     segments.clear();
     provisions.clear();
     promisedChunks.clear();
+    mappedChunks.clear();
     loads++;
   }
 
@@ -142,7 +144,7 @@ public final class Image {
       case AttachmentsRecord r -> putAttachments(r, atRevision);
       case SegmentRecord r -> {
         segments.computeIfAbsent(r.map().volume(), v -> new TreeMap<>()).put(r.map().index(), r);
-        promise(r, 0, chunksOf(r.map().volume()), 1);
+        count(r, 1);
       }
     }
   }
@@ -178,7 +180,7 @@ public final class Image {
         volumeOfAttachment.values().removeIf(r.volume()::equals);
       }
       case SegmentRecord r -> {
-        promise(r, 0, chunksOf(r.map().volume()), -1);
+        count(r, -1);
         NavigableMap<Long, SegmentRecord> ofVolume = segments.get(r.map().volume());
         if (ofVolume != null) {
           ofVolume.remove(r.map().index());
@@ -210,6 +212,14 @@ public final class Image {
     attachments.put(r.volume(), new Versioned<>(r, admissionRevision));
     volumeOfAttachment.values().removeIf(r.volume()::equals);
     r.holdings().forEach(holding -> volumeOfAttachment.put(holding.id(), r.volume()));
+  }
+
+  private void count(SegmentRecord segment, int sign) {
+    promise(segment, 0, chunksOf(segment.map().volume()), sign);
+    segment
+        .map()
+        .copysets()
+        .forEach(copyset -> mappedChunks.merge(copyset, (long) sign, Long::sum));
   }
 
   /** Counts those chunks of a segment whose index in the volume is in [from, to). */
@@ -405,6 +415,11 @@ public final class Image {
   /** Chunks that may be created there, whether they have been or not. */
   public long promisedChunks(CopysetId copyset) {
     return promisedChunks.getOrDefault(copyset, 0L);
+  }
+
+  /** Those that are promised, and those that will be when their volumes grow. */
+  public long mappedChunks(CopysetId copyset) {
+    return mappedChunks.getOrDefault(copyset, 0L);
   }
 
   /** In segments that are mapped and up to the volume's end. */

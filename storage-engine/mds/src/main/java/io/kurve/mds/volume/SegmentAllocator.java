@@ -37,9 +37,9 @@ import java.util.stream.Collectors;
  * So a segment is spread in proportion to free room, and a disk that is full gets nothing. What is
  * promised counts although nothing is written yet: a promise is kept, or not made.
  *
- * <p>Of copysets with the same disks and the same leader, as small clusters have them, a segment
- * uses one, the emptiest: more would put no other disk to work, and writes to one copyset share
- * their messages (ADR 041).
+ * <p>Of copysets with the same disks, as small clusters have them, a segment uses one, the
+ * emptiest: more would have no other disk write, and writes to one copyset share their messages
+ * (ADR 041). Of equally empty ones it is one whose leader leads least.
  */
 public final class SegmentAllocator {
   private final Image image;
@@ -117,7 +117,7 @@ public final class SegmentAllocator {
     int[] got = new int[candidates.size()];
     int turn = (int) Math.floorMod(salt, (long) candidates.size());
     List<CopysetId> chosen = new ArrayList<>();
-    Map<Seats, CopysetId> emptiest = emptiest(candidates);
+    Map<Set<ReplicaId>, CopysetRecord> emptiest = emptiest(candidates);
     for (int chunk = 0; chunk < Geometry.CHUNKS_PER_SEGMENT; chunk++) {
       boolean needsRoom = chunk < chunksInUse;
       int best = -1;
@@ -135,7 +135,7 @@ public final class SegmentAllocator {
         throw noSpace(what, chunksInUse, chunk);
       }
       got[best]++;
-      chosen.add(Objects.requireNonNull(emptiest.get(Seats.of(candidates.get(best)))));
+      chosen.add(Objects.requireNonNull(emptiest.get(disks(candidates.get(best)))).copyset().id());
       if (needsRoom) {
         take(candidates.get(best));
       }
@@ -143,20 +143,27 @@ public final class SegmentAllocator {
     return chosen;
   }
 
-  private Map<Seats, CopysetId> emptiest(List<CopysetRecord> copysets) {
+  private Map<Set<ReplicaId>, CopysetRecord> emptiest(List<CopysetRecord> copysets) {
+    Map<ChunkserverId, Long> led =
+        copysets.stream()
+            .collect(
+                Collectors.groupingBy(
+                    CopysetRecord::preferredLeader, Collectors.summingLong(this::chunks)));
+    Comparator<CopysetRecord> emptier =
+        Comparator.comparingLong(this::chunks)
+            .thenComparingLong(copyset -> led.getOrDefault(copyset.preferredLeader(), 0L));
     return copysets.stream()
         .collect(
             Collectors.toMap(
-                Seats::of,
-                copyset -> copyset.copyset().id(),
-                BinaryOperator.minBy(Comparator.comparingLong(image::promisedChunks))));
+                SegmentAllocator::disks, copyset -> copyset, BinaryOperator.minBy(emptier)));
   }
 
-  /** Where a copyset's work is done. */
-  private record Seats(Set<ReplicaId> members, ChunkserverId leader) {
-    static Seats of(CopysetRecord copyset) {
-      return new Seats(Set.copyOf(copyset.members()), copyset.preferredLeader());
-    }
+  private long chunks(CopysetRecord copyset) {
+    return image.mappedChunks(copyset.copyset().id());
+  }
+
+  private static Set<ReplicaId> disks(CopysetRecord copyset) {
+    return Set.copyOf(copyset.members());
   }
 
   /**
