@@ -21,6 +21,7 @@ find_jdk() {
       return 0
     fi
     found="${found:+$found; }$real has version $version"
+    [ -x "$candidate/bin/javac" ] || found="$found and no javac"
   done
   echo "kurve: no JDK $wanted or newer (${found:-none found}) — install one, for example Temurin $wanted, and point JAVA_HOME at it" >&2
   return 9

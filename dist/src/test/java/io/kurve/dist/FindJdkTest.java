@@ -96,4 +96,10 @@ final class FindJdkTest {
         .contains(old + " has version 21")
         .contains("JAVA_HOME");
   }
+
+  @Test
+  void aRuntimeIsNamedWithWhatItLacks() throws Exception {
+    Path runtime = jdk("runtime", "25.0.1", false);
+    assertThat(find(runtime).err()).contains(runtime + " has version 25 and no javac");
+  }
 }

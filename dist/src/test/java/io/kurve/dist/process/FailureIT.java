@@ -6,7 +6,10 @@ import io.kurve.dist.process.Shell.Result;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,6 +54,7 @@ final class FailureIT {
         written.awaitProgress(RESUMES);
         written.awaitProgress(RESUMES);
         watch.print("a chunkserver was killed");
+        assertThat(watch.longest()).isLessThan(RESUMES);
       }
       playground.upAgain();
     }
@@ -62,19 +66,28 @@ final class FailureIT {
 
   /** Of what is being written: a segment lies on one copyset, and a follower's death is easy. */
   private String oneThatLeads(Written written) throws Exception {
+    Map<String, String> metrics = new TreeMap<>();
+    Map<String, Double> counted = new TreeMap<>();
     for (String name : List.of("chunkserver-1", "chunkserver-2", "chunkserver-3")) {
-      double before = replicated(name);
-      written.awaitProgress(RESUMES);
-      written.awaitProgress(RESUMES);
-      if (replicated(name) > before) {
-        return name;
-      }
+      metrics.put(name, playground.process(name).get("metrics").asText());
     }
-    throw new AssertionError("no chunkserver counts what it replicates");
+    for (Map.Entry<String, String> server : metrics.entrySet()) {
+      counted.put(server.getKey(), -replicated(server.getValue()));
+    }
+    written.awaitProgress(RESUMES);
+    written.awaitProgress(RESUMES);
+    for (Map.Entry<String, String> server : metrics.entrySet()) {
+      counted.merge(server.getKey(), replicated(server.getValue()), Double::sum);
+    }
+    Map.Entry<String, Double> most =
+        Collections.max(counted.entrySet(), Map.Entry.comparingByValue());
+    assertThat(most.getValue()).as("what a chunkserver has replicated").isPositive();
+    return most.getKey();
   }
 
-  private double replicated(String name) throws Exception {
-    return playground.metric(name, "kurve_chunkserver_stage_seconds_count", "stage=\"replicate\"");
+  private static double replicated(String metrics) throws Exception {
+    return TestPlayground.metricAt(
+        metrics, "kurve_chunkserver_stage_seconds_count", "stage=\"replicate\"");
   }
 
   private double caughtUp(String name, String kind) throws Exception {
@@ -93,6 +106,7 @@ final class FailureIT {
           written.awaitProgress(RESUMES);
           written.awaitProgress(RESUMES);
           watch.print("a chunkserver hung");
+          assertThat(watch.longest()).isLessThan(RESUMES);
         }
         Deadline.await(
             Duration.ofSeconds(10), "the MDS misses it", () -> !playground.health().equals("ok"));
@@ -183,6 +197,10 @@ final class FailureIT {
     } finally {
       TestPlayground.kill9(back);
     }
+    playground.upAgain();
+    playground.awaitWhole();
+    assertThat(caughtUp("chunkserver-3", "full")).isZero();
+    assertThat(caughtUp("chunkserver-3", "log") + caughtUp("chunkserver-3", "delta")).isPositive();
   }
 
   @Test

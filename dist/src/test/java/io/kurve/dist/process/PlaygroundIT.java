@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kurve.dist.process.Shell.Result;
+import java.io.IOException;
+import java.math.BigInteger;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -138,8 +140,9 @@ final class PlaygroundIT {
     Result resized = playground.kurve("volume", "resize", "demo", "--size", "700MiB").ok();
     assertThat(resized.err()).contains("rounded up to 704 MiB");
     String device = playground.device();
-    // Online where the machine lets root do it, else unmounted.
-    if (Shell.run("resize2fs", device).exit() != 0) {
+    if (mayResizeOnline()) {
+      Shell.run("resize2fs", device).ok();
+    } else {
       playground.unmount();
       Shell.run("e2fsck", "-fp", device).ok();
       Shell.run("resize2fs", device).ok();
@@ -149,6 +152,33 @@ final class PlaygroundIT {
     assertThat(Files.readString(mnt.resolve("letter"))).isEqualTo("kept");
     playground.unmount();
     Shell.run("e2fsck", "-fn", device).ok();
+  }
+
+  private static boolean mayResizeOnline() throws IOException {
+    int capSysResource = 24;
+    return Files.readAllLines(Path.of("/proc/self/status")).stream()
+        .filter(line -> line.startsWith("CapEff:"))
+        .anyMatch(line -> new BigInteger(line.split("\\s+")[1], 16).testBit(capSysResource));
+  }
+
+  @Test
+  @Order(2)
+  void everyStageOfARequestHasItsHistogram() throws Exception {
+    Shell.run("dd", "if=" + playground.device(), "of=/dev/null", "bs=1M", "count=1", "iflag=direct")
+        .ok();
+    String stages = "kurve_chunkserver_stage_seconds_count";
+    for (String stage : List.of("queue", "replicate", "apply", "disk")) {
+      assertThat(ofAllChunkservers(stages, "stage=\"" + stage + "\"")).as(stage).isPositive();
+    }
+    assertThat(ofAllChunkservers("kurve_wal_write_seconds_count", "")).isPositive();
+  }
+
+  private double ofAllChunkservers(String metric, String labels) throws Exception {
+    double sum = 0;
+    for (int number = 1; number <= 3; number++) {
+      sum += playground.metric("chunkserver-" + number, metric, labels);
+    }
+    return sum;
   }
 
   @Test

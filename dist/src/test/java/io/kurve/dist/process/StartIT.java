@@ -195,6 +195,24 @@ final class StartIT {
     playground.kurve("playground", "down").ok();
   }
 
+  @Test
+  void withoutRootItSaysWhatItSkipsAndServesWhoStandsInItsFolder() throws Exception {
+    String kurve = Shell.ROOT.resolve("kurve").toString();
+    String folder = playground.directory().toString();
+    try {
+      // Another user, whose are the files of this one.
+      Result up =
+          Shell.run("unshare", "--map-user=1000", kurve, "playground", "up", "--dir", folder).ok();
+      assertThat(up.out().lines())
+          .contains("No block device: block devices need root — run it with sudo");
+      assertThat(playground.status().get("device").isNull()).isTrue();
+      assertThat(Shell.run("env", "--chdir=" + folder, kurve, "volume", "list").ok().out())
+          .contains("demo");
+    } finally {
+      playground.kurve("playground", "down").ok();
+    }
+  }
+
   /** The last line of what it says; those before tell its progress. */
   private String failedUp(int exit) throws Exception {
     Result failed = playground.kurve("playground", "up");

@@ -239,9 +239,9 @@ final class TestPlayground implements AutoCloseable {
     // What a failed test left running has the device open.
     ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
     if (Files.readString(Path.of("/proc/self/mounts")).contains(" " + mountPoint + " ")) {
-      Result detached = kurve("volume", "detach", "demo", "--force");
+      // Whether these two have done it shows below.
+      kurve("volume", "detach", "demo", "--force");
       Shell.run("umount", mountPoint.toString());
-      assertThat(detached.err()).isNotNull();
     }
     if (Files.exists(directory.resolve("playground.properties"))) {
       Result destroyed = kurve("playground", "destroy", "--yes");

@@ -30,6 +30,12 @@ class MdsArgumentsTest {
   }
 
   @Test
+  void itListensOnLoopbackUnlessItIsTold() {
+    MdsArguments.Place place = parse("--data-dir there").place();
+    assertThat(List.of(place.listen().host(), place.metrics().host())).containsOnly("127.0.0.1");
+  }
+
+  @Test
   void theGracePeriodHasAUnit() {
     assertThat(parse("--data-dir there --grace 15m").repair().grace())
         .isEqualTo(Duration.ofMinutes(15));

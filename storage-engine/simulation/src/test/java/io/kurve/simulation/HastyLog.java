@@ -1,5 +1,7 @@
 package io.kurve.simulation;
 
+import io.kurve.chunkserver.copyset.Command;
+import io.kurve.chunkserver.copyset.CommandCodec;
 import io.kurve.chunkserver.copyset.CommandReply;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
@@ -14,7 +16,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/** Says Applied when it has appended. */
+/** Says Applied of a change of blocks when it has appended. */
 record HastyLog(ReplicatedLog<CommandReply> log) implements ReplicatedLog<CommandReply> {
   @Override
   public CopysetKey copyset() {
@@ -25,7 +27,9 @@ record HastyLog(ReplicatedLog<CommandReply> log) implements ReplicatedLog<Comman
   public void propose(
       ByteBuffer command, long expectedTerm, ProposalListener<CommandReply> listener) {
     ReplicaStatus status = log.status();
-    if (status.role() != ReplicaStatus.Role.LEADER || status.term() != expectedTerm) {
+    if (status.role() != ReplicaStatus.Role.LEADER
+        || status.term() != expectedTerm
+        || !changesBlocks(command)) {
       log.propose(command, expectedTerm, listener);
       return;
     }
@@ -33,6 +37,14 @@ record HastyLog(ReplicatedLog<CommandReply> log) implements ReplicatedLog<Comman
     listener.ended(
         new Proposal.Applied<>(
             new LogPosition(expectedTerm, status.indexes().applied()), new CommandReply.Done()));
+  }
+
+  private static boolean changesBlocks(ByteBuffer command) {
+    try {
+      return CommandCodec.decode(command.duplicate()) instanceof Command.BlockChange;
+    } catch (CommandCodec.BadCommand e) {
+      throw new AssertionError("a leader proposes what it can't read", e);
+    }
   }
 
   @Override

@@ -36,8 +36,10 @@ class PlantedBugsTest {
   private static String broken(PlantedBug bug) {
     return switch (bug) {
       case FSYNC_SKIPPED, FENCE_BEFORE_DATA -> "the replicas of copyset-";
-      case ANSWER_BEFORE_COMMIT -> "is told that it is fenced, and nobody fenced it";
-      case ATTACHMENT_NOT_CHECKED, BLOCK_CHECKSUM_NOT_VERIFIED, RETRY_APPLIED_TWICE ->
+      case ANSWER_BEFORE_COMMIT,
+          ATTACHMENT_NOT_CHECKED,
+          BLOCK_CHECKSUM_NOT_VERIFIED,
+          RETRY_APPLIED_TWICE ->
           "can't be explained";
       case GRANT_BEFORE_COMMIT -> "a last read failed";
       case SLOT_LEAKED -> "slots are not given back";

@@ -5,7 +5,7 @@ public interface CatchUp {
   enum Kind {
     /** Entries applied from the log. */
     LOG,
-    /** Differing blocks, fetched by a replica that had state of its own. */
+    /** Blocks that differ from its last checkpoint, fetched by a replica that was there before. */
     DELTA,
     /** Blocks fetched by a replica that had nothing. */
     FULL

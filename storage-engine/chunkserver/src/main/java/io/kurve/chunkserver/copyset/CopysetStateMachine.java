@@ -99,6 +99,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
   private volatile boolean retired;
 
   private volatile boolean installRuns;
+  private volatile boolean hadLog;
 
   private volatile long leadingTerm;
 
@@ -389,6 +390,11 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     unnamed.forEach(store::free);
   }
 
+  /** Its log had entries at the start: it has been there before, checkpoint or not. */
+  public void hadLog() {
+    hadLog = true;
+  }
+
   @Override
   public Checkpoint install(ReplicaId source, Checkpoint wanted)
       throws IOException, InterruptedException {
@@ -413,7 +419,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
       throws IOException, InterruptedException {
     List<Slot> own = beginInstall();
     // One that has been there and had no chunk yet lacks only what came since.
-    boolean isNew = own.isEmpty() && position.index() == 0;
+    boolean isNew = own.isEmpty() && position.index() == 0 && !hadLog;
     CatchUp.Kind kind = isNew ? CatchUp.Kind.FULL : CatchUp.Kind.DELTA;
     CopysetControl whole = installer.prepare(source, wanted.at(), own, this::persistMark);
     noRoom = null;

@@ -49,7 +49,7 @@ final class Heartbeat {
   private volatile boolean caughtUp;
 
   /**
-   * @param introduction told of each other replica at each address that was not known before
+   * @param introduction told of each member of its copysets, after each answer
    */
   Heartbeat(
       ChunkserverRegistry registry,

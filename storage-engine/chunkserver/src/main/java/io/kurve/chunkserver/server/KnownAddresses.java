@@ -7,20 +7,22 @@ import io.kurve.protocol.data.AddressBook;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Where the other chunkservers are, as the MDS said last. */
 final class KnownAddresses implements AddressBook {
   private final Map<ReplicaId, HostAndPort> addresses = new ConcurrentHashMap<>();
 
-  /** Returns those that have not been known there before. */
-  List<ReplicaId> learn(List<CopysetPlacement> placements) {
-    return placements.stream()
-        .flatMap(placement -> placement.members().stream())
-        .filter(member ->
-            !member.dataAddress().equals(addresses.put(member.replica(), member.dataAddress())))
-        .map(CopysetPlacement.Member::replica)
-        .toList();
+  /** Returns their members, each once. */
+  Set<ReplicaId> learn(List<CopysetPlacement> placements) {
+    Map<ReplicaId, HostAndPort> named = new TreeMap<>();
+    for (CopysetPlacement placement : placements) {
+      placement.members().forEach(member -> named.put(member.replica(), member.dataAddress()));
+    }
+    addresses.putAll(named);
+    return named.keySet();
   }
 
   @Override

@@ -155,7 +155,10 @@ final class RunningChunkserver {
     return known == null || known.at().index() == 0;
   }
 
-  /** So that it knows from the first second on that this start of the store is the last one. */
+  /**
+   * So that it knows from the first second on that this start of the store is the last one; and
+   * again when the connection is lost, since an election passes over a peer without one.
+   */
   private void introduce(ReplicaId other, PeerTransport transport) {
     if (!other.equals(self)) {
       var unused = transport.connected(other);

@@ -38,6 +38,9 @@ final class ObservedStateMachine implements ReplicatedStateMachine<CommandReply>
 
   void hadAtStart(long index) {
     ownIndex = index;
+    if (index > 0) {
+      machine.hadLog();
+    }
   }
 
   /**

@@ -122,6 +122,15 @@ class InstallTest {
   }
 
   @Test
+  void whatAReplicaLacksThatWasKilledBeforeItsFirstCheckpointIsADelta() throws Exception {
+    fallBehind();
+    Replica young = new Replica(64, peer);
+    young.machine.hadLog();
+    young.machine.install(Replica.SOURCE, leader.machine.restored());
+    assertThat(young.received).containsOnlyKeys(CatchUp.Kind.DELTA);
+  }
+
+  @Test
   void aSourceWhoseCheckpointDoesNotHoldTogetherEndsTheInstallOnly() throws Exception {
     fallBehind();
     peer.forgetsChunks = true;

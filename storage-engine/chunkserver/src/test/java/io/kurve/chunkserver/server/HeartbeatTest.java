@@ -118,7 +118,6 @@ class HeartbeatTest {
   private static final class Mds implements ChunkserverRegistry {
     final List<ChunkserverReport> reports = new ArrayList<>();
     List<ReplicaId> founders = List.of(SELF);
-    int port = 1;
     Optional<ErrorCode> refusal = Optional.empty();
     int registrations;
     boolean caughtUp;
@@ -145,7 +144,7 @@ class HeartbeatTest {
               List.of(
                   new CopysetPlacement(
                       SECOND,
-                      List.of(new CopysetPlacement.Member(OTHER, new HostAndPort("h", port))),
+                      List.of(new CopysetPlacement.Member(OTHER, new HostAndPort("h", 1))),
                       Optional.empty())),
               Map.of(),
               caughtUp));
@@ -218,10 +217,7 @@ class HeartbeatTest {
     heartbeat.beat();
     assertThat(copysets.find(FIRST)).isPresent();
     assertThat(mds.reports).hasSize(3);
-    assertThat(introduced).as("once, however often it is named").containsExactly(OTHER);
-    mds.port = 2;
-    heartbeat.beat();
-    assertThat(introduced).as("and where it is now").containsExactly(OTHER, OTHER);
+    assertThat(introduced).as("once for each answer").containsExactly(OTHER, OTHER, OTHER);
   }
 
   @Test

@@ -50,7 +50,8 @@ public final class ClusterCommand {
       description = {
         "Says whether the cluster is healthy; if not, every reason with its cure.",
         "ok: all is well. degraded: something is missing, all volumes work.",
-        "stalled: some volume waits for a quorum, or no MDS answers; then it ends with 7."
+        "stalled: some volume waits for a quorum, or no MDS answers.",
+        "It ends with 7 when no MDS answers, else with 0."
       },
       mixinStandardHelpOptions = true)
   int status(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {

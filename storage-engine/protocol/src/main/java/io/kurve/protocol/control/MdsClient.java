@@ -104,6 +104,12 @@ public final class MdsClient implements AutoCloseable {
 
     private int number;
 
+    /** The last one that let its time go by. */
+    private int silent = -1;
+
+    /** Another MDS takes over about when a try ends: who went back at once would wait again. */
+    private Deadline passedOverUntil = Deadline.after(0, TimeUnit.NANOSECONDS);
+
     Call(MethodDescriptor<A, B> method, A request, Deadline deadline) {
       this.method = method;
       this.request = request;
@@ -114,10 +120,18 @@ public final class MdsClient implements AutoCloseable {
     CompletableFuture<B> attempt() {
       int asked = preferred.get();
       number++;
+      Deadline patience = patience();
       return servers
           .get(asked)
-          .call(method, request, patience())
-          .exceptionallyCompose(thrown -> failed(asked, known(thrown)));
+          .call(method, request, patience)
+          .exceptionallyCompose(thrown -> {
+            if (patience.isExpired()) {
+              silent = asked;
+              passedOverUntil =
+                  Deadline.after(config.attemptTimeout().toNanos() / 2, TimeUnit.NANOSECONDS);
+            }
+            return failed(asked, known(thrown));
+          });
     }
 
     /** One that is silent, stopped perhaps, must not use up the time of all. */
@@ -160,11 +174,18 @@ public final class MdsClient implements AutoCloseable {
 
     /** Whom a standby takes for the leader, unless that one did not answer just now. */
     private int next(int asked, KurveException failure) {
-      return failure
-          .leader()
-          .map(addresses::indexOf)
-          .filter(leader -> leader >= 0 && leader != asked && !away.get(leader))
-          .orElse((asked + 1) % servers.size());
+      int next =
+          failure
+              .leader()
+              .map(addresses::indexOf)
+              .filter(leader -> leader >= 0 && leader != asked && !away.get(leader))
+              .filter(leader -> !isPassedOver(leader))
+              .orElse((asked + 1) % servers.size());
+      return isPassedOver(next) ? (next + 1) % servers.size() : next;
+    }
+
+    private boolean isPassedOver(int server) {
+      return server == silent && !passedOverUntil.isExpired();
     }
 
     /** None within a round over all addresses, then longer each round. */

@@ -519,6 +519,24 @@ class ControlPlaneTest {
     }
   }
 
+  /** The call has time for one wait only, and the standby takes over when it is asked again. */
+  @Test
+  void oneThatWasSilentIsNotWaitedForAgainWhileAnotherTakesOver() throws Exception {
+    try (ServerSocket silent = new ServerSocket(0, 16, InetAddress.getLoopbackAddress())) {
+      HostAndPort stopped = new HostAndPort("127.0.0.1", silent.getLocalPort());
+      Duration call = Duration.ofSeconds(4);
+      Duration pause = Duration.ofMillis(1);
+      MdsClientConfig config =
+          new MdsClientConfig(call, call.dividedBy(2), call, pause, pause, "start it");
+      Standby successor = new Standby(stopped);
+      successor.leadsFromAsk = 2;
+      MdsClient client =
+          opened(new MdsClient(List.of(stopped, standby(successor)), identity(Role.CLI), config));
+
+      assertThat(get(client.inspection().leader())).isEqualTo(Samples.LEADER);
+    }
+  }
+
   private HostAndPort standby(Standby inspection) {
     MdsServices services =
         new MdsServices(
@@ -532,9 +550,10 @@ class ControlPlaneTest {
     return opened(ControlServer.start(ANY_PORT, identity(Role.MDS), services)).address();
   }
 
-  /** Answers nothing itself. */
+  /** Answers nothing itself until it leads. */
   private static final class Standby implements ClusterInspection {
     final AtomicInteger asked = new AtomicInteger();
+    volatile int leadsFromAsk = Integer.MAX_VALUE;
     private final KurveException answer;
 
     Standby(HostAndPort leader) {
@@ -567,7 +586,9 @@ class ControlPlaneTest {
 
     @Override
     public CompletionStage<Leader> leader() {
-      return refused();
+      return asked.get() + 1 >= leadsFromAsk
+          ? CompletableFuture.completedFuture(Samples.LEADER)
+          : refused();
     }
   }
 
