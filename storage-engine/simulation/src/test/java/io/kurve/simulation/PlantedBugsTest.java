@@ -35,7 +35,8 @@ class PlantedBugsTest {
   /** The promise that it breaks, as the simulation names it. */
   private static String broken(PlantedBug bug) {
     return switch (bug) {
-      case FSYNC_SKIPPED, FENCE_BEFORE_DATA -> "the replicas of copyset-";
+      case FSYNC_SKIPPED -> "the replicas of copyset-";
+      case FENCE_BEFORE_DATA -> "is damaged on all replicas";
       case ANSWER_BEFORE_COMMIT,
           ATTACHMENT_NOT_CHECKED,
           BLOCK_CHECKSUM_NOT_VERIFIED,

@@ -143,7 +143,8 @@ public final class MdsClient implements AutoCloseable {
     }
 
     private CompletableFuture<B> failed(int asked, KurveException failure) {
-      unreached = Failures.isAway(failure) ? unreached + 1 : 0;
+      // One that is passed over is there, or may be.
+      unreached = Failures.isAway(failure) && silent < 0 ? unreached + 1 : 0;
       Duration pause = pause();
       boolean again =
           !closed

@@ -256,7 +256,9 @@ final class Link {
     }
     if (why.code() != ErrorCode.UNAVAILABLE) {
       metrics.refused(DataClient.SIDE);
-      log.warn("no connection with {}: {}", target.address(), why.oneLine());
+      if (!why.text().equals(lastFailure.text())) {
+        log.warn("no connection with {}: {}", target.address(), why.oneLine());
+      }
     }
     lastFailure = why;
     long jittered = ThreadLocalRandom.current().nextLong(backOffNanos) + backOffNanos / 2;

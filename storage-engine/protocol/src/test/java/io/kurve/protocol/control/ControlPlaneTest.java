@@ -537,6 +537,25 @@ class ControlPlaneTest {
     }
   }
 
+  @Test
+  void oneThatWasSilentIsAskedAgainWhenNobodyElseListens() throws Exception {
+    try (Socket deaf = new Socket()) {
+      deaf.bind(new InetSocketAddress("127.0.0.1", 0));
+      HostAndPort nobody = new HostAndPort("127.0.0.1", deaf.getLocalPort());
+      Duration pause = Duration.ofMillis(10);
+      MdsClientConfig config =
+          new MdsClientConfig(
+              Duration.ofSeconds(20), Duration.ofSeconds(1), pause, pause, pause, "start it");
+      Standby slow = new Standby(nobody);
+      slow.silent = true;
+      slow.leadsFromAsk = 2;
+      MdsClient client =
+          opened(new MdsClient(List.of(standby(slow), nobody), identity(Role.CLI), config));
+
+      assertThat(get(client.inspection().leader())).isEqualTo(Samples.LEADER);
+    }
+  }
+
   private HostAndPort standby(Standby inspection) {
     MdsServices services =
         new MdsServices(
@@ -553,6 +572,7 @@ class ControlPlaneTest {
   /** Answers nothing itself until it leads. */
   private static final class Standby implements ClusterInspection {
     final AtomicInteger asked = new AtomicInteger();
+    volatile boolean silent;
     volatile int leadsFromAsk = Integer.MAX_VALUE;
     private final KurveException answer;
 
@@ -566,7 +586,7 @@ class ControlPlaneTest {
 
     private <T> CompletionStage<T> refused() {
       asked.incrementAndGet();
-      return CompletableFuture.failedFuture(answer);
+      return silent ? new CompletableFuture<>() : CompletableFuture.failedFuture(answer);
     }
 
     @Override
