@@ -4,14 +4,17 @@ import io.kurve.chunkserver.store.SlotStore.Slot;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.VolumeId;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The chunks of a copyset and the slots that hold them here. Its owner guards it. */
 final class ChunkList {
-  private final TreeMap<ChunkId, Slot> slots = new TreeMap<>();
+  private final Map<ChunkId, Slot> slots = new HashMap<>();
 
   static ChunkList of(List<Slot> slots) {
     ChunkList list = new ChunkList();
@@ -46,11 +49,15 @@ final class ChunkList {
   }
 
   List<Slot> ofVolume(VolumeId volume) {
-    return slots.values().stream().filter(slot -> slot.address().volume().equals(volume)).toList();
+    return inOrder(slots.values().stream().filter(slot -> slot.address().volume().equals(volume)));
   }
 
   /** In order of chunk id. */
   List<Slot> slots() {
-    return List.copyOf(slots.values());
+    return inOrder(slots.values().stream());
+  }
+
+  private static List<Slot> inOrder(Stream<Slot> some) {
+    return some.sorted(Comparator.comparing(slot -> slot.address().chunk())).toList();
   }
 }

@@ -8,13 +8,14 @@ import io.kurve.core.id.StoreId;
 import io.kurve.core.unit.Geometry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What each block of each slot must be: 8 bytes a block, on the disk and in its cache, never here.
+ * What each block of each slot must be: 8 bytes a block, on the disk and in its cache.
  *
  * <pre>
  *   0  u32 data checksum   CRC32C of the block; of a block of zeros when never written
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * place is damage, and "never written" is a statement with a checksum, not the absence of one. An
  * entry never crosses a 512-byte sector, so that a torn page has whole entries, old or new.
  *
- * <p>Safe for use by several threads for different slots.
+ * <p>Safe for use by several threads, but nobody may read a slot while it is changed.
  */
 final class ChecksumTable {
   static final byte DAMAGED = 0;
@@ -45,6 +46,15 @@ final class ChecksumTable {
 
   /** The first and the last page of a write. */
   private static final int MOST_PARTLY_WRITTEN = 2;
+
+  /** Of 2 GiB of blocks. */
+  private static final int RECENT_ENTRIES = 1 << 19;
+
+  /**
+   * Entries that single blocks were read with: from the disk's cache one costs half as much as its
+   * block. Many share a place, and its tag tells whose is there; who writes one clears its place.
+   */
+  private final AtomicLongArray recent = new AtomicLongArray(RECENT_ENTRIES);
 
   private final Disk disk;
   private final StoreLayout layout;
@@ -95,6 +105,9 @@ final class ChecksumTable {
 
   /** Zeros replace what can't be read: such blocks are damaged either way, until a peer helps. */
   private void put(Slot slot, int firstBlock, ByteBuffer entries) throws IOException {
+    for (int n = 0; n < entries.limit() / StoreLayout.CHECKSUM_ENTRY_BYTES; n++) {
+      recent.setRelease(place(slot, firstBlock + n), 0);
+    }
     int lostPages = 0;
     while (true) {
       try {
@@ -134,10 +147,29 @@ final class ChecksumTable {
   byte @Nullable [] readIfCached(Slot slot, int firstBlock, int count, int[] checksums) {
     Scratch scratch = scratches.get();
     begin(scratch, slot);
+    if (count == 1) {
+      scratch.entries.putLong(0, recent.get(place(slot, firstBlock)));
+      if (verify(scratch, firstBlock, 1, checksums)[0] == WRITTEN) {
+        return scratch.kinds;
+      }
+    }
     scratch.entries.limit(count * StoreLayout.CHECKSUM_ENTRY_BYTES);
-    return disk.readIfCached(layout.checksumOffset(slot.number(), firstBlock), scratch.entries)
-        ? verify(scratch, firstBlock, count, checksums)
-        : null;
+    if (!disk.readIfCached(layout.checksumOffset(slot.number(), firstBlock), scratch.entries)) {
+      return null;
+    }
+    recent.setRelease(place(slot, firstBlock), scratch.entries.getLong(0));
+    return verify(scratch, firstBlock, count, checksums);
+  }
+
+  /** They were read from a cache that the disk may differ from. */
+  void forgetRecent() {
+    for (int place = 0; place < RECENT_ENTRIES; place++) {
+      recent.setRelease(place, 0);
+    }
+  }
+
+  private int place(Slot slot, int block) {
+    return (int) (((long) slot.number() * Geometry.BLOCKS_PER_CHUNK + block) % RECENT_ENTRIES);
   }
 
   private static byte[] verify(Scratch scratch, int firstBlock, int count, int[] checksums) {

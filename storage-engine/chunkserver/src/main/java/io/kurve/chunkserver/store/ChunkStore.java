@@ -412,6 +412,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
       } catch (IOException e) {
         throw halt("can't write what the cache of " + disk.name() + " holds", e);
       }
+      table.forgetRecent();
       cacheIsInherited = false;
     }
   }

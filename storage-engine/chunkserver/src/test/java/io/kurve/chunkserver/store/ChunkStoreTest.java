@@ -23,6 +23,7 @@ import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.core.unit.Geometry;
 import io.kurve.testkit.disk.VolatileDisk;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,6 +90,56 @@ final class ChunkStoreTest {
     }
     disk.dropCache();
     assertThat(store.readIfCached(slot, 0, 2, zeros(2), checksums)).isFalse();
+  }
+
+  @Test
+  void aBlockThatWasReadIsNotShownAgainOnceItIsErasedOrLost() throws Exception {
+    ChunkStore store = open(disk);
+    Slot slot = store.allocate(chunk(101), COPYSET_A);
+    write(store, slot, 0, blocks(1, 3));
+    for (int block = 0; block < 3; block++) {
+      assertThat(store.readIfCached(slot, block, 1, zeros(1), new int[1])).isTrue();
+    }
+
+    store.erase(slot, 0, 2);
+    store.lose(slot, 2, 0);
+
+    ByteBuffer target = blocks(666, 1);
+    assertThat(store.readIfCached(slot, 1, 1, target, new int[1])).isTrue();
+    assertThat(target.flip()).isEqualTo(zeros(1));
+    assertThat(store.readIfCached(slot, 2, 1, zeros(1), new int[1])).isFalse();
+  }
+
+  @Test
+  void aBlockThatIsReadAgainNeedsNoEntryFromTheDisk() throws Exception {
+    ChunkStore store = open(disk);
+    Slot slot = store.allocate(chunk(101), COPYSET_A);
+    write(store, slot, 0, blocks(1, 2));
+    assertThat(store.readIfCached(slot, 0, 1, zeros(1), new int[1])).isTrue();
+
+    disk.failReads(store.layout().checksumOffset(slot.number(), 0), StoreFixture.BLOCK);
+
+    assertThat(store.readIfCached(slot, 0, 1, zeros(1), new int[1])).isTrue();
+    assertThat(store.readIfCached(slot, 1, 1, zeros(1), new int[1])).isFalse();
+  }
+
+  @Test
+  void anEntryThatOnlyAnInheritedCacheHadIsForgottenWithIt() throws Exception {
+    ChunkStore first = open(disk);
+    Slot slot = first.allocate(chunk(101), COPYSET_A);
+    first.checkpoint(List.of(StoreFixture.control(COPYSET_A, 1, List.of(slot))), Set.of());
+    write(first, slot, 0, blocks(1, 1));
+    disk.failSync(1);
+    assertThatThrownBy(disk::sync).isInstanceOf(IOException.class);
+    ChunkStore store = open(disk);
+    assertThat(store.readIfCached(slot, 0, 1, zeros(1), new int[1])).isTrue();
+
+    store.distrustCache();
+    // The block has reached the disk, its entry has not.
+    disk.write(store.layout().blockOffset(slot.number(), 0), blocks(1, 1));
+
+    assertThat(read(store, slot, 0, 1)).isEqualTo(zeros(1));
+    assertThat(store.readIfCached(slot, 0, 1, zeros(1), new int[1])).isFalse();
   }
 
   @Test

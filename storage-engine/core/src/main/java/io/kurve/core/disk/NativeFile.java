@@ -11,8 +11,11 @@ import java.lang.foreign.StructLayout;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
+import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An open file, by the system calls themselves. Not a {@link java.nio.channels.FileChannel}, for
@@ -57,7 +60,6 @@ final class NativeFile implements AutoCloseable {
               ValueLayout.JAVA_LONG,
               ValueLayout.JAVA_INT));
   private static final int NO_WAIT = 8;
-  private static final int VECTOR_BYTES = 2 * Long.BYTES;
   private static final MethodHandle PWRITE = transfer("pwrite");
   private static final MethodHandle FDATASYNC =
       function("fdatasync", FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
@@ -128,32 +130,45 @@ final class NativeFile implements AutoCloseable {
   /** Larger transfers from or to the heap get memory of their own. */
   private static final int SCRATCH_BYTES = 64 * 1024;
 
+  private static final int SPARE_SCRATCHES = 64;
+
   /**
-   * Memory outside the heap: where the error number goes, and what a transfer from or to the heap
-   * passes through. Made once a thread, because making it costs as much as a small write; but a
-   * virtual thread may live for one call only, and what is its own stays until a garbage
-   * collection.
+   * Memory outside the heap for one call at a time: where the error number goes, the kernel's
+   * struct iovec, and what a transfer from or to the heap passes through. It is used again, because
+   * making it costs as much as a small write; not kept by thread, because a virtual one may live
+   * for one call only.
    */
-  private record Scratch(MemorySegment state, MemorySegment bytes) {
-    static Scratch ofThread() {
-      return new Scratch(
-          Arena.ofAuto().allocate(STATE), Arena.ofAuto().allocate(SCRATCH_BYTES, Disk.ALIGNMENT));
+  private final class Scratch implements AutoCloseable {
+    private final MemorySegment state = Arena.ofAuto().allocate(STATE);
+    private final MemorySegment vector = Arena.ofAuto().allocate(ValueLayout.JAVA_LONG, 2);
+    private final MemorySegment bytes = Arena.ofAuto().allocate(SCRATCH_BYTES, Disk.ALIGNMENT);
+
+    @Override
+    public void close() {
+      for (int place = 0; place < spares.length(); place++) {
+        if (spares.get(place) == null && spares.compareAndSet(place, null, this)) {
+          return;
+        }
+      }
     }
 
-    static Scratch ofCall(Arena call) {
-      return new Scratch(call.allocate(STATE), MemorySegment.NULL);
+    /** The buffer's own memory, or as much that stands in for it. */
+    MemorySegment outsideTheHeap(ByteBuffer buffer, Arena larger) {
+      return buffer.isDirect() ? MemorySegment.ofBuffer(buffer) : bytes(buffer.remaining(), larger);
     }
 
     MemorySegment bytes(long size, Arena larger) {
-      return size <= bytes.byteSize()
-          ? bytes.asSlice(0, size)
-          : larger.allocate(size, Disk.ALIGNMENT);
+      if (size <= bytes.byteSize()) {
+        return bytes.asSlice(0, size);
+      }
+      return larger.allocate(size, Disk.ALIGNMENT);
     }
   }
 
   private final Path path;
   private final int descriptor;
-  private final ThreadLocal<Scratch> scratches = ThreadLocal.withInitial(Scratch::ofThread);
+  private final AtomicReferenceArray<@Nullable Scratch> spares =
+      new AtomicReferenceArray<>(SPARE_SCRATCHES);
 
   private NativeFile(Path path, int descriptor) {
     this.path = path;
@@ -210,18 +225,29 @@ final class NativeFile implements AutoCloseable {
     return descriptor;
   }
 
-  private Scratch scratch(Arena call) {
-    return Thread.currentThread().isVirtual() ? Scratch.ofCall(call) : scratches.get();
+  private Scratch scratch() {
+    for (int place = 0; place < spares.length(); place++) {
+      Scratch spare = spares.get(place);
+      if (spare != null && spares.compareAndSet(place, spare, null)) {
+        return spare;
+      }
+    }
+    return new Scratch();
+  }
+
+  private static void arrived(MemorySegment memory, ByteBuffer target) {
+    if (target.isDirect()) {
+      target.position(target.limit());
+    } else {
+      target.put(memory.asByteBuffer());
+    }
   }
 
   /** Reads until the target is full. */
   void readFully(long offset, ByteBuffer target) throws IOException {
-    try (Arena larger = Arena.ofConfined()) {
-      Scratch scratch = scratch(larger);
-      MemorySegment memory =
-          target.isDirect()
-              ? MemorySegment.ofBuffer(target)
-              : scratch.bytes(target.remaining(), larger);
+    try (Scratch scratch = scratch();
+        Arena larger = Arena.ofConfined()) {
+      MemorySegment memory = scratch.outsideTheHeap(target, larger);
       for (long done = 0; done < memory.byteSize(); ) {
         MemorySegment rest = memory.asSlice(done);
         long count =
@@ -236,11 +262,7 @@ final class NativeFile implements AutoCloseable {
         }
         done += Math.max(0, count);
       }
-      if (target.isDirect()) {
-        target.position(target.limit());
-      } else {
-        target.put(memory.asByteBuffer());
-      }
+      arrived(memory, target);
     } catch (Throwable e) {
       throw asThrown(e);
     }
@@ -248,21 +270,23 @@ final class NativeFile implements AutoCloseable {
 
   /** False when the kernel would have to wait for any of it, can't do without, or fails. */
   boolean readIfCached(long offset, ByteBuffer target) {
-    try (Arena larger = Arena.ofConfined()) {
-      Scratch scratch = scratch(larger);
-      int length = target.remaining();
-      // The kernel's struct iovec, and behind it the memory that it points at.
-      MemorySegment vector = scratch.bytes((long) VECTOR_BYTES + length, larger);
-      vector.setAtIndex(ValueLayout.JAVA_LONG, 0, vector.address() + VECTOR_BYTES);
-      vector.setAtIndex(ValueLayout.JAVA_LONG, 1, length);
-      if ((long) PREADV2.invokeExact(scratch.state, descriptor, vector, 1, offset, NO_WAIT)
-          != length) {
+    try (Scratch scratch = scratch();
+        Arena larger = Arena.ofConfined()) {
+      MemorySegment memory = scratch.outsideTheHeap(target, larger);
+      scratch.vector.setAtIndex(ValueLayout.JAVA_LONG, 0, memory.address());
+      scratch.vector.setAtIndex(ValueLayout.JAVA_LONG, 1, memory.byteSize());
+      long count =
+          (long) PREADV2.invokeExact(scratch.state, descriptor, scratch.vector, 1, offset, NO_WAIT);
+      if (count != memory.byteSize()) {
         return false;
       }
-      target.put(vector.asSlice(VECTOR_BYTES).asByteBuffer());
+      arrived(memory, target);
       return true;
     } catch (Throwable e) {
       throw new IllegalStateException("a system call threw " + e, e);
+    } finally {
+      // The kernel knows the bytes by their address only.
+      Reference.reachabilityFence(target);
     }
   }
 
@@ -271,8 +295,8 @@ final class NativeFile implements AutoCloseable {
    * error like any other (rule 2): what the kernel could not take now must not be tried again.
    */
   void writeFully(long offset, ByteBuffer source, int mostBytesACall) throws IOException {
-    try (Arena larger = Arena.ofConfined()) {
-      Scratch scratch = scratch(larger);
+    try (Scratch scratch = scratch();
+        Arena larger = Arena.ofConfined()) {
       MemorySegment all = MemorySegment.ofBuffer(source);
       long most = Math.min(mostBytesACall, all.byteSize());
       MemorySegment passage = source.isDirect() ? MemorySegment.NULL : scratch.bytes(most, larger);

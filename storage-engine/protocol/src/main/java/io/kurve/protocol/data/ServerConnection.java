@@ -136,7 +136,7 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
       this.bytes = bytes;
     }
 
-    /** A long read goes from the disk to the socket through one buffer outside the heap. */
+    /** Outside the heap: a long read goes from the disk to the socket through this one buffer. */
     @Override
     public ByteBuffer room(int wanted) {
       ByteBuf memory = lent;
@@ -148,8 +148,11 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
         return ByteBuffer.allocate(wanted);
       }
       ByteBuffer all = memory.nioBuffer(0, memory.capacity());
+      if (all.remaining() == wanted) {
+        return all.slice();
+      }
       ByteBuffer aligned = all.alignedSlice(Disk.ALIGNMENT);
-      return (aligned.remaining() >= wanted ? aligned : all.slice()).slice(0, wanted);
+      return aligned.slice(0, wanted);
     }
 
     @Override
@@ -174,7 +177,7 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
               correlation,
               DataMessages.header(reply),
               DataMessages.payload(reply));
-      if (!outbox.execute(() -> connection.write(out, this::gone))) {
+      if (!outbox.run(() -> connection.write(out, this::gone))) {
         release();
         connection.close();
       }

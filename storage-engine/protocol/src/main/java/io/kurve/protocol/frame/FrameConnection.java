@@ -11,7 +11,15 @@ import org.jspecify.annotations.Nullable;
 
 /** One connection that speaks in frames. Methods but {@link #close} are for its loop. */
 public final class FrameConnection {
+  /** Netty makes longer buffers anew each time, which costs more outside the heap than in it. */
   private static final int POOLED_BYTES = 1 << 20;
+
+  /**
+   * So much leaves at once, so that the other side works on it while this one makes more. Else the
+   * two would take turns, each with all that is in flight. Less than a long payload, which so is
+   * the last of its batch.
+   */
+  private static final int FLUSHED_BYTES = 48 << 10;
 
   private final Channel channel;
   private final FrameDecoder decoder = new FrameDecoder();
@@ -29,6 +37,7 @@ public final class FrameConnection {
   /** Puts the codec, and behind it the handshake, into a new channel's pipeline. */
   public static FrameConnection install(Channel channel) {
     FrameConnection connection = new FrameConnection(channel);
+    channel.config().setRecvByteBufAllocator(new ReceiveBuffers(connection.decoder));
     channel.pipeline().addLast(new FrameEncoder()).addLast(connection.decoder);
     return connection;
   }
@@ -40,7 +49,7 @@ public final class FrameConnection {
   }
 
   /**
-   * Without a flush.
+   * Leaves with the next flush at the latest.
    *
    * @param gone told when the frame has left for the socket or never will; until then its payload
    *     must stay unchanged
@@ -49,8 +58,8 @@ public final class FrameConnection {
     gathered.add(frame);
     waiting.add(gone);
     gatheredBytes += frame.headBytes() + frame.payloadBytes();
-    if (gatheredBytes >= FrameEncoder.LONG_BYTES) {
-      writeGathered();
+    if (gatheredBytes >= FLUSHED_BYTES) {
+      flush();
     }
   }
 
@@ -72,16 +81,17 @@ public final class FrameConnection {
   }
 
   /**
-   * Memory from which a payload leaves without a copy; to be released when its frame is gone. From
-   * any thread. It is one block longer, so that there is an aligned part of that size in it, unless
+   * Pooled memory for a payload; to be released when its frame is gone. From any thread. For a long
+   * payload it is one block longer, so that there is an aligned part of that size in it, unless
    * that is more than Netty keeps in its pools.
    *
-   * @return null for a short payload, which is copied anyway, and when there is no such memory left
+   * @return null when there is no such memory left
    */
   public @Nullable ByteBuf payloadBuffer(int bytes) {
     try {
-      int whole = bytes + Disk.ALIGNMENT <= POOLED_BYTES ? bytes + Disk.ALIGNMENT : bytes;
-      return bytes < FrameEncoder.LONG_BYTES ? null : channel.alloc().directBuffer(whole, whole);
+      boolean aligned = bytes >= FrameEncoder.LONG_BYTES && bytes + Disk.ALIGNMENT <= POOLED_BYTES;
+      int whole = aligned ? bytes + Disk.ALIGNMENT : bytes;
+      return channel.alloc().directBuffer(whole, whole);
     } catch (OutOfMemoryError heldByUnreadAnswers) {
       // Thrown here it would end the process; if it lasts, the write ends this connection only.
       return null;

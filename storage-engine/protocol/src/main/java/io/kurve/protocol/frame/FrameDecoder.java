@@ -46,10 +46,24 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
     authenticated = true;
   }
 
+  /**
+   * Where the next bytes belong, when many of one payload are still to come: it can be read into,
+   * and then be brought here as any other buffer.
+   */
+  @Nullable ByteBuf unfinishedPayload() {
+    ByteBuf all = pieces;
+    return all != null && all.writableBytes() >= FrameEncoder.LONG_BYTES ? all : null;
+  }
+
   @Override
+  @SuppressWarnings("ReferenceEquality") // buffers are equal by their content
   public void channelRead(ChannelHandlerContext context, Object message) {
     ByteBuf in = (ByteBuf) message;
     try {
+      if (in == pieces) {
+        emitIfWhole(context, in);
+        return;
+      }
       while (part != Part.BROKEN && in.isReadable()) {
         read(context, in);
       }
@@ -100,9 +114,13 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
       return;
     }
     if (all == null) {
-      all = context.alloc().heapBuffer(payloadBytes, payloadBytes);
+      all = context.alloc().directBuffer(payloadBytes, payloadBytes);
     }
     pieces = all.writeBytes(in, Math.min(payloadBytes - all.readableBytes(), in.readableBytes()));
+    emitIfWhole(context, all);
+  }
+
+  private void emitIfWhole(ChannelHandlerContext context, ByteBuf all) {
     if (all.readableBytes() == payloadBytes) {
       pieces = null;
       try {

@@ -11,10 +11,12 @@ import java.util.zip.CRC32C;
 
 /**
  * Writes frames that leave together. Short ones share one buffer: for each buffer Netty spends more
- * than a copy of a few blocks costs. A long payload goes as it is.
+ * than a copy of a few blocks costs. A long payload has buffers of its own.
  */
 final class FrameEncoder extends ChannelOutboundHandlerAdapter {
   static final int LONG_BYTES = 64 << 10;
+
+  private static final int PIECE_BYTES = 256 << 10;
 
   private final CRC32C crc = new CRC32C();
   private final ByteBuffer preamble = ByteBuffer.allocate(Frame.PREAMBLE_BYTES);
@@ -41,13 +43,31 @@ final class FrameEncoder extends ChannelOutboundHandlerAdapter {
     }
     Frame last = frames.getLast();
     if (isLong(last)) {
-      // The first write's failure closes the connection, and with it the second fails too.
-      var _ = context.write(all, context.voidPromise());
-      var _ =
-          context.write(Unpooled.wrappedBuffer(last.parts().toArray(ByteBuffer[]::new)), promise);
+      // The first write's failure closes the connection, and with it the others fail too.
+      ByteBuf before = all;
+      for (ByteBuffer part : last.parts()) {
+        for (ByteBuffer rest = part.duplicate(); rest.hasRemaining(); ) {
+          var _ = context.write(before, context.voidPromise());
+          before = nextPiece(context, rest);
+        }
+      }
+      var _ = context.write(before, promise);
     } else {
       var _ = context.write(all, promise);
     }
+  }
+
+  /** What is outside the heap goes as it is; the rest in copies that fit into Netty's pools. */
+  private static ByteBuf nextPiece(ChannelHandlerContext context, ByteBuffer rest) {
+    int bytes = rest.isDirect() ? rest.remaining() : Math.min(rest.remaining(), PIECE_BYTES);
+    ByteBuffer piece = rest.slice(rest.position(), bytes);
+    rest.position(rest.position() + bytes);
+    if (piece.isDirect()) {
+      return Unpooled.wrappedBuffer(piece);
+    }
+    ByteBuf copy = context.alloc().directBuffer(bytes, bytes);
+    copy.nioBuffer(0, bytes).put(piece);
+    return copy.writerIndex(bytes);
   }
 
   private static boolean isLong(Frame frame) {

@@ -28,14 +28,30 @@ public final class Outbox {
    */
   public boolean execute(Runnable task) {
     tasks.add(task);
-    if (draining.compareAndSet(false, true)) {
+    drainSoon();
+    return !loop.isShuttingDown() || !tasks.remove(task);
+  }
+
+  private void drainSoon() {
+    if (!draining.get() && draining.compareAndSet(false, true)) {
       try {
         loop.execute(this::drain);
       } catch (RejectedExecutionException shutDown) {
         draining.set(false);
       }
     }
-    return !loop.isShuttingDown() || !tasks.remove(task);
+  }
+
+  /**
+   * As {@link #execute}, but on the loop itself the task runs in the call; the flush comes later.
+   */
+  public boolean run(Runnable task) {
+    if (!loop.inEventLoop()) {
+      return execute(task);
+    }
+    task.run();
+    drainSoon();
+    return true;
   }
 
   private void drain() {

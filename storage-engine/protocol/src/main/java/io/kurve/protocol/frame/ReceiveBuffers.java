@@ -1,0 +1,38 @@
+package io.kurve.protocol.frame;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
+
+/**
+ * What a socket is read into: the rest of a long read's blocks goes straight to where it gathers.
+ */
+final class ReceiveBuffers extends DefaultMaxMessagesRecvByteBufAllocator {
+  private static final int BYTES = 96 << 10;
+
+  /** Of one connection, before the others have their turn. */
+  private static final int READS_IN_A_ROW = 16;
+
+  private final FrameDecoder decoder;
+
+  ReceiveBuffers(FrameDecoder decoder) {
+    super(READS_IN_A_ROW);
+    this.decoder = decoder;
+  }
+
+  @Override
+  public ExtendedHandle newHandle() {
+    return new MaxMessageHandle() {
+      @Override
+      public int guess() {
+        return BYTES;
+      }
+
+      @Override
+      public ByteBuf allocate(ByteBufAllocator allocator) {
+        ByteBuf payload = decoder.unfinishedPayload();
+        return payload == null ? super.allocate(allocator) : payload.retain();
+      }
+    };
+  }
+}
