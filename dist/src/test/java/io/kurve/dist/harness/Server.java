@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
-import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -24,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * One server process, which dies and is started again. Whoever does something to it holds the lock.
  */
 final class Server {
-  /** As Java tells of SIGKILL and SIGTERM. */
-  private static final Set<Integer> ENDED_BY_OTHERS = Set.of(128 + 9, 128 + 15);
+  /** As Java tells of SIGTERM. */
+  private static final int STOPPED = 128 + 15;
 
   private static final Duration STOP = Duration.ofSeconds(20);
   private static final Duration PROBE = Duration.ofSeconds(2);
@@ -45,6 +44,9 @@ final class Server {
   private final Supplier<List<String>> command;
   private final ReentrantLock lock = new ReentrantLock();
   private volatile @Nullable Process process;
+
+  /** The kernel kills too, for want of memory, and that has the same exit value. */
+  private volatile @Nullable Process killed;
 
   /**
    * @param folder gets its log
@@ -128,7 +130,7 @@ final class Server {
    */
   void requireNotEndedByItself() {
     Process now = process;
-    if (now != null && !now.isAlive() && !ENDED_BY_OTHERS.contains(now.exitValue())) {
+    if (now != null && !now.isAlive() && now.exitValue() != STOPPED && !now.equals(killed)) {
       throw new Trouble(
           "%s has ended with %d, said \"%s\" last; see %s"
               .formatted(name, now.exitValue(), lastWords(), log()));
@@ -155,6 +157,7 @@ final class Server {
   void remove() throws InterruptedException {
     Process now = process;
     if (now != null) {
+      killed = now;
       now.destroyForcibly().waitFor();
     }
   }

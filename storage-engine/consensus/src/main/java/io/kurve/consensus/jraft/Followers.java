@@ -45,6 +45,13 @@ final class Followers {
     return replicators != null && next(replicators, follower) <= applied;
   }
 
+  void heardBehind(ReplicaId follower) {
+    ThreadId lock = replicator(names.computeIfAbsent(follower, PeerNames::peer));
+    if (lock != null) {
+      ForgottenFollower.remember(lock);
+    }
+  }
+
   /** The entry that each needs next. */
   Map<ReplicaId, Long> next() {
     Map<ReplicaId, Long> next = new TreeMap<>();

@@ -143,6 +143,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
             this::mayStand,
             caller::applied,
             follower -> followers.catchesUp(follower, caller.applied()),
+            followers::heardBehind,
             this::installSoon,
             context.executors().tasks(),
             context.executors().catchUp().next(),

@@ -46,6 +46,7 @@ final class ReplicaInbox {
   private final NodeImpl node;
   private final String self;
   private final RefusedEntries refused = new RefusedEntries();
+  private final InstallTurns installs = new InstallTurns();
   private final Map<ReplicaId, String> senders = new ConcurrentHashMap<>();
 
   ReplicaInbox(JraftReplica<?> replica, NodeImpl node) {
@@ -93,7 +94,15 @@ final class ReplicaInbox {
       }
       case InstallSnapshotRequest install -> {
         if (addressed(install.getServerId(), install.getPeerId(), sentBy, responder)) {
-          later(responder, () -> install(install, responder));
+          installs.offer(
+              responder,
+              inTurn -> {
+                if (replica.isClosed()) {
+                  refuse(inTurn, RaftError.ENODESHUTDOWN, "the replica closed");
+                } else {
+                  later(inTurn, () -> install(install, inTurn));
+                }
+              });
         }
       }
       default -> throw new IllegalStateException("no handler for " + kind);

@@ -18,6 +18,7 @@ import java.util.function.Predicate;
  *
  * @param nextHeartbeat empty for one that does not follow this replica
  * @param catchesUp whether what a follower lacks has to be read from the disk
+ * @param heardBehind told of such a one after each of its heartbeats, on a thread that may wait
  * @param lacksInstall told of a follower that takes no entry before it has been installed
  * @param tasks where jraft hears of answers for which it may wait for the disk
  * @param catchUp where it hears of those upon which it sends what has to be read
@@ -33,6 +34,7 @@ record ReplicaLink(
     BooleanSupplier mayStand,
     LongSupplier applied,
     Predicate<ReplicaId> catchesUp,
+    Consumer<ReplicaId> heardBehind,
     Consumer<ReplicaId> lacksInstall,
     Executor tasks,
     Executor catchUp,

@@ -216,7 +216,13 @@ final class TransportRpcClient implements RpcClient {
       } else if (beginsLongRead(message)) {
         link.catchUp().execute(() -> callback.complete(message, error));
       } else if (mayWait(message)) {
-        link.tasks().execute(() -> callback.complete(message, error));
+        link.tasks()
+            .execute(() -> {
+              callback.complete(message, error);
+              if (heartbeat && message != null && link.catchesUp().test(target)) {
+                link.heardBehind().accept(target);
+              }
+            });
       } else if (heartbeat) {
         Runnable hear = () -> callback.complete(message, error);
         link.nextHeartbeat().apply(target).ifPresentOrElse(next -> next.setBy(hear), hear);

@@ -21,38 +21,18 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the contract can't ask for: faults of one replica's log, clock and library. */
 @Tag("slow")
-final class JraftAdapterTest {
-  private static final Duration DEADLINE = Duration.ofSeconds(20);
-
-  private final Map<ReplicaId, InMemoryGroupLogs.Wal> wals = new HashMap<>();
-  private final LoopbackCluster cluster =
-      new LoopbackCluster(
-          3,
-          replica -> {
-            InMemoryGroupLogs.Wal wal = new InMemoryGroupLogs.Wal();
-            wals.put(replica, wal);
-            return wal;
-          });
-
-  @AfterEach
-  void close() {
-    cluster.close();
-  }
-
+final class JraftAdapterTest extends ThreeReplicas {
   @Test
   void rule02NoAnswerAfterAFailedAppend() throws Exception {
     ReplicaId leader = startAll();
@@ -512,73 +492,6 @@ final class JraftAdapterTest {
   }
 
   @Test
-  void rule12TheLeaderKeepsItsLogUntilARunningInstallHasIt() throws Exception {
-    ReplicaId leader = startAll();
-    ReplicaId follower = others(leader).getFirst();
-    CountDownLatch install = startInstall(leader, follower);
-    long term = cluster.log(leader).status().term();
-    long first = cluster.log(leader).status().indexes().first();
-    for (int n = 0; n < 5; n++) {
-      assertThat(end(propose(leader, "during " + n))).isInstanceOf(Proposal.Applied.class);
-      checkpoint(leader);
-    }
-    assertThat(cluster.log(leader).status().indexes().first()).isEqualTo(first);
-    install.countDown();
-    awaitCaughtUp(leader, follower);
-    long terms = cluster.log(leader).status().term() - term;
-    assertThat(cluster.storage(follower).installs()).isLessThanOrEqualTo(1 + (int) terms);
-    Patience.await(
-        "the log is dropped again",
-        DEADLINE,
-        () -> {
-          var unused = cluster.log(leader).checkpoint();
-          return cluster.log(leader).status().indexes().first() > first;
-        });
-  }
-
-  @Test
-  void rule12ALogThatIsNearlyFullIsDroppedAndTheInstallBeginsAnew() throws Exception {
-    ReplicaId leader = startAll();
-    ReplicaId follower = others(leader).getFirst();
-    CountDownLatch install = startInstall(leader, follower);
-    wal(leader).space(80 << 20, 100 << 20);
-    long wanted = cluster.storage(leader).checkpoint().at().index();
-    for (int n = 0; n < 3; n++) {
-      assertThat(end(propose(leader, "during " + n))).isInstanceOf(Proposal.Applied.class);
-      checkpoint(leader);
-    }
-    Patience.await(
-        "the log is dropped",
-        DEADLINE,
-        () -> cluster.log(leader).status().indexes().first() > wanted + 1);
-    install.countDown();
-    awaitCaughtUp(leader, follower);
-    assertThat(cluster.storage(follower).installs()).isGreaterThan(1);
-  }
-
-  @Test
-  void rule12WhoIsMarkedAgainRightAfterItsInstallIsInstalledAgain() throws Exception {
-    ReplicaId leader = startAll();
-    ReplicaId follower = others(leader).getFirst();
-    startInstall(leader, follower).countDown();
-    var lent = cluster.storage(leader).checkpoint();
-    Patience.await(
-        "the leader knows that it is installed",
-        DEADLINE,
-        () -> {
-          var standing = cluster.log(awaitLeader()).status().followers().get(follower);
-          return standing != null && standing.next() > lent.at().index();
-        });
-    // What is left of an install by one who led in between.
-    cluster.storage(follower).markInstalling();
-    applied("after");
-    Patience.await(
-        "it is whole again",
-        DEADLINE,
-        () -> cluster.machine(follower).commands().contains("after"));
-  }
-
-  @Test
   void rule09AReplicaWithoutRoomAcknowledgesNothingMoreAndTheProcessGoesOn() throws Exception {
     ReplicaId leader = startAll();
     assertThat(end(propose(leader, "before"))).isInstanceOf(Proposal.Applied.class);
@@ -594,90 +507,5 @@ final class JraftAdapterTest {
     assertThat(end(propose(next, "after"))).isInstanceOf(Proposal.Applied.class);
     assertThat(cluster.machine(next).commands()).containsExactly("before", "unknown", "after");
     assertThat(cluster.faults(leader).isHalted()).isFalse();
-  }
-
-  /** The follower lacks what the leader has no log of, and hangs while it fetches that. */
-  private CountDownLatch startInstall(ReplicaId leader, ReplicaId follower) throws Exception {
-    cluster.kill(follower);
-    for (int n = 0; n < 3; n++) {
-      assertThat(end(propose(leader, "before " + n))).isInstanceOf(Proposal.Applied.class);
-      checkpoint(leader);
-    }
-    CountDownLatch install = cluster.storage(follower).stallInstalls();
-    cluster.start(follower);
-    wal(follower).space(0, 1 << 20);
-    Patience.await("an install begins", DEADLINE, () -> cluster.storage(follower).installs() == 1);
-    return install;
-  }
-
-  private void checkpoint(ReplicaId replica) throws Exception {
-    var unused =
-        cluster
-            .log(replica)
-            .checkpoint()
-            .toCompletableFuture()
-            .get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
-  }
-
-  private void awaitCaughtUp(ReplicaId leader, ReplicaId follower) {
-    Patience.await(
-        "the follower has all",
-        DEADLINE,
-        () -> cluster.machine(follower).commands().equals(cluster.machine(leader).commands()));
-  }
-
-  private ReplicaId startAll() {
-    cluster.replicas().forEach(cluster::start);
-    wals.values().forEach(wal -> wal.logs().space(0, 1 << 20));
-    return awaitLeader();
-  }
-
-  private InMemoryGroupLogs wal(ReplicaId replica) {
-    return Objects.requireNonNull(wals.get(replica)).logs();
-  }
-
-  private boolean leads(ReplicaId replica) {
-    return cluster.isRunning(replica)
-        && cluster.log(replica).readPermission() instanceof ReadPermission.Granted;
-  }
-
-  private ReplicaId awaitLeader() {
-    // Looked for once: who leads in one moment may have left office in the next.
-    List<ReplicaId> found = new ArrayList<>();
-    Patience.await(
-        "one leads",
-        DEADLINE,
-        () -> {
-          cluster.replicas().stream().filter(this::leads).findFirst().ifPresent(found::add);
-          return !found.isEmpty();
-        });
-    return found.getFirst();
-  }
-
-  private List<ReplicaId> others(ReplicaId one) {
-    return cluster.replicas().stream().filter(replica -> !replica.equals(one)).toList();
-  }
-
-  private CompletableFuture<Proposal<Integer>> propose(ReplicaId replica, String command) {
-    CompletableFuture<Proposal<Integer>> end = new CompletableFuture<>();
-    cluster
-        .log(replica)
-        .propose(
-            ListStateMachine.command(command),
-            cluster.machine(replica).leadingTerm(),
-            end::complete);
-    return end;
-  }
-
-  /** By whoever leads: one of two may leave office when a machine is too busy to hear the other. */
-  private void applied(String command) {
-    Patience.await(
-        "it is applied",
-        DEADLINE,
-        () -> propose(awaitLeader(), command).join() instanceof Proposal.Applied);
-  }
-
-  private static Proposal<Integer> end(CompletableFuture<Proposal<Integer>> end) throws Exception {
-    return end.get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
   }
 }

@@ -1,5 +1,7 @@
 package io.kurve.consensus.jraft;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
 import io.kurve.consensus.RaftTransport;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
@@ -14,6 +16,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +31,7 @@ final class LoopbackNetwork implements AutoCloseable {
   private final Map<Pair, Link> links = new ConcurrentHashMap<>();
   private final Set<Pair> cuts = ConcurrentHashMap.newKeySet();
   private final AtomicInteger mostUnanswered = new AtomicInteger();
+  private final Map<ReplicaId, Consumer<Arrival>> interceptors = new ConcurrentHashMap<>();
   private volatile Duration delay = Duration.ZERO;
 
   /** A new process; the one before it, if any, is no longer heard. */
@@ -62,6 +66,40 @@ final class LoopbackNetwork implements AutoCloseable {
   void join(ReplicaId one, ReplicaId other) {
     cuts.remove(new Pair(one, other));
     cuts.remove(new Pair(other, one));
+  }
+
+  /**
+   * What comes for this replica goes there instead, on the thread that brings it, and has no
+   * deadline.
+   */
+  void intercept(ReplicaId target, Consumer<Arrival> interceptor) {
+    interceptors.put(target, interceptor);
+  }
+
+  record Arrival(
+      RaftTransport.Receiver to,
+      ReplicaId sender,
+      CopysetKey copyset,
+      int kind,
+      ByteBuffer request,
+      RaftTransport.Responder responder) {
+    /** Null for heartbeats that travel together. */
+    @Nullable Message message() {
+      MessageKind known = MessageKind.of(kind);
+      try {
+        return known == null ? null : known.decodeRequest(request);
+      } catch (InvalidProtocolBufferException e) {
+        throw new AssertionError(e);
+      }
+    }
+
+    void deliver() {
+      deliver(responder);
+    }
+
+    void deliver(RaftTransport.Responder answered) {
+      to.received(sender, copyset, kind, request.duplicate(), answered);
+    }
   }
 
   /** Each message, either way, takes this long. */
@@ -116,7 +154,9 @@ final class LoopbackNetwork implements AutoCloseable {
         there.after(Duration.ZERO, failure);
         return;
       }
-      there.after(deadline, () -> there.fail(pending, "no answer within " + deadline));
+      if (!interceptors.containsKey(target)) {
+        there.after(deadline, () -> there.fail(pending, "no answer within " + deadline));
+      }
       there.after(
           delay,
           () -> {
@@ -130,12 +170,16 @@ final class LoopbackNetwork implements AutoCloseable {
               failure.run();
               return;
             }
-            to.received(
-                self,
-                copyset,
-                kind,
-                joined(request),
-                reply -> answer(other, there, pending, reply));
+            interceptors
+                .getOrDefault(target, Arrival::deliver)
+                .accept(
+                    new Arrival(
+                        to,
+                        self,
+                        copyset,
+                        kind,
+                        joined(request),
+                        reply -> answer(other, there, pending, reply)));
           });
     }
 
