@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 
 /**
- * What a socket is read into: the rest of a long read's blocks goes straight to where it gathers.
+ * What a socket is read into. The rest of a long read's answer goes straight to where it gathers.
  */
 final class ReceiveBuffers extends DefaultMaxMessagesRecvByteBufAllocator {
   private static final int BYTES = 96 << 10;
