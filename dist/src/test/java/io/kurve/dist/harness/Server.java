@@ -7,6 +7,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,7 +17,6 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +26,13 @@ final class Server {
   /** As Java tells of SIGTERM. */
   private static final int STOPPED = 128 + 15;
 
+  /**
+   * For some milliseconds of its start a JVM takes SIGTERM and yet goes on to its next phase, which
+   * fails: it says this and ends with 1. No line of Kurve has run by then.
+   */
+  private static final String JVM_DID_NOT_START = "Error occurred during initialization of VM";
+
+  private static final int LAST_WORDS = 3;
   private static final Duration STOP = Duration.ofSeconds(20);
   private static final Duration PROBE = Duration.ofSeconds(2);
 
@@ -47,6 +54,9 @@ final class Server {
 
   /** The kernel kills too, for want of memory, and that has the same exit value. */
   private volatile @Nullable Process killed;
+
+  /** What is before this in {@link #said()} is of earlier processes. */
+  private volatile int saidBeforeBytes;
 
   /**
    * @param folder gets its log
@@ -104,6 +114,7 @@ final class Server {
     }
     Files.createDirectories(folder);
     Files.deleteIfExists(readyFile());
+    saidBeforeBytes = Math.toIntExact(said().toFile().length());
     List<String> line =
         new ArrayList<>(
             List.of("sh", "-c", WITH_A_WATCH, Long.toString(ProcessHandle.current().pid())));
@@ -131,15 +142,22 @@ final class Server {
   void requireNotEndedByItself() {
     Process now = process;
     if (now != null && !now.isAlive() && now.exitValue() != STOPPED && !now.equals(killed)) {
+      List<String> words = words();
+      List<String> last = words.subList(Math.max(0, words.size() - LAST_WORDS), words.size());
       throw new Trouble(
-          "%s has ended with %d, said \"%s\" last; see %s"
-              .formatted(name, now.exitValue(), lastWords(), log()));
+          "%s has ended with %d, said %s last; see %s"
+              .formatted(name, now.exitValue(), last, log()));
     }
   }
 
-  private String lastWords() {
-    try (Stream<String> lines = Files.lines(said())) {
-      return lines.reduce("", (_, last) -> last);
+  /** The lines of the latest process, but for empty ones and the frames of stack traces. */
+  private List<String> words() {
+    try {
+      byte[] all = Files.readAllBytes(said());
+      return new String(all, saidBeforeBytes, all.length - saidBeforeBytes, StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> !line.isBlank() && !line.startsWith("\t"))
+          .toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -171,7 +189,10 @@ final class Server {
       if (!now.waitFor(STOP)) {
         throw new Trouble(name + " does not stop within " + STOP.toSeconds() + " s");
       }
-      requireNotEndedByItself();
+      // Another thread of that JVM may write into the same line.
+      if (words().stream().noneMatch(line -> line.contains(JVM_DID_NOT_START))) {
+        requireNotEndedByItself();
+      }
       process = null;
     }
   }
