@@ -39,7 +39,7 @@ public final class Kurve {
       case "disk-agent" -> serve(role, DiskAgentMain::run, rest);
       case "csi" -> serve(role, CsiMain::run, rest);
       case "operator" -> serve(role, OperatorMain::run, rest);
-      case "rehearse" -> System.exit(Rehearsal.run(Path.of(rest[0])));
+      case "rehearse" -> System.exit(TrainingRun.run(Path.of(rest[0])));
       default -> System.exit(KurveCli.run(arguments));
     }
   }

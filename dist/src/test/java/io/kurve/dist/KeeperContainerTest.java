@@ -9,7 +9,7 @@ import io.kurve.blockdev.keeper.KeptAttachment;
 import io.kurve.blockdev.posix.Posix;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
-import io.kurve.testkit.log.Patience;
+import io.kurve.testkit.log.Conditions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -127,7 +127,7 @@ final class KeeperContainerTest {
     assertThat(startHost().waitFor()).isZero();
     container.toHandle().destroy();
     letKeeperStart();
-    Patience.await(
+    Conditions.await(
         "the keeper has heard of it",
         PATIENCE,
         () -> !container.isAlive() || said().contains("not stopping before a volume host serves"));
@@ -149,7 +149,7 @@ final class KeeperContainerTest {
 
     try (KeeperChannel successor = succeed()) {
       letKeeperStart();
-      Patience.await(
+      Conditions.await(
           "its time is over", PATIENCE, () -> !host.isAlive() || said().contains("gets more time"));
       host.getOutputStream().close();
 
@@ -230,7 +230,7 @@ final class KeeperContainerTest {
   }
 
   private void await(String file) {
-    Patience.await(file, PATIENCE, () -> Files.exists(folder.resolve(file)));
+    Conditions.await(file, PATIENCE, () -> Files.exists(folder.resolve(file)));
   }
 
   private String said() {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.kurve.testkit.log.Patience;
+import io.kurve.testkit.log.Conditions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -134,7 +134,7 @@ final class LauncherTest {
     for (String signal : List.of("INT", "TERM")) {
       Files.deleteIfExists(calls);
       Process launcher = start();
-      Patience.await("it rehearses", Duration.ofSeconds(60), () -> calls.toFile().length() > 0);
+      Conditions.await("it rehearses", Duration.ofSeconds(60), () -> calls.toFile().length() > 0);
       ProcessHandle java =
           ProcessHandle.of(Long.parseLong(calls().getFirst().split(" ")[1])).orElseThrow();
       String whom = signal.equals("INT") ? "-" + launcher.pid() : "" + launcher.pid();

@@ -53,7 +53,7 @@ final class ClusterReconciler implements Reconciler<KurveCluster>, Cleaner<Kurve
   public UpdateControl<KurveCluster> reconcile(
       KurveCluster cluster, Context<KurveCluster> context) {
     return UpdateControl.<KurveCluster>noUpdate()
-        .rescheduleAfter(clusters.keep(Owned.name(cluster)) ? AT_REST : UNDER_WAY);
+        .rescheduleAfter(clusters.reconcile(Owned.name(cluster)) ? AT_REST : UNDER_WAY);
   }
 
   @Override

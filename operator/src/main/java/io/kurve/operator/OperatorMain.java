@@ -8,8 +8,8 @@ import io.kurve.core.CommandLine;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.cluster.EtcdCertificate;
+import io.kurve.operator.cluster.OperatorContext;
 import io.kurve.operator.cluster.RemoteEngine;
-import io.kurve.operator.cluster.Surroundings;
 import io.kurve.operator.cluster.UserVolumes;
 import io.kurve.operator.kubernetes.Statuses;
 import io.kurve.protocol.observability.ObservabilityServer;
@@ -52,8 +52,8 @@ public final class OperatorMain {
     String image = line.required("--image", text -> text);
     HostAndPort metrics = line.required("--metrics", HostAndPort::parse);
     KubernetesClient client = new KubernetesClientBuilder().build();
-    Surroundings around =
-        new Surroundings(
+    OperatorContext context =
+        new OperatorContext(
             client,
             namespace,
             image,
@@ -72,9 +72,9 @@ public final class OperatorMain {
                         .withLeaseDuration(Duration.ofSeconds(30))
                         .withRenewDeadline(Duration.ofSeconds(20))
                         .build()));
-    Clusters clusters = new Clusters(around);
+    Clusters clusters = new Clusters(context);
     operator.register(new ClusterReconciler(clusters, namespace));
-    operator.register(new VolumeReconciler(new UserVolumes(around, clusters)));
+    operator.register(new VolumeReconciler(new UserVolumes(context, clusters)));
     operator.start();
     CollectorRegistry registry = new CollectorRegistry();
     new StandardExports().register(registry);

@@ -32,7 +32,7 @@ final class VolumeReconciler implements Reconciler<KurveVolume>, Cleaner<KurveVo
 
   @Override
   public UpdateControl<KurveVolume> reconcile(KurveVolume volume, Context<KurveVolume> context) {
-    volumes.keep(Owned.name(volume));
+    volumes.reconcile(Owned.name(volume));
     return UpdateControl.noUpdate();
   }
 

@@ -296,7 +296,7 @@ enum RuleBug {
 
   HOST_OPENS_AFTER_ITS_UNPUBLISH(
       "mds",
-      "volume/Succession",
+      "volume/AttachmentTakeover",
       "provision.epoch() > 0",
       "false",
       "ProvisioningTest",
@@ -324,8 +324,8 @@ enum RuleBug {
   ONLINE_TAKEN_FOR_CAUGHT_UP(
       "mds",
       "repair/Majorities",
-      "&& presence.hasCaughtUp(voter, copyset)",
-      "&& presence.servesLately(voter, copyset.copyset().id())",
+      "&& detector.hasCaughtUp(voter, copyset)",
+      "&& detector.servesLately(voter, copyset.copyset().id())",
       "StopPermitsTest",
       "rule35OnlineIsNotEnough",
       "actual: Permitted");

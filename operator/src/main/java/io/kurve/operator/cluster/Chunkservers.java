@@ -28,12 +28,13 @@ final class Chunkservers {
   private Chunkservers() {}
 
   static void apply(
-      Pass pass,
+      Reconciliation reconciliation,
       List<KurveDisk> disks,
       Optional<ClusterStatus> status,
       Optional<List<DiskInfo>> registered) {
     Set<String> sets = new TreeSet<>();
-    pass.owned()
+    reconciliation
+        .owned()
         .of(StatefulSet.class, PodRole.CHUNKSERVER)
         .forEach(set -> sets.add(Owned.name(set)));
     // A new one on a cordoned node could not start, and would look like the first step of a drain.
@@ -41,17 +42,20 @@ final class Chunkservers {
         disks.stream()
             .filter(disk -> Disks.claim(disk).filter(KurveDisk.Claim::formatted).isPresent())
             .filter(disk ->
-                sets.contains(pass.manifests().chunkserverName(disk))
-                    || !pass.isCordoned(disk.getSpec().node()))
+                sets.contains(reconciliation.manifests().chunkserverName(disk))
+                    || !reconciliation.isCordoned(disk.getSpec().node()))
             .toList();
-    served.forEach(disk -> sets.add(pass.manifests().chunkserverName(disk)));
+    served.forEach(disk -> sets.add(reconciliation.manifests().chunkserverName(disk)));
     // First: one more that is ready must not let two go.
-    applyBudget(pass, sets.size(), status, registered.orElse(List.of()));
-    served.forEach(disk -> apply(pass, disk, Disks.claim(disk).orElseThrow()));
+    applyBudget(reconciliation, sets.size(), status, registered.orElse(List.of()));
+    served.forEach(disk -> apply(reconciliation, disk, Disks.claim(disk).orElseThrow()));
   }
 
   private static void applyBudget(
-      Pass pass, int chunkservers, Optional<ClusterStatus> status, List<DiskInfo> registered) {
+      Reconciliation reconciliation,
+      int chunkservers,
+      Optional<ClusterStatus> status,
+      List<DiskInfo> registered) {
     boolean whole =
         status
             .filter(known ->
@@ -59,23 +63,26 @@ final class Chunkservers {
             .isPresent();
     // A dead one must not hold its node's drain up; one that catches up may be needed already.
     List<Pod> unready =
-        pass.owned().of(Pod.class, PodRole.CHUNKSERVER).stream()
+        reconciliation.owned().of(Pod.class, PodRole.CHUNKSERVER).stream()
             .filter(pod ->
                 !Pods.isReady(pod)
                     && !pod.isMarkedForDeletion()
                     && "Running".equals(pod.getStatus().getPhase()))
             .toList();
     boolean allDead =
-        !unready.isEmpty() && unready.stream().allMatch(pod -> isDead(pass, pod, registered));
-    pass.owned()
+        !unready.isEmpty()
+            && unready.stream().allMatch(pod -> isDead(reconciliation, pod, registered));
+    reconciliation
+        .owned()
         .apply(
             PodDisruptionBudget.class,
-            pass.manifests()
+            reconciliation
+                .manifests()
                 .budget(PodRole.CHUNKSERVER, Math.max(0, chunkservers - (whole ? 1 : 0)), allDead));
   }
 
   /** On a node whose kubelet is silent it may serve on: only the MDS knows. */
-  private static boolean isDead(Pass pass, Pod pod, List<DiskInfo> registered) {
+  private static boolean isDead(Reconciliation reconciliation, Pod pod, List<DiskInfo> registered) {
     String disk = pod.getMetadata().getAnnotations().get("kurve.io/disk");
     List<DiskInfo> own = registered.stream().filter(info -> info.diskName().equals(disk)).toList();
     boolean missed =
@@ -84,22 +91,29 @@ final class Chunkservers {
                 .noneMatch(
                     info -> List.of(DiskState.ONLINE, DiskState.UNSTABLE).contains(info.state()));
     return !Pods.isRunning(pod)
-        || (missed && pass.node(pod.getSpec().getNodeName()).filter(Pass::isReady).isEmpty());
+        || (missed
+            && reconciliation
+                .node(pod.getSpec().getNodeName())
+                .filter(Reconciliation::isReady)
+                .isEmpty());
   }
 
-  private static void apply(Pass pass, KurveDisk disk, KurveDisk.Claim claim) {
-    pass.ensureLocalVolume(
+  private static void apply(Reconciliation reconciliation, KurveDisk disk, KurveDisk.Claim claim) {
+    reconciliation.ensureLocalVolume(
         PodRole.CHUNKSERVER,
-        pass.manifests().chunkserverName(disk) + "-0",
-        () -> pass.node(disk.getSpec().node()),
+        reconciliation.manifests().chunkserverName(disk) + "-0",
+        () -> reconciliation.node(disk.getSpec().node()),
         "/dev/disk/by-id/" + claim.link());
-    pass.owned().apply(StatefulSet.class, pass.manifests().chunkserver(disk, claim));
+    reconciliation
+        .owned()
+        .apply(StatefulSet.class, reconciliation.manifests().chunkserver(disk, claim));
   }
 
   /** Of a KurveDisk that was deleted; but none that the MDS still has replicas on. */
-  static void removeSpare(Pass pass, List<KurveDisk> disks, List<DiskInfo> registered) {
-    Owned owned = pass.owned();
-    List<String> wanted = disks.stream().map(pass.manifests()::chunkserverName).toList();
+  static void removeSpare(
+      Reconciliation reconciliation, List<KurveDisk> disks, List<DiskInfo> registered) {
+    Owned owned = reconciliation.owned();
+    List<String> wanted = disks.stream().map(reconciliation.manifests()::chunkserverName).toList();
     for (StatefulSet set : owned.of(StatefulSet.class, PodRole.CHUNKSERVER)) {
       String store = set.getMetadata().getAnnotations().get("kurve.io/store");
       // A disk that was moved has a chunkserver on its new node.

@@ -40,28 +40,28 @@ record ClusterSecret(Secret secret) {
   private static final String SHAPE = "shape";
   private static final List<String> ORDER = List.of("new-etcd", "bootstrap");
 
-  static Optional<ClusterSecret> find(Surroundings around, String cluster) {
+  static Optional<ClusterSecret> find(OperatorContext context, String cluster) {
     return Optional.ofNullable(
-            around
+            context
                 .client()
                 .secrets()
-                .inNamespace(around.namespace())
+                .inNamespace(context.namespace())
                 .withName(Manifests.secretName(cluster))
                 .get())
         .map(ClusterSecret::new);
   }
 
-  static ClusterSecret create(Surroundings around, KurveCluster cluster) {
+  static ClusterSecret create(OperatorContext context, KurveCluster cluster) {
     String name = Owned.name(cluster);
     ClusterSpec spec = cluster.getSpec();
     EtcdCertificate etcd =
-        around
+        context
             .certificates()
             .apply(
                 Manifests.pods(name, PodRole.ETCD, spec.etcd().members()).stream()
-                    .map(pod -> Manifests.host(pod, around.namespace()))
+                    .map(pod -> Manifests.host(pod, context.namespace()))
                     .toList());
-    Secret secret = secret(around, Manifests.secretName(name));
+    Secret secret = secret(context, Manifests.secretName(name));
     secret.getMetadata().setLabels(Map.of(Owned.CLUSTER, name));
     secret.setStringData(
         Map.of(
@@ -80,14 +80,14 @@ record ClusterSecret(Secret secret) {
             ORDER.get(1),
             "--bootstrap --replicas %1$d --chunkservers %1$d --copysets %2$d"
                 .formatted(spec.pool().replicas(), spec.pool().copysets())));
-    return new ClusterSecret(around.client().resource(secret).create());
+    return new ClusterSecret(context.client().resource(secret).create());
   }
 
-  private static Secret secret(Surroundings around, String name) {
+  private static Secret secret(OperatorContext context, String name) {
     Secret secret = new Secret();
     secret.setMetadata(new ObjectMeta());
     secret.getMetadata().setName(name);
-    secret.getMetadata().setNamespace(around.namespace());
+    secret.getMetadata().setNamespace(context.namespace());
     return secret;
   }
 
@@ -114,9 +114,9 @@ record ClusterSecret(Secret secret) {
   }
 
   /** An MDS has served: from now on an empty metadata store is a lost one. */
-  void withdrawOrder(Surroundings around) {
+  void withdrawOrder(OperatorContext context) {
     if (secret.getData().keySet().removeAll(ORDER)) {
-      secret.setMetadata(around.client().resource(secret).update().getMetadata());
+      secret.setMetadata(context.client().resource(secret).update().getMetadata());
     }
   }
 
@@ -125,17 +125,18 @@ record ClusterSecret(Secret secret) {
    *
    * @param contact empty: the driver is to forget the cluster
    */
-  static void tellDriver(Surroundings around, String cluster, Optional<ClusterContact> contact) {
+  static void tellDriver(
+      OperatorContext context, String cluster, Optional<ClusterContact> contact) {
     Optional<String> wanted =
         contact.map(one ->
             Base64.getEncoder().encodeToString(one.toText().getBytes(StandardCharsets.UTF_8)));
-    Secret contacts = secret(around, CONTACTS);
+    Secret contacts = secret(context, CONTACTS);
     Optional<String> there =
-        Optional.ofNullable(around.client().resource(contacts).get())
+        Optional.ofNullable(context.client().resource(contacts).get())
             .map(found -> found.getData().get(cluster));
     if (!there.equals(wanted)) {
       wanted.ifPresent(text -> contacts.setData(Map.of(cluster, text)));
-      around
+      context
           .client()
           .resource(contacts)
           .fieldManager("kurve-cluster-" + cluster)

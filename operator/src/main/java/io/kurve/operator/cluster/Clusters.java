@@ -42,19 +42,19 @@ public final class Clusters {
 
   private static final int UNPROCESSABLE = 422;
 
-  private final Surroundings around;
+  private final OperatorContext context;
   private final Templates templates;
   private final Map<String, Long> generations = new ConcurrentHashMap<>();
 
-  public Clusters(Surroundings around) {
-    this.around = around;
-    this.templates = new Templates(around.client().getKubernetesSerialization());
+  public Clusters(OperatorContext context) {
+    this.context = context;
+    this.templates = new Templates(context.client().getKubernetesSerialization());
   }
 
   /** Returns whether nothing is wrong or under way. */
-  public boolean keep(String name) {
+  public boolean reconcile(String name) {
     KurveCluster cluster = read(name);
-    return cluster == null || keep(cluster, new Report(around.statuses(), cluster));
+    return cluster == null || reconcile(cluster, new Report(context.statuses(), cluster));
   }
 
   /** Returns whether the object may go. Till then a cluster with volumes is kept as ever. */
@@ -63,14 +63,14 @@ public final class Clusters {
     if (cluster == null) {
       return true;
     }
-    Report report = new Report(around.statuses(), cluster);
-    Optional<ClusterSecret> secret = ClusterSecret.find(around, name);
+    Report report = new Report(context.statuses(), cluster);
+    Optional<ClusterSecret> secret = ClusterSecret.find(context, name);
     Optional<String> id =
         Optional.ofNullable(report.clusterId).or(() -> secret.map(found -> found.id().toString()));
-    Optional<Finding> blocked = id.flatMap(known -> Teardown.blocked(around.client(), known));
+    Optional<Finding> blocked = id.flatMap(known -> Teardown.blocked(context.client(), known));
     if (blocked.isPresent()) {
       report.find(Report.DELETION_BLOCKED, blocked.get());
-      keep(cluster, report);
+      reconcile(cluster, report);
       return false;
     }
     if (id.isEmpty()) {
@@ -81,9 +81,9 @@ public final class Clusters {
     Optional<ClusterSecret> own =
         secret.filter(found -> found.id().toString().equals(report.clusterId));
     ClusterId clusterId = ClusterId.parse(id.get());
-    Pass pass = pass(cluster, clusterId, own);
-    try (Engine _ = pass.engine()) {
-      Teardown teardown = new Teardown(pass);
+    Reconciliation reconciliation = reconciliation(cluster, clusterId, own);
+    try (Engine _ = reconciliation.engine()) {
+      Teardown teardown = new Teardown(reconciliation);
       Optional<Finding> waits = teardown.attached().or(() -> teardown.step(own));
       waits.ifPresent(finding -> {
         report.find(Report.DELETION_BLOCKED, finding);
@@ -97,35 +97,39 @@ public final class Clusters {
   }
 
   /** For who wants its servers; he closes the engine. Empty when there is no such cluster yet. */
-  Optional<Pass> open(String name) {
+  Optional<Reconciliation> open(String name) {
     return Optional.ofNullable(read(name))
         .flatMap(cluster ->
-            ClusterSecret.find(around, name)
-                .map(secret -> pass(cluster, secret.id(), Optional.of(secret))));
+            ClusterSecret.find(context, name)
+                .map(secret -> reconciliation(cluster, secret.id(), Optional.of(secret))));
   }
 
   /** From the API server itself: a cache may lack what the last pass has recorded. */
   private @Nullable KurveCluster read(String name) {
-    return around.client().resources(KurveCluster.class).withName(name).get();
+    return context.client().resources(KurveCluster.class).withName(name).get();
   }
 
   /** Without its Secret no server believes the operator. */
-  private Pass pass(KurveCluster cluster, ClusterId id, Optional<ClusterSecret> secret) {
-    Manifests manifests = new Manifests(templates, cluster, id, around.namespace(), around.image());
+  private Reconciliation reconciliation(
+      KurveCluster cluster, ClusterId id, Optional<ClusterSecret> secret) {
+    Manifests manifests =
+        new Manifests(templates, cluster, id, context.namespace(), context.image());
     ClusterContact contact =
         secret
             .map(found -> found.contact(manifests.mdsAddresses()))
             .orElseGet(() -> new ClusterContact(id, ClusterKey.draw(), manifests.mdsAddresses()));
-    Owned owned = new Owned(around.client(), around.namespace(), Owned.name(cluster), generations);
-    return new Pass(around, cluster, id, owned, manifests, around.engines().apply(contact));
+    Owned owned =
+        new Owned(context.client(), context.namespace(), Owned.name(cluster), generations);
+    return new Reconciliation(
+        context, cluster, id, owned, manifests, context.engines().apply(contact));
   }
 
-  private boolean keep(KurveCluster cluster, Report report) {
+  private boolean reconcile(KurveCluster cluster, Report report) {
     Optional<ClusterSecret> secret = secret(cluster, report);
     if (secret.isPresent()) {
-      Pass pass = pass(cluster, secret.get().id(), secret);
-      try (Engine _ = pass.engine()) {
-        keep(pass, secret.get(), report);
+      Reconciliation reconciliation = reconciliation(cluster, secret.get().id(), secret);
+      try (Engine _ = reconciliation.engine()) {
+        reconcile(reconciliation, secret.get(), report);
       } catch (KubernetesClientException e) {
         if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN && e.getCode() != UNPROCESSABLE) {
           throw e;
@@ -145,7 +149,7 @@ public final class Clusters {
   /** Empty, and said so, when it is not the cluster's. */
   private Optional<ClusterSecret> secret(KurveCluster cluster, Report report) {
     String name = Manifests.secretName(Owned.name(cluster));
-    Optional<ClusterSecret> found = ClusterSecret.find(around, Owned.name(cluster));
+    Optional<ClusterSecret> found = ClusterSecret.find(context, Owned.name(cluster));
     if (report.clusterId != null) {
       Optional<ClusterSecret> own =
           found.filter(secret -> secret.id().toString().equals(report.clusterId));
@@ -168,7 +172,7 @@ public final class Clusters {
                   .formatted(name, Owned.CLUSTER, Owned.name(cluster))));
       return Optional.empty();
     }
-    ClusterSecret secret = found.orElseGet(() -> ClusterSecret.create(around, cluster));
+    ClusterSecret secret = found.orElseGet(() -> ClusterSecret.create(context, cluster));
     if (!secret.shape().equals(ClusterSecret.shape(cluster.getSpec()))) {
       report.find(
           Condition.READY,
@@ -184,70 +188,75 @@ public final class Clusters {
   }
 
   private boolean hasRetainedEtcd(KurveCluster cluster) {
-    Owned owned = new Owned(around.client(), around.namespace(), Owned.name(cluster), generations);
+    Owned owned =
+        new Owned(context.client(), context.namespace(), Owned.name(cluster), generations);
     return Stream.<HasMetadata>concat(
             owned.of(PersistentVolume.class, PodRole.ETCD).stream(),
             owned.of(PersistentVolumeClaim.class, PodRole.ETCD).stream())
         .anyMatch(volume -> !volume.isMarkedForDeletion());
   }
 
-  private void keep(Pass pass, ClusterSecret secret, Report report) {
-    Owned owned = pass.owned();
+  private void reconcile(Reconciliation reconciliation, ClusterSecret secret, Report report) {
+    Owned owned = reconciliation.owned();
     ClusterSecret.tellDriver(
-        around, pass.name(), Optional.of(secret.contact(pass.manifests().mdsAddresses())));
+        context,
+        reconciliation.name(),
+        Optional.of(secret.contact(reconciliation.manifests().mdsAddresses())));
     for (PodRole role : List.of(PodRole.DISK_AGENT, PodRole.KEEPER)) {
-      owned.apply(DaemonSet.class, pass.manifests().daemonSet(role));
+      owned.apply(DaemonSet.class, reconciliation.manifests().daemonSet(role));
     }
-    MetadataServers servers = new MetadataServers(pass);
+    MetadataServers servers = new MetadataServers(reconciliation);
     Finding etcd = servers.applyEtcd();
     report.find(Report.METASTORE, etcd);
     if (!servers.applyMds(etcd.holds())) {
       report.find(Condition.READY, etcd);
-      report.find(Report.UP_TO_DATE, roll(pass, report));
+      report.find(Report.UP_TO_DATE, roll(reconciliation, report));
       return;
     }
-    Answer<ClusterStatus> answer = Answer.of(pass.engine().inspection().status());
+    Answer<ClusterStatus> answer = Answer.of(reconciliation.engine().inspection().status());
     Optional<ClusterStatus> status = answer.value();
     if (status.isPresent()) {
-      secret.withdrawOrder(around);
-      VolumeHosts.ensure(pass);
+      secret.withdrawOrder(context);
+      VolumeHosts.ensure(reconciliation);
     }
     Optional<List<DiskInfo>> registered =
-        status.flatMap(_ -> Answer.of(pass.engine().inspection().disks()).value());
-    Disks disks = new Disks(pass, registered);
-    List<KurveDisk> own = disks.keep();
-    Chunkservers.apply(pass, own, status, registered);
-    registered.ifPresent(known -> Chunkservers.removeSpare(pass, own, known));
+        status.flatMap(_ -> Answer.of(reconciliation.engine().inspection().disks()).value());
+    Disks disks = new Disks(reconciliation, registered);
+    List<KurveDisk> own = disks.reconcile();
+    Chunkservers.apply(reconciliation, own, status, registered);
+    registered.ifPresent(known -> Chunkservers.removeSpare(reconciliation, own, known));
 
-    Finding ready = Verdicts.ready(pass, etcd, answer, disks.silentNodes());
+    Finding ready = Verdicts.ready(reconciliation, etcd, answer, disks.silentNodes());
     report.find(Condition.READY, ready);
-    report.find(Report.HEALTHY, Verdicts.healthy(pass, ready, status, own));
-    report.versions = Verdicts.versions(pass);
+    report.find(Report.HEALTHY, Verdicts.healthy(reconciliation, ready, status, own));
+    report.versions = Verdicts.versions(reconciliation);
     report.problems = status.map(Verdicts::problems).orElse(List.of());
-    status.ifPresent(known -> show(pass, known, ready, report));
-    report.find(Report.UP_TO_DATE, roll(pass, report));
+    status.ifPresent(known -> show(reconciliation, known, ready, report));
+    report.find(Report.UP_TO_DATE, roll(reconciliation, report));
   }
 
-  private static void show(Pass pass, ClusterStatus status, Finding ready, Report report) {
+  private static void show(
+      Reconciliation reconciliation, ClusterStatus status, Finding ready, Report report) {
     report.capacity = Quantities.of(status.capacityBytes());
     report.used = Quantities.of(status.usedBytes());
-    Answer.of(pass.engine().provisioning().room())
+    Answer.of(reconciliation.engine().provisioning().room())
         .value()
         .ifPresent(bytes -> report.free = Quantities.of(bytes));
-    Pools.keep(pass, new KurvePool.Status(report.capacity, report.free, List.of()), ready);
-    Mirrors.keep(pass, status);
+    Pools.reconcile(
+        reconciliation, new KurvePool.Status(report.capacity, report.free, List.of()), ready);
+    Mirrors.reconcile(reconciliation, status);
   }
 
-  private static Finding roll(Pass pass, Report report) {
+  private static Finding roll(Reconciliation reconciliation, Report report) {
     Finding servers =
         new Roll(
-                pass,
+                reconciliation,
                 Optional.ofNullable(report.stopping),
                 domain -> {
                   report.stopping = domain.orElse(null);
                   report.write();
                 })
             .step();
-    return VolumeHosts.follow(pass, servers);
+    return VolumeHosts.follow(reconciliation, servers);
   }
 }

@@ -48,7 +48,7 @@ final class Disks {
 
   private static final int LONGEST_NAME = 200;
 
-  private final Pass pass;
+  private final Reconciliation reconciliation;
   private final Map<String, DiskAgent> agents;
   private final Map<String, Node> nodes = new TreeMap<>();
 
@@ -61,36 +61,37 @@ final class Disks {
   /**
    * @param registered empty while no MDS answers: then no disk is taken
    */
-  Disks(Pass pass, Optional<List<DiskInfo>> registered) {
-    this.pass = pass;
+  Disks(Reconciliation reconciliation, Optional<List<DiskInfo>> registered) {
+    this.reconciliation = reconciliation;
     this.registered = registered;
-    this.agents = pass.agents();
-    this.objects = new ArrayList<>(pass.client().resources(KurveDisk.class).list().getItems());
-    pass.storageNodes().forEach(node -> nodes.put(Owned.name(node), node));
+    this.agents = reconciliation.agents();
+    this.objects =
+        new ArrayList<>(reconciliation.client().resources(KurveDisk.class).list().getItems());
+    reconciliation.storageNodes().forEach(node -> nodes.put(Owned.name(node), node));
   }
 
   /** Returns the cluster's own. */
-  List<KurveDisk> keep() {
+  List<KurveDisk> reconcile() {
     ask();
     found.forEach((node, disks) ->
         disks.stream()
-            .filter(disk -> Selection.sees(pass.spec(), disk))
+            .filter(disk -> Selection.sees(reconciliation.spec(), disk))
             .forEach(disk -> ensureObject(node, disk)));
     for (KurveDisk disk : List.copyOf(objects)) {
       if (claim(disk).isEmpty()) {
         offer(disk);
       }
-      ownClaim(pass, disk).ifPresent(claim -> keepOwn(disk, claim));
+      ownClaim(reconciliation, disk).ifPresent(claim -> keepOwn(disk, claim));
     }
-    return objects.stream().filter(disk -> ownClaim(pass, disk).isPresent()).toList();
+    return objects.stream().filter(disk -> ownClaim(reconciliation, disk).isPresent()).toList();
   }
 
   static Optional<Claim> claim(KurveDisk disk) {
     return Optional.ofNullable(disk.getStatus()).map(KurveDisk.Status::claim);
   }
 
-  static Optional<Claim> ownClaim(Pass pass, KurveDisk disk) {
-    return claim(disk).filter(claim -> claim.clusterId().equals(pass.id().toString()));
+  static Optional<Claim> ownClaim(Reconciliation reconciliation, KurveDisk disk) {
+    return claim(disk).filter(claim -> claim.clusterId().equals(reconciliation.id().toString()));
   }
 
   private void ask() {
@@ -106,7 +107,7 @@ final class Disks {
    */
   List<String> silentNodes() {
     return nodes.values().stream()
-        .filter(node -> pass.takesPods(node, PodRole.CHUNKSERVER))
+        .filter(node -> reconciliation.takesPods(node, PodRole.CHUNKSERVER))
         .map(Owned::name)
         .filter(node -> !found.containsKey(node))
         .toList();
@@ -136,7 +137,7 @@ final class Disks {
                     + "-"
                     + Owned.digest(node + "/" + spec.identity()));
     object.setSpec(spec);
-    objects.add(pass.client().resource(object).create());
+    objects.add(reconciliation.client().resource(object).create());
   }
 
   private List<FoundDisk> seen(KurveDisk disk) {
@@ -151,7 +152,8 @@ final class Disks {
       return;
     }
     if (seen(disk).isEmpty()) {
-      pass.client()
+      reconciliation
+          .client()
           .resource(disk)
           .lockResourceVersion(disk.getMetadata().getResourceVersion())
           .delete();
@@ -159,17 +161,17 @@ final class Disks {
       return;
     }
     FoundDisk now = seen(disk).getFirst();
-    if (!Selection.sees(pass.spec(), now) || !nodes.containsKey(node)) {
+    if (!Selection.sees(reconciliation.spec(), now) || !nodes.containsKey(node)) {
       return;
     }
-    String domain = Owned.label(nodes.get(node), pass.spec().failureDomainLabel());
+    String domain = Owned.label(nodes.get(node), reconciliation.spec().failureDomainLabel());
     Optional<Finding> against = against(disk, now, domain);
     if (against.isPresent()) {
       // It was given for what the disk was then, and must not wait for the day when it is
       // unmounted.
       useUpConfirmation(disk);
       write(disk, State.Ineligible, null, against.get());
-    } else if (!Selection.wants(pass.spec(), now)) {
+    } else if (!Selection.wants(reconciliation.spec(), now)) {
       write(
           disk,
           State.Discovered,
@@ -178,7 +180,7 @@ final class Disks {
               Reason.NotSelected,
               "no cluster asks for it — name it in a KurveCluster's chunkservers.devices"));
     } else if (now.store().isEmpty()
-        && !Selection.names(pass.spec(), now)
+        && !Selection.names(reconciliation.spec(), now)
         && hasForeignVolumes(node)) {
       write(
           disk,
@@ -198,8 +200,8 @@ final class Disks {
     } else {
       Claim claim =
           new Claim(
-              pass.name(),
-              pass.id().toString(),
+              reconciliation.name(),
+              reconciliation.id().toString(),
               now.store().map(StoreId::value).orElseGet(UUID::randomUUID).toString(),
               domain,
               now.names().links().getFirst(),
@@ -216,7 +218,7 @@ final class Disks {
 
   /** Read after the agent has answered: an attachment is on record before its device appears. */
   private boolean hasForeignVolumes(String node) {
-    return pass.client().resources(VolumeAttachment.class).list().getItems().stream()
+    return reconciliation.client().resources(VolumeAttachment.class).list().getItems().stream()
         .anyMatch(one ->
             one.getSpec().getNodeName().equals(node)
                 && !one.getSpec().getAttacher().equals(Teardown.DRIVER));
@@ -249,7 +251,9 @@ final class Disks {
         ? Optional.of(
             Finding.not(
                 Reason.NoFailureDomain,
-                "its node has no label " + pass.spec().failureDomainLabel() + " — give it one"))
+                "its node has no label "
+                    + reconciliation.spec().failureDomainLabel()
+                    + " — give it one"))
         : Optional.empty();
   }
 
@@ -285,7 +289,7 @@ final class Disks {
   private void useUpConfirmation(KurveDisk disk) {
     if (disk.getSpec().confirmWipe() != null) {
       disk.setSpec(new KurveDisk.Spec(disk.getSpec().node(), disk.getSpec().identity(), null));
-      disk.setMetadata(pass.client().resource(disk).update().getMetadata());
+      disk.setMetadata(reconciliation.client().resource(disk).update().getMetadata());
     }
   }
 
@@ -376,7 +380,7 @@ final class Disks {
   private void report(KurveDisk disk, Claim claim, DiskInfo info) {
     String see =
         " — see pod "
-            + pass.manifests().chunkserverName(disk)
+            + reconciliation.manifests().chunkserverName(disk)
             + "-0, and the cluster's status.problems";
     switch (info.state()) {
       case ONLINE ->
@@ -404,7 +408,8 @@ final class Disks {
                 new KurveDisk.Facts(
                     Quantities.of(now.sizeBytes()), now.model(), now.names().path()))
             .orElseGet(() -> disk.getStatus().facts());
-    pass.around()
+    reconciliation
+        .context()
         .statuses()
         .write(
             disk,

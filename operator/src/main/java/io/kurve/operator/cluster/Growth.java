@@ -20,12 +20,12 @@ final class Growth {
   private Growth() {}
 
   /** Empty unless somebody must do something. */
-  static Optional<Finding> follow(Surroundings around, KurveVolume mirror, long sizeBytes) {
+  static Optional<Finding> follow(OperatorContext context, KurveVolume mirror, long sizeBytes) {
     KurveVolume.Spec spec = mirror.getSpec();
     if (Quantities.bytes(spec.size()) >= sizeBytes) {
       return Optional.empty();
     }
-    KubernetesClient client = around.client();
+    KubernetesClient client = context.client();
     Optional<PersistentVolumeClaim> growing = growingClaim(client, Owned.name(mirror));
     if (growing.isEmpty()) {
       mirror.setSpec(
@@ -49,7 +49,7 @@ final class Growth {
                 .anyMatch(one -> one.reason() == Reason.GrowthWaits);
     if (!told) {
       waits.ifPresent(
-          finding -> around.statuses().tell(growing.get(), finding.reason(), finding.message()));
+          finding -> context.statuses().tell(growing.get(), finding.reason(), finding.message()));
     }
     return waits;
   }

@@ -26,21 +26,22 @@ final class MetadataServers {
   /** How a member ends that is empty and finds no etcd to join. */
   private static final int EXIT_NOTHING_TO_JOIN = 3;
 
-  private final Pass pass;
+  private final Reconciliation reconciliation;
   private final Owned owned;
   private final Manifests manifests;
 
-  MetadataServers(Pass pass) {
-    this.pass = pass;
-    this.owned = pass.owned();
-    this.manifests = pass.manifests();
+  MetadataServers(Reconciliation reconciliation) {
+    this.reconciliation = reconciliation;
+    this.owned = reconciliation.owned();
+    this.manifests = reconciliation.manifests();
   }
 
   /** Holds when etcd has its majority. */
   Finding applyEtcd() {
-    if (pass.spec().etcd().storageClassName() == null) {
+    if (reconciliation.spec().etcd().storageClassName() == null) {
       for (String pod : manifests.etcdPods()) {
-        pass.ensureLocalVolume(PodRole.ETCD, pod, this::nodeForEtcd, manifests.etcdFolder());
+        reconciliation.ensureLocalVolume(
+            PodRole.ETCD, pod, this::nodeForEtcd, manifests.etcdFolder());
       }
       int placed = owned.of(PersistentVolume.class, PodRole.ETCD).size();
       if (placed < manifests.etcdPods().size()) {
@@ -63,15 +64,19 @@ final class MetadataServers {
                 volume.getSpec().getNodeAffinity().getRequired().getNodeSelectorTerms().stream())
             .flatMap(term -> term.getMatchExpressions().getFirst().getValues().stream())
             .collect(Collectors.toSet());
-    List<Node> nodes = pass.storageNodes();
-    Function<Node, String> domain = node -> Owned.label(node, pass.spec().failureDomainLabel());
+    List<Node> nodes = reconciliation.storageNodes();
+    Function<Node, String> domain =
+        node -> Owned.label(node, reconciliation.spec().failureDomainLabel());
     List<String> used =
-        nodes.stream().filter(node -> taken.contains(Pass.hostname(node))).map(domain).toList();
+        nodes.stream()
+            .filter(node -> taken.contains(Reconciliation.hostname(node)))
+            .map(domain)
+            .toList();
     return nodes.stream()
         .filter(node ->
-            pass.takesPods(node, PodRole.ETCD)
-                && pass.takesPods(node, PodRole.CHUNKSERVER)
-                && !taken.contains(Pass.hostname(node)))
+            reconciliation.takesPods(node, PodRole.ETCD)
+                && reconciliation.takesPods(node, PodRole.CHUNKSERVER)
+                && !taken.contains(Reconciliation.hostname(node)))
         .min(
             Comparator.comparingInt((Node node) -> Collections.frequency(used, domain.apply(node)))
                 .thenComparing(Owned::name));

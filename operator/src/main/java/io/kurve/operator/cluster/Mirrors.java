@@ -27,11 +27,12 @@ final class Mirrors {
 
   private Mirrors() {}
 
-  static void keep(Pass pass, ClusterStatus status) {
+  static void reconcile(Reconciliation reconciliation, ClusterStatus status) {
     // Before the volumes: one that is made in between is not taken for one that is gone.
-    List<KurveVolume> objects = pass.client().resources(KurveVolume.class).list().getItems();
+    List<KurveVolume> objects =
+        reconciliation.client().resources(KurveVolume.class).list().getItems();
     Optional<List<Provisioned>> volumes =
-        Answer.of(pass.engine().provisioning().allProvisioned()).value();
+        Answer.of(reconciliation.engine().provisioning().allProvisioned()).value();
     if (volumes.isEmpty()) {
       return;
     }
@@ -39,28 +40,30 @@ final class Mirrors {
     objects.forEach(object -> byName.put(Owned.name(object), object));
     Set<String> shown = new HashSet<>();
     for (Provisioned volume : volumes.get()) {
-      String name = name(pass, volume.volume(), byName);
+      String name = name(reconciliation, volume.volume(), byName);
       KurveVolume object = byName.get(name);
       // One that a user has made is kept by its own reconciler.
-      if (object == null || isMirror(pass, object)) {
+      if (object == null || isMirror(reconciliation, object)) {
         shown.add(name);
-        KurveVolume mirror = object == null ? create(pass, name, volume.volume()) : object;
+        KurveVolume mirror =
+            object == null ? create(reconciliation, name, volume.volume()) : object;
         Finding health = health(volume, status);
         Optional<Finding> growth =
-            Growth.follow(pass.around(), mirror, volume.volume().sizeBytes());
+            Growth.follow(reconciliation.context(), mirror, volume.volume().sizeBytes());
         show(
-            pass.around(),
+            reconciliation.context(),
             mirror,
-            pass.id(),
+            reconciliation.id(),
             volume,
             health.holds() ? growth.or(() -> wishes(mirror, volume)).orElse(health) : health);
       }
     }
     objects.stream()
-        .filter(object -> isMirror(pass, object) && !shown.contains(Owned.name(object)))
+        .filter(object -> isMirror(reconciliation, object) && !shown.contains(Owned.name(object)))
         // Not one that a user has just taken over.
         .forEach(object ->
-            pass.client()
+            reconciliation
+                .client()
                 .resource(object)
                 .lockResourceVersion(object.getMetadata().getResourceVersion())
                 .delete());
@@ -80,34 +83,35 @@ final class Mirrors {
                     .formatted(Owned.name(mirror), KurveVolume.MIRROR)));
   }
 
-  static boolean isMirror(Pass pass, KurveVolume object) {
-    return Owned.label(object, KurveVolume.MIRROR).equals(pass.name());
+  static boolean isMirror(Reconciliation reconciliation, KurveVolume object) {
+    return Owned.label(object, KurveVolume.MIRROR).equals(reconciliation.name());
   }
 
   /** Its own, unless Kubernetes takes no such name or another cluster has it. */
-  private static String name(Pass pass, Volume volume, Map<String, KurveVolume> byName) {
+  private static String name(
+      Reconciliation reconciliation, Volume volume, Map<String, KurveVolume> byName) {
     KurveVolume other = byName.get(volume.name());
-    boolean free = other == null || other.getSpec().pool().equals(pass.name());
+    boolean free = other == null || other.getSpec().pool().equals(reconciliation.name());
     return free && volume.name().matches(LABEL + "(\\." + LABEL + ")*")
         ? volume.name()
-        : pass.name() + "-volume-" + volume.id().value();
+        : reconciliation.name() + "-volume-" + volume.id().value();
   }
 
-  private static KurveVolume create(Pass pass, String name, Volume volume) {
+  private static KurveVolume create(Reconciliation reconciliation, String name, Volume volume) {
     KurveVolume object = new KurveVolume();
     object.getMetadata().setName(name);
-    object.getMetadata().setLabels(Map.of(KurveVolume.MIRROR, pass.name()));
+    object.getMetadata().setLabels(Map.of(KurveVolume.MIRROR, reconciliation.name()));
     object.setSpec(
         new KurveVolume.Spec(
-            pass.name(),
-            Quantities.of(Growth.arrivedBytes(pass.client(), volume)),
+            reconciliation.name(),
+            Quantities.of(Growth.arrivedBytes(reconciliation.client(), volume)),
             volume.shared(),
             KurveVolume.DeletionPolicy.Retain));
-    return pass.client().resource(object).create();
+    return reconciliation.client().resource(object).create();
   }
 
   static void show(
-      Surroundings around,
+      OperatorContext context,
       KurveVolume object,
       ClusterId cluster,
       Provisioned volume,
@@ -117,7 +121,7 @@ final class Mirrors {
             .map(Attachment::host)
             .distinct()
             .collect(Collectors.joining(","));
-    around
+    context
         .statuses()
         .write(
             object,

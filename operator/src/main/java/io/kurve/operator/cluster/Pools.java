@@ -26,39 +26,41 @@ final class Pools {
 
   private Pools() {}
 
-  static void keep(Pass pass, KurvePool.Status figures, Finding ready) {
+  static void reconcile(Reconciliation reconciliation, KurvePool.Status figures, Finding ready) {
     List<KurvePool> pools =
-        new ArrayList<>(pass.client().resources(KurvePool.class).list().getItems());
-    if (pools.stream().noneMatch(pool -> Owned.name(pool).equals(pass.name()))) {
-      Answer.of(pass.engine().volumes().policy())
+        new ArrayList<>(reconciliation.client().resources(KurvePool.class).list().getItems());
+    if (pools.stream().noneMatch(pool -> Owned.name(pool).equals(reconciliation.name()))) {
+      Answer.of(reconciliation.engine().volumes().policy())
           .value()
-          .ifPresent(policy -> pools.add(create(pass, policy)));
+          .ifPresent(policy -> pools.add(create(reconciliation, policy)));
     }
     for (KurvePool pool : pools) {
-      if (pool.getSpec().cluster().equals(pass.name())) {
+      if (pool.getSpec().cluster().equals(reconciliation.name())) {
         boolean own =
-            Owned.name(pool).equals(pass.name())
-                && pool.getSpec().equals(spec(pass, pool.getSpec().volumeDefaults()));
+            Owned.name(pool).equals(reconciliation.name())
+                && pool.getSpec().equals(spec(reconciliation, pool.getSpec().volumeDefaults()));
         Finding finding =
             own
-                ? applyDefaults(pass, pool.getSpec().volumeDefaults()).orElse(ready)
+                ? applyDefaults(reconciliation, pool.getSpec().volumeDefaults()).orElse(ready)
                 : Finding.not(
                     Reason.OnePoolOnly,
                     "a cluster has one pool for now, under its own name and as its spec.pool says — delete this one");
-        show(pass, pool, finding, own ? figures : UNKNOWN);
-      } else if (pass.client().resources(KurveCluster.class).list().getItems().stream()
+        show(reconciliation, pool, finding, own ? figures : UNKNOWN);
+      } else if (reconciliation.client().resources(KurveCluster.class).list().getItems().stream()
           .noneMatch(cluster -> Owned.name(cluster).equals(pool.getSpec().cluster()))) {
         String why =
             "there is no KurveCluster "
                 + pool.getSpec().cluster()
                 + " — apply it, or delete this pool";
-        show(pass, pool, Finding.not(Reason.NoSuchCluster, why), UNKNOWN);
+        show(reconciliation, pool, Finding.not(Reason.NoSuchCluster, why), UNKNOWN);
       }
     }
   }
 
-  private static void show(Pass pass, KurvePool pool, Finding finding, KurvePool.Status figures) {
-    pass.around()
+  private static void show(
+      Reconciliation reconciliation, KurvePool pool, Finding finding, KurvePool.Status figures) {
+    reconciliation
+        .context()
         .statuses()
         .write(
             pool,
@@ -68,22 +70,24 @@ final class Pools {
   }
 
   /** With what the MDS has: one that is made anew changes nothing. */
-  private static KurvePool create(Pass pass, VolumePolicy policy) {
+  private static KurvePool create(Reconciliation reconciliation, VolumePolicy policy) {
     Duration retention = policy.retention();
     String kept =
         retention.toSeconds() < 10_000 && retention.toSeconds() % 3600 != 0
             ? retention.toSeconds() + "s"
             : Math.min(9999, Math.ceilDiv(retention.toSeconds(), 3600)) + "h";
     KurvePool pool = new KurvePool();
-    pool.getMetadata().setName(pass.name());
-    pool.setSpec(spec(pass, new KurvePool.VolumeDefaults(kept, policy.overcommitPercent())));
-    return pass.client().resource(pool).create();
+    pool.getMetadata().setName(reconciliation.name());
+    pool.setSpec(
+        spec(reconciliation, new KurvePool.VolumeDefaults(kept, policy.overcommitPercent())));
+    return reconciliation.client().resource(pool).create();
   }
 
-  private static KurvePool.Spec spec(Pass pass, KurvePool.VolumeDefaults defaults) {
-    ClusterSpec cluster = pass.spec();
+  private static KurvePool.Spec spec(
+      Reconciliation reconciliation, KurvePool.VolumeDefaults defaults) {
+    ClusterSpec cluster = reconciliation.spec();
     return new KurvePool.Spec(
-        pass.name(),
+        reconciliation.name(),
         cluster.pool().replicas(),
         cluster.failureDomainLabel(),
         cluster.pool().deviceClass(),
@@ -91,12 +95,13 @@ final class Pools {
   }
 
   /** Empty when they hold. The MDS writes nothing when they did before. */
-  private static Optional<Finding> applyDefaults(Pass pass, KurvePool.VolumeDefaults defaults) {
+  private static Optional<Finding> applyDefaults(
+      Reconciliation reconciliation, KurvePool.VolumeDefaults defaults) {
     PolicyChange change =
         new PolicyChange(
             Optional.of(defaults.overcommitPercent()),
             Optional.of(TimeSpan.parse(defaults.retention())));
-    return Answer.of(pass.engine().volumes().changePolicy(change))
+    return Answer.of(reconciliation.engine().volumes().changePolicy(change))
         .failure()
         .map(failure -> Finding.not(Reason.ClusterNotReady, failure.oneLine()));
   }

@@ -35,7 +35,7 @@ final class Roll {
   private static final Duration PERMIT = Duration.ofMinutes(10);
   private static final String NO_EVICTION = "its PodDisruptionBudget allows no eviction now";
 
-  private final Pass pass;
+  private final Reconciliation reconciliation;
   private final Optional<String> stopping;
   private final Consumer<Optional<String>> record;
 
@@ -43,8 +43,9 @@ final class Roll {
    * @param stopping the failure domain whose permit was asked for last
    * @param record puts another one on record
    */
-  Roll(Pass pass, Optional<String> stopping, Consumer<Optional<String>> record) {
-    this.pass = pass;
+  Roll(
+      Reconciliation reconciliation, Optional<String> stopping, Consumer<Optional<String>> record) {
+    this.reconciliation = reconciliation;
     this.stopping = stopping;
     this.record = record;
   }
@@ -55,14 +56,14 @@ final class Roll {
     List<String> awaited = new ArrayList<>();
     List<StatefulSet> sets =
         Stream.of(PodRole.ETCD, PodRole.MDS, PodRole.CHUNKSERVER)
-            .flatMap(role -> pass.owned().of(StatefulSet.class, role).stream())
+            .flatMap(role -> reconciliation.owned().of(StatefulSet.class, role).stream())
             .toList();
     sets.forEach(set -> sort(set, outdated, awaited));
     String left = outdated.size() + " pods are to be replaced; ";
     Optional<Pod> dead =
         outdated.stream().filter(pod -> !Pods.isRunning(pod) && !isCordoned(pod)).findFirst();
     if (dead.isPresent()) {
-      pass.owned().delete(dead.get());
+      reconciliation.owned().delete(dead.get());
       return Finding.not(
           Reason.Rolling, left + Owned.name(dead.get()) + " does not run, and goes now");
     }
@@ -91,7 +92,7 @@ final class Roll {
 
   /** Empty unless a drain waits for the rest of a node's chunkservers. */
   private Optional<Finding> finishDrain() {
-    List<Pod> pods = pass.owned().of(Pod.class, PodRole.CHUNKSERVER);
+    List<Pod> pods = reconciliation.owned().of(Pod.class, PodRole.CHUNKSERVER);
     // A cordon alone is no drain: an evicted pod, which finds its node closed, shows one.
     List<Pod> homeless = pods.stream().filter(pod -> pod.getSpec().getNodeName() == null).toList();
     List<Pod> staying =
@@ -116,7 +117,9 @@ final class Roll {
       return Optional.of(
           Finding.not(Reason.RollWaits, drained + Owned.name(next) + " waits: " + refusal.get()));
     }
-    staying.stream().filter(pod -> node(pod).equals(node(next))).forEach(pass.owned()::delete);
+    staying.stream()
+        .filter(pod -> node(pod).equals(node(next)))
+        .forEach(reconciliation.owned()::delete);
     return Optional.of(Finding.not(Reason.Rolling, drained + "its other chunkservers go now"));
   }
 
@@ -126,7 +129,7 @@ final class Roll {
   }
 
   private boolean isCordoned(Pod pod) {
-    return pass.isCordoned(pod.getSpec().getNodeName());
+    return reconciliation.isCordoned(pod.getSpec().getNodeName());
   }
 
   private static boolean isSeen(StatefulSet set) {
@@ -146,7 +149,7 @@ final class Roll {
     }
     for (int i = 0; i < set.getSpec().getReplicas(); i++) {
       String name = Owned.name(set) + "-" + i;
-      Optional<Pod> pod = pass.owned().named(Pod.class, name);
+      Optional<Pod> pod = reconciliation.owned().named(Pod.class, name);
       if (pod.isEmpty()) {
         awaited.add("pod " + name + " is not there");
       } else if (!pod.get().isMarkedForDeletion()
@@ -178,19 +181,22 @@ final class Roll {
       return permit(domain(pod)).or(() -> deleteAsSeen(pod));
     }
     boolean closed =
-        pass.owned().of(PodDisruptionBudget.class, PodRole.CHUNKSERVER).stream()
+        reconciliation.owned().of(PodDisruptionBudget.class, PodRole.CHUNKSERVER).stream()
             .anyMatch(budget -> budget.getStatus().getDisruptionsAllowed() == 0);
     return closed ? Optional.of(NO_EVICTION) : permit(domain(pod)).or(() -> evict(pod));
   }
 
   private Optional<String> evict(Pod pod) {
-    return pass.client().pods().resource(pod).evict() ? Optional.empty() : Optional.of(NO_EVICTION);
+    return reconciliation.client().pods().resource(pod).evict()
+        ? Optional.empty()
+        : Optional.of(NO_EVICTION);
   }
 
   /** Had it got ready meanwhile, the budget might have let another one go. */
   private Optional<String> deleteAsSeen(Pod pod) {
     try {
-      pass.client()
+      reconciliation
+          .client()
           .resource(pod)
           .lockResourceVersion(pod.getMetadata().getResourceVersion())
           .delete();
@@ -208,7 +214,8 @@ final class Roll {
       endPermit();
       record.accept(Optional.of(domain));
     }
-    Answer<StopAnswer> answer = Answer.of(pass.engine().maintenance().permitStop(domain, PERMIT));
+    Answer<StopAnswer> answer =
+        Answer.of(reconciliation.engine().maintenance().permitStop(domain, PERMIT));
     if (answer.value().isEmpty()) {
       // A server that the MDS has never heard of holds nothing.
       return answer
@@ -228,7 +235,7 @@ final class Roll {
    */
   private void endPermit() {
     if (stopping.isPresent()) {
-      var _ = Answer.failureOf(pass.engine().maintenance().endStop(stopping.get()));
+      var _ = Answer.failureOf(reconciliation.engine().maintenance().endStop(stopping.get()));
       record.accept(Optional.empty());
     }
   }

@@ -37,12 +37,12 @@ final class Teardown {
 
   static final String DRIVER = "csi.kurve.io";
 
-  private final Pass pass;
+  private final Reconciliation reconciliation;
   private final Owned owned;
 
-  Teardown(Pass pass) {
-    this.pass = pass;
-    this.owned = pass.owned();
+  Teardown(Reconciliation reconciliation) {
+    this.reconciliation = reconciliation;
+    this.owned = reconciliation.owned();
   }
 
   /**
@@ -88,7 +88,7 @@ final class Teardown {
     if (owned.of(StatefulSet.class, PodRole.MDS).isEmpty()) {
       return Optional.empty();
     }
-    return Answer.of(pass.engine().provisioning().allProvisioned())
+    return Answer.of(reconciliation.engine().provisioning().allProvisioned())
         .value()
         .orElse(List.of())
         .stream()
@@ -109,7 +109,7 @@ final class Teardown {
    * @param secret without its own it wipes nothing
    */
   Optional<Finding> step(Optional<ClusterSecret> secret) {
-    ClusterSecret.tellDriver(pass.around(), pass.name(), Optional.empty());
+    ClusterSecret.tellDriver(reconciliation.context(), reconciliation.name(), Optional.empty());
     owned.all(StatefulSet.class).forEach(owned::delete);
     Stream.of(PodRole.VOLUME_HOST, PodRole.KEEPER)
         .flatMap(role -> owned.of(DaemonSet.class, role).stream())
@@ -128,7 +128,8 @@ final class Teardown {
                   + " has yet to end — if its node is dead, taint that out-of-service"));
     }
     boolean wipe =
-        secret.isPresent() && pass.spec().deletionPolicy() == ClusterSpec.DeletionPolicy.Wipe;
+        secret.isPresent()
+            && reconciliation.spec().deletionPolicy() == ClusterSpec.DeletionPolicy.Wipe;
     Optional<Finding> wiping = releaseDisks(wipe);
     if (wiping.isPresent()) {
       return wiping;
@@ -141,25 +142,27 @@ final class Teardown {
       owned.of(PersistentVolumeClaim.class, role).forEach(owned::delete);
       owned.of(PersistentVolume.class, role).forEach(owned::delete);
     }
-    pass.client()
+    reconciliation
+        .client()
         .resources(KurveVolume.class)
-        .withLabel(KurveVolume.MIRROR, pass.name())
+        .withLabel(KurveVolume.MIRROR, reconciliation.name())
         .list()
         .getItems()
-        .forEach(mirror -> pass.client().resource(mirror).delete());
-    pass.client().resources(KurvePool.class).withName(pass.name()).delete();
+        .forEach(mirror -> reconciliation.client().resource(mirror).delete());
+    reconciliation.client().resources(KurvePool.class).withName(reconciliation.name()).delete();
     if (wipe) {
-      pass.client().resource(secret.orElseThrow().secret()).delete();
+      reconciliation.client().resource(secret.orElseThrow().secret()).delete();
     }
     return Optional.empty();
   }
 
   /** What is on a disk says whose it is: its object can go. */
   private Optional<Finding> releaseDisks(boolean wipe) {
-    Map<String, DiskAgent> agents = pass.agents();
-    boolean last = pass.client().resources(KurveCluster.class).list().getItems().size() <= 1;
-    for (KurveDisk disk : pass.client().resources(KurveDisk.class).list().getItems()) {
-      Optional<KurveDisk.Claim> claim = Disks.ownClaim(pass, disk);
+    Map<String, DiskAgent> agents = reconciliation.agents();
+    boolean last =
+        reconciliation.client().resources(KurveCluster.class).list().getItems().size() <= 1;
+    for (KurveDisk disk : reconciliation.client().resources(KurveDisk.class).list().getItems()) {
+      Optional<KurveDisk.Claim> claim = Disks.ownClaim(reconciliation, disk);
       if (wipe && claim.isPresent()) {
         Optional<String> why = wipe(agents.get(disk.getSpec().node()), disk, claim.get());
         if (why.isPresent()) {
@@ -171,7 +174,7 @@ final class Teardown {
         }
       }
       if (claim.isPresent() || (last && Disks.claim(disk).isEmpty())) {
-        pass.client().resource(disk).delete();
+        reconciliation.client().resource(disk).delete();
       }
     }
     return Optional.empty();

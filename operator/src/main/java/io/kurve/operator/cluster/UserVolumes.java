@@ -23,21 +23,21 @@ import java.util.Optional;
 /** KurveVolumes that users make: created once, grown, and deleted as their policy says. */
 public final class UserVolumes {
 
-  private final Surroundings around;
+  private final OperatorContext context;
   private final Clusters clusters;
 
-  public UserVolumes(Surroundings around, Clusters clusters) {
-    this.around = around;
+  public UserVolumes(OperatorContext context, Clusters clusters) {
+    this.context = context;
     this.clusters = clusters;
   }
 
-  public void keep(String name) {
-    KurveVolume object = around.client().resources(KurveVolume.class).withName(name).get();
+  public void reconcile(String name) {
+    KurveVolume object = context.client().resources(KurveVolume.class).withName(name).get();
     if (object == null || object.isMarkedForDeletion()) {
       return;
     }
-    Optional<Pass> pass = clusters.open(object.getSpec().pool());
-    if (pass.isEmpty()) {
+    Optional<Reconciliation> reconciliation = clusters.open(object.getSpec().pool());
+    if (reconciliation.isEmpty()) {
       report(
           object,
           Finding.not(
@@ -45,10 +45,10 @@ public final class UserVolumes {
               "there is no pool " + object.getSpec().pool() + " — see `kubectl get kurvepools`"));
       return;
     }
-    try (Engine engine = pass.get().engine()) {
+    try (Engine engine = reconciliation.get().engine()) {
       VolumeId id =
           handle(object)
-              .map(known -> inCluster(pass.get(), known))
+              .map(known -> inCluster(reconciliation.get(), known))
               .orElseGet(() -> provision(engine, object).id());
       Provisioned volume = Stages.await(engine.provisioning().provisioned(id));
       if (volume.volume().sizeBytes() < sizeBytes(object) && handle(object).isPresent()) {
@@ -56,9 +56,9 @@ public final class UserVolumes {
         volume = Stages.await(engine.provisioning().provisioned(id));
       }
       Mirrors.show(
-          around,
+          context,
           object,
-          pass.get().id(),
+          reconciliation.get().id(),
           volume,
           Mirrors.health(volume, Stages.await(engine.inspection().status())));
     } catch (KurveException e) {
@@ -68,24 +68,24 @@ public final class UserVolumes {
 
   /** Returns whether the object may go. */
   public boolean release(String name) {
-    KurveVolume object = around.client().resources(KurveVolume.class).withName(name).get();
+    KurveVolume object = context.client().resources(KurveVolume.class).withName(name).get();
     if (object == null || object.getSpec().deletionPolicy() == KurveVolume.DeletionPolicy.Retain) {
       return true;
     }
-    Optional<Pass> pass = clusters.open(object.getSpec().pool());
-    if (pass.isEmpty()) {
+    Optional<Reconciliation> reconciliation = clusters.open(object.getSpec().pool());
+    if (reconciliation.isEmpty()) {
       return true;
     }
-    try (Engine engine = pass.get().engine()) {
+    try (Engine engine = reconciliation.get().engine()) {
       // It may have been made by a pass that died before it could say so: the request's id finds
       // it.
       VolumeId id =
           handle(object)
-              .map(known -> inCluster(pass.get(), known))
+              .map(known -> inCluster(reconciliation.get(), known))
               .orElseGet(() -> provision(engine, object).id());
       List<String> bound =
           Teardown.boundVolumes(
-              around.client(), new VolumeHandle(pass.get().id(), id).toString()::equals);
+              context.client(), new VolumeHandle(reconciliation.get().id(), id).toString()::equals);
       if (!bound.isEmpty()) {
         report(
             object,
@@ -135,8 +135,8 @@ public final class UserVolumes {
   }
 
   /** In a new cluster of the same name its number is another volume's. */
-  private static VolumeId inCluster(Pass pass, VolumeHandle handle) {
-    if (!handle.cluster().equals(pass.id())) {
+  private static VolumeId inCluster(Reconciliation reconciliation, VolumeHandle handle) {
+    if (!handle.cluster().equals(reconciliation.id())) {
       throw new KurveException(
           ErrorCode.NOT_FOUND, "volume " + handle + " was of an earlier cluster", "");
     }
@@ -160,7 +160,7 @@ public final class UserVolumes {
     KurveVolume.Status last =
         Objects.requireNonNullElse(
             object.getStatus(), new KurveVolume.Status(null, null, null, null, List.of()));
-    around
+    context
         .statuses()
         .write(
             object,

@@ -24,12 +24,15 @@ final class Verdicts {
 
   /** Holds when volumes can be made and used. */
   static Finding ready(
-      Pass pass, Finding etcd, Answer<ClusterStatus> answer, List<String> silentNodes) {
+      Reconciliation reconciliation,
+      Finding etcd,
+      Answer<ClusterStatus> answer,
+      List<String> silentNodes) {
     if (answer.value().isEmpty()) {
       return etcd.holds()
           ? Finding.not(
               Reason.MdsUnreachable,
-              notReady(pass.owned().of(Pod.class, PodRole.MDS)).orElse(answer.trouble()))
+              notReady(reconciliation.owned().of(Pod.class, PodRole.MDS)).orElse(answer.trouble()))
           : etcd;
     }
     ClusterStatus status = answer.value().get();
@@ -47,7 +50,7 @@ final class Verdicts {
     if (status.health() == Health.STALLED) {
       return Finding.not(Reason.Stalled, String.join("; ", problems(status)));
     }
-    List<Pod> hosts = pass.owned().of(Pod.class, PodRole.VOLUME_HOST);
+    List<Pod> hosts = reconciliation.owned().of(Pod.class, PodRole.VOLUME_HOST);
     return hosts.stream().anyMatch(Pods::isReady)
         ? Finding.good("volumes can be made and used")
         : Finding.not(
@@ -56,7 +59,10 @@ final class Verdicts {
 
   /** Holds when nothing at all is missing. */
   static Finding healthy(
-      Pass pass, Finding ready, Optional<ClusterStatus> status, List<KurveDisk> disks) {
+      Reconciliation reconciliation,
+      Finding ready,
+      Optional<ClusterStatus> status,
+      List<KurveDisk> disks) {
     for (KurveDisk disk : disks) {
       if (disk.getStatus().state() == KurveDisk.State.Failed) {
         return Finding.not(
@@ -72,7 +78,8 @@ final class Verdicts {
         .findFirst()
         .map(problem -> Finding.not(Reason.Degraded, problem))
         .or(() ->
-            notReady(pass.owned().all(Pod.class)).map(why -> Finding.not(Reason.PodNotReady, why)))
+            notReady(reconciliation.owned().all(Pod.class))
+                .map(why -> Finding.not(Reason.PodNotReady, why)))
         .orElse(Finding.good("nothing is missing"));
   }
 
@@ -83,12 +90,12 @@ final class Verdicts {
         .toList();
   }
 
-  static Map<String, List<String>> versions(Pass pass) {
+  static Map<String, List<String>> versions(Reconciliation reconciliation) {
     Map<String, List<String>> versions = new TreeMap<>();
     for (PodRole role : PodRole.values()) {
       versions.put(
           role.label(),
-          pass.owned().of(Pod.class, role).stream()
+          reconciliation.owned().of(Pod.class, role).stream()
               .filter(Pods::isRunning)
               .map(pod -> Pods.image(pod.getSpec()))
               .distinct()

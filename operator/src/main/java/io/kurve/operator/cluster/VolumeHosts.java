@@ -21,9 +21,9 @@ import java.util.stream.Stream;
 final class VolumeHosts {
   private VolumeHosts() {}
 
-  static void ensure(Pass pass) {
-    if (set(pass).isEmpty()) {
-      apply(pass);
+  static void ensure(Reconciliation reconciliation) {
+    if (set(reconciliation).isEmpty()) {
+      apply(reconciliation);
     }
   }
 
@@ -31,12 +31,14 @@ final class VolumeHosts {
    * @param servers of their roll
    * @return of that, then of the hosts'
    */
-  static Finding follow(Pass pass, Finding servers) {
-    List<Pod> pods = pass.owned().of(Pod.class, PodRole.VOLUME_HOST);
-    if (set(pass).filter(set -> servers.holds() || needNotWait(pass, set, pods)).isPresent()) {
-      apply(pass);
+  static Finding follow(Reconciliation reconciliation, Finding servers) {
+    List<Pod> pods = reconciliation.owned().of(Pod.class, PodRole.VOLUME_HOST);
+    if (set(reconciliation)
+        .filter(set -> servers.holds() || needNotWait(reconciliation, set, pods))
+        .isPresent()) {
+      apply(reconciliation);
     }
-    if (!servers.holds() || set(pass).filter(VolumeHosts::isRolling).isEmpty()) {
+    if (!servers.holds() || set(reconciliation).filter(VolumeHosts::isRolling).isEmpty()) {
       return servers;
     }
     return Finding.not(
@@ -46,30 +48,35 @@ final class VolumeHosts {
   }
 
   /** The roll may stand still: a way back to an image that works must not wait for it. */
-  private static boolean needNotWait(Pass pass, DaemonSet set, List<Pod> pods) {
+  private static boolean needNotWait(Reconciliation reconciliation, DaemonSet set, List<Pod> pods) {
     DaemonSet wanted =
-        pass.client()
+        reconciliation
+            .client()
             .getKubernetesSerialization()
-            .convertValue(pass.manifests().daemonSet(PodRole.VOLUME_HOST), DaemonSet.class);
+            .convertValue(
+                reconciliation.manifests().daemonSet(PodRole.VOLUME_HOST), DaemonSet.class);
     String image = Pods.image(wanted.getSpec().getTemplate().getSpec());
     boolean oneIsAway =
         !pods.stream().allMatch(Pods::isReady)
             || pods.size() < set.getStatus().getDesiredNumberScheduled();
     // Not etcd, which runs no Java.
     boolean works =
-        Stream.of(pass.owned().of(Pod.class, PodRole.MDS), pods, earlierKeepers(pass))
+        Stream.of(
+                reconciliation.owned().of(Pod.class, PodRole.MDS),
+                pods,
+                earlierKeepers(reconciliation))
             .flatMap(List::stream)
             .anyMatch(pod -> Pods.isReady(pod) && Pods.image(pod.getSpec()).equals(image));
     return image.equals(Pods.image(set.getSpec().getTemplate().getSpec())) || (oneIsAway && works);
   }
 
   /** They have the old image still when all hosts have lost it; a new one has any image at once. */
-  private static List<Pod> earlierKeepers(Pass pass) {
+  private static List<Pod> earlierKeepers(Reconciliation reconciliation) {
     List<String> newest =
-        pass.owned().of(DaemonSet.class, PodRole.KEEPER).stream()
+        reconciliation.owned().of(DaemonSet.class, PodRole.KEEPER).stream()
             .map(set -> set.getMetadata().getGeneration().toString())
             .toList();
-    return pass.owned().of(Pod.class, PodRole.KEEPER).stream()
+    return reconciliation.owned().of(Pod.class, PodRole.KEEPER).stream()
         .filter(pod -> !newest.contains(Owned.label(pod, "pod-template-generation")))
         .toList();
   }
@@ -83,11 +90,13 @@ final class VolumeHosts {
                 < status.getCurrentNumberScheduled());
   }
 
-  private static Optional<DaemonSet> set(Pass pass) {
-    return pass.owned().of(DaemonSet.class, PodRole.VOLUME_HOST).stream().findFirst();
+  private static Optional<DaemonSet> set(Reconciliation reconciliation) {
+    return reconciliation.owned().of(DaemonSet.class, PodRole.VOLUME_HOST).stream().findFirst();
   }
 
-  private static void apply(Pass pass) {
-    pass.owned().apply(DaemonSet.class, pass.manifests().daemonSet(PodRole.VOLUME_HOST));
+  private static void apply(Reconciliation reconciliation) {
+    reconciliation
+        .owned()
+        .apply(DaemonSet.class, reconciliation.manifests().daemonSet(PodRole.VOLUME_HOST));
   }
 }

@@ -39,16 +39,16 @@ class ClustersApiTest extends WorldFixture {
   @Test
   void etcdThenMdsThenDisksThenChunkserversThenThePool() {
     world.apply();
-    world.pass();
+    world.reconciliation();
     assertThat(sets()).containsExactly("etcd");
     assertThat(world.condition(Condition.READY).reason()).isEqualTo(Reason.EtcdStarting);
     world.kubernetesActs();
-    world.pass();
+    world.reconciliation();
     assertThat(sets()).containsExactly("etcd", "mds");
     assertThat(world.disk(1, world.serial(1)).getStatus().state()).isEqualTo(State.Discovered);
     assertThat(world.secretKeys()).contains("bootstrap", "new-etcd");
     world.kubernetesActs();
-    world.pass();
+    world.reconciliation();
     assertThat(sets()).containsExactly("chunkserver", "etcd", "mds");
     assertThat(world.condition(Condition.READY).reason()).isEqualTo(Reason.WaitingForDisks);
     world.settle();
@@ -59,7 +59,7 @@ class ClustersApiTest extends WorldFixture {
         .containsEntry("chunkserver", List.of("kurve:1"));
     assertThat(world.disk(1, world.serial(1)).getStatus().state()).isEqualTo(State.Active);
     world.patch(KurvePool.class, world.name, "{'spec':{'volumeDefaults':{'retention':'2d'}}}");
-    world.pass();
+    world.reconciliation();
     assertThat(world.engine.policy.retention()).isEqualTo(Duration.ofDays(2));
   }
 
@@ -107,7 +107,7 @@ class ClustersApiTest extends WorldFixture {
         KurveDisk.class,
         Owned.name(world.disk(1, serial)),
         "{'spec':{'confirmWipe':'" + serial + "'}}");
-    world.pass();
+    world.reconciliation();
     assertThat(world.engine.orders)
         .isEqualTo(kind.isContent() ? List.of("format " + serial) : List.of());
     assertThat(world.disk(1, serial).getSpec().confirmWipe()).isNull();
@@ -144,14 +144,14 @@ class ClustersApiTest extends WorldFixture {
         "{apiVersion: storage.k8s.io/v1, kind: VolumeAttachment, metadata: {name: %s}, spec: {attacher: other.example, nodeName: %s, source: {persistentVolumeName: any}}}"
             .formatted(world.name, world.node(1)));
     world.plug(1, FakeEngine.disk(world.serial(4), Optional.empty(), Optional.empty()));
-    world.pass();
+    world.reconciliation();
     assertThat(world.engine.orders).isEmpty();
 
     world.patch(
         KurveCluster.class,
         world.name,
         "{'spec':{'chunkservers':{'devices':[{'serial':'" + world.serial(4) + "'}]}}}");
-    world.pass();
+    world.reconciliation();
     assertThat(world.engine.orders).containsExactly("format " + world.serial(4));
   }
 
@@ -159,10 +159,10 @@ class ClustersApiTest extends WorldFixture {
   void aDiskThatIsMovedGetsItsChunkserverThereAndIsNotFormatted() {
     ready();
     world.plug(2, world.disksOf(1).removeFirst());
-    world.pass();
+    world.reconciliation();
     assertThat(reason(world.disk(1, world.serial(1)))).isEqualTo(Reason.DiskMissing);
     world.admin.resource(world.disk(1, world.serial(1))).delete();
-    world.pass();
+    world.reconciliation();
 
     assertThat(world.disk(2, world.serial(1)).getStatus().state()).isEqualTo(State.Active);
     assertThat(world.owned().of(StatefulSet.class, PodRole.CHUNKSERVER)).hasSize(3);
@@ -174,7 +174,7 @@ class ClustersApiTest extends WorldFixture {
     ready();
     String id = world.cluster().getStatus().clusterId();
     world.disksOf(1).set(0, FakeEngine.disk(world.serial(1), Optional.empty(), Optional.empty()));
-    world.pass();
+    world.reconciliation();
     assertThat(reason(world.disk(1, world.serial(1)))).isEqualTo(Reason.WrongContent);
     assertThat(world.condition(Report.HEALTHY).message()).contains("it is empty");
 
@@ -183,12 +183,12 @@ class ClustersApiTest extends WorldFixture {
         .flatMap(role -> world.pods(role).stream())
         .forEach(world.owned()::delete);
     world.kubernetesActs();
-    world.pass();
+    world.reconciliation();
     assertThat(world.condition(Condition.READY).reason()).isEqualTo(Reason.MetastoreLost);
     assertThat(world.secretKeys()).doesNotContain("bootstrap", "new-etcd");
 
     world.owned().all(Secret.class).forEach(world.owned()::delete);
-    world.pass();
+    world.reconciliation();
     assertThat(world.condition(Condition.READY).reason()).isEqualTo(Reason.SecretLost);
     assertThat(world.owned().all(Secret.class)).isEmpty();
     assertThat(world.cluster().getStatus().clusterId()).isEqualTo(id);
@@ -210,7 +210,7 @@ class ClustersApiTest extends WorldFixture {
     world.patch(Node.class, world.node(3), "{'metadata':{'labels':{'fast':'sure'}}}");
     world.apply(
         "etcd: {members: 1}, roles: {chunkserver: {resources: {requests: {cpu: '2'}}, placement: {tolerations: [{key: storage, operator: Exists}]}}},");
-    world.pass();
+    world.reconciliation();
     assertThat(world.condition(Condition.READY).reason()).isEqualTo(Reason.TooFewNodes);
 
     world.patch(
@@ -241,7 +241,7 @@ class ClustersApiTest extends WorldFixture {
     }
     world.apply("failureDomainLabel: rack,");
     for (int i = 0; i < 4; i++) {
-      world.pass();
+      world.reconciliation();
       world.kubernetesActs();
     }
     assertThat(reason(world.disk(3, world.serial(3)))).isEqualTo(Reason.NoFailureDomain);
@@ -285,7 +285,7 @@ class ClustersApiTest extends WorldFixture {
     world.create(
         "{apiVersion: kurve.io/v1alpha1, kind: KurvePool, metadata: {name: %s}, spec: {cluster: %s, volumeDefaults: {retention: 5m}}}"
             .formatted(second, why == Reason.OnePoolOnly ? world.name : "''"));
-    world.pass();
+    world.reconciliation();
 
     assertThat(
             world
@@ -313,17 +313,17 @@ class ClustersApiTest extends WorldFixture {
             .formatted(name, world.name));
     Consumer<String> ask =
         size -> world.patch(KurveVolume.class, name, "{'spec':{'size':'" + size + "'}}");
-    world.userVolumes().keep(name);
+    world.userVolumes().reconcile(name);
     ask.accept("100Ti");
     assertThatThrownBy(() -> ask.accept("32Mi"))
         .as("it may be growing")
         .hasMessageContaining("only grows");
-    world.userVolumes().keep(name);
+    world.userVolumes().reconcile(name);
 
     assertThatThrownBy(() -> ask.accept("16Mi")).hasMessageContaining("only grows");
     ask.accept("32Mi");
-    world.userVolumes().keep(name);
-    world.pass();
+    world.userVolumes().reconcile(name);
+    world.reconciliation();
 
     assertThat(volume(name).getStatus().conditions()).allMatch(Condition::holds);
     assertThat(
@@ -342,21 +342,21 @@ class ClustersApiTest extends WorldFixture {
     world.create(
         "{apiVersion: kurve.io/v1alpha1, kind: KurveVolume, metadata: {name: %1$s}, spec: {pool: %1$s, size: 32Mi}}"
             .formatted(world.name));
-    world.userVolumes().keep(world.name);
+    world.userVolumes().reconcile(world.name);
     assertThat(world.userVolumes().release(world.name)).isTrue();
     world.admin.resources(KurveVolume.class).withName(world.name).delete();
-    world.pass();
+    world.reconciliation();
     assertThat(world.engine.volumes).hasSize(1);
 
     world.patch(KurveVolume.class, world.name, "{'spec':{'deletionPolicy':'Delete'}}");
-    world.pass();
+    world.reconciliation();
     assertThat(volume(world.name).getStatus().conditions())
         .map(Condition::reason)
         .containsExactly(Reason.OnlyShown);
 
     world.patch(
         KurveVolume.class, world.name, "{'metadata':{'labels':{'kurve.io/mirror-of':null}}}");
-    world.userVolumes().keep(world.name);
+    world.userVolumes().reconcile(world.name);
     assertThat(world.userVolumes().release(world.name)).isTrue();
 
     assertThat(world.engine.volumes).isEmpty();
@@ -383,7 +383,7 @@ class ClustersApiTest extends WorldFixture {
     phase.accept("Bound");
     world.admin.resource(world.cluster()).delete();
 
-    assertThat(world.pass()).isFalse();
+    assertThat(world.reconciliation()).isFalse();
     assertThat(world.condition(Report.DELETION_BLOCKED).message()).contains(world.name);
     assertThat(sets()).hasSize(3);
 
@@ -404,8 +404,8 @@ class ClustersApiTest extends WorldFixture {
             .formatted(world.name));
     world.engine.volumes.put(
         "other", world.engine.made(new NewVolume(world.name + "-claimed", 1 << 30, 512, false)));
-    world.userVolumes().keep(world.name);
-    world.pass();
+    world.userVolumes().reconcile(world.name);
+    world.reconciliation();
     Function<String, Optional<String>> size =
         name ->
             Optional.ofNullable(world.admin.resources(KurveVolume.class).withName(name).get())
@@ -415,8 +415,8 @@ class ClustersApiTest extends WorldFixture {
 
     world.engine.volumes.remove("other");
     assertThat(world.userVolumes().release(world.name)).isTrue();
-    world.userVolumes().keep(world.name);
-    world.pass();
+    world.userVolumes().reconcile(world.name);
+    world.reconciliation();
     assertThat(world.engine.volumes).isEmpty();
     assertThat(size.apply(world.name + "-claimed")).isEmpty();
   }

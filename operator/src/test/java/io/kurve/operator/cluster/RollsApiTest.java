@@ -31,8 +31,8 @@ class RollsApiTest extends WorldFixture {
     world.engine.permit = new StopAnswer.Refused(StopRefusal.NO_MAJORITY, "a replica lags");
     world.patch(KurveCluster.class, world.name, "{'spec':{'image':'kurve:2'}}");
     for (int i = 0; i < 8; i++) {
-      world.pass();
-      world.pass();
+      world.reconciliation();
+      world.reconciliation();
       assertThat(world.owned().all(Pod.class))
           .filteredOn(Pod::isMarkedForDeletion)
           .hasSizeLessThan(2);
@@ -67,26 +67,26 @@ class RollsApiTest extends WorldFixture {
     ready();
     world.cordon(2);
     world.plug(2, FakeEngine.disk(world.serial(5), Optional.empty(), Optional.empty()));
-    world.pass();
+    world.reconciliation();
     world.kubernetesActs();
-    world.pass();
+    world.reconciliation();
     assertThat(chunkserversOn(2)).hasSize(2);
 
     world.engine.permit = new StopAnswer.Refused(StopRefusal.NO_MAJORITY, "a replica lags");
     world.owned().delete(chunkserversOn(2).getFirst());
     world.kubernetesActs();
     world.kubernetesActs();
-    world.pass();
+    world.reconciliation();
     assertThat(world.condition(Report.UP_TO_DATE).message()).contains("a replica lags");
 
     world.engine.permit = new StopAnswer.Permitted(Duration.ofMinutes(1));
     world.owned().delete(chunkserversOn(3).getFirst());
-    world.pass();
+    world.reconciliation();
     assertThat(chunkserversOn(2)).hasSize(1);
 
     world.kubernetesActs();
     world.kubernetesActs();
-    world.pass();
+    world.reconciliation();
     assertThat(chunkserversOn(2)).isEmpty();
   }
 
@@ -107,10 +107,10 @@ class RollsApiTest extends WorldFixture {
     world.owned().delete(chunkserversOn(1).getFirst());
     world.kubernetesActs();
     world.kubernetesActs();
-    world.pass();
+    world.reconciliation();
     assertThat(budget.get()).isEqualTo("2 AlwaysAllow");
     runsAndIsNotReady(chunkserversOn(2).getFirst());
-    world.pass();
+    world.reconciliation();
     assertThat(budget.get()).isEqualTo("2 IfHealthyBudget");
     world
         .admin
@@ -120,13 +120,13 @@ class RollsApiTest extends WorldFixture {
           node.getStatus().getConditions().getFirst().setStatus("Unknown");
           return node;
         });
-    world.pass();
+    world.reconciliation();
     assertThat(budget.get())
         .as("its kubelet is silent, and it serves")
         .isEqualTo("2 IfHealthyBudget");
 
     world.engine.offline.add(Owned.name(world.disk(2, world.serial(2))));
-    world.pass();
+    world.reconciliation();
     assertThat(budget.get()).isEqualTo("2 AlwaysAllow");
   }
 
@@ -151,9 +151,9 @@ class RollsApiTest extends WorldFixture {
     ready();
     world.cordon(1);
     world.patch(KurveCluster.class, world.name, "{'spec':{'image':'kurve:2'}}");
-    world.pass();
+    world.reconciliation();
     world.kubernetesActs();
-    world.pass();
+    world.reconciliation();
     assertThat(world.condition(Report.UP_TO_DATE).message()).contains("cordoned");
     assertThat(world.owned().all(Pod.class)).allMatch(Pods::isReady);
   }
@@ -169,10 +169,10 @@ class RollsApiTest extends WorldFixture {
                 world.serial(1),
                 Optional.of(new Obstacle(ObstacleKind.UNREADABLE, "it does not answer")),
                 Optional.empty()));
-    world.pass();
+    world.reconciliation();
     assertThat(world.disk(1, world.serial(1)).getStatus().state()).isEqualTo(State.Active);
     world.engine.registered.clear();
-    world.pass();
+    world.reconciliation();
     assertThat(world.disk(1, world.serial(1)).getStatus().state()).isEqualTo(State.Failed);
     assertThat(world.engine.orders).isEmpty();
   }
@@ -191,9 +191,9 @@ class RollsApiTest extends WorldFixture {
     ready();
     world.broken = broken;
     world.patch(KurveCluster.class, world.name, "{'spec':{'image':'kurve:bad'}}");
-    assertThat(world.pass()).as("up to date before Kubernetes has seen it").isFalse();
+    assertThat(world.reconciliation()).as("up to date before Kubernetes has seen it").isFalse();
     for (int i = 0; i < 10; i++) {
-      world.pass();
+      world.reconciliation();
       world.kubernetesActs();
     }
     assertThat(world.owned().all(Pod.class)).filteredOn(pod -> !Pods.isReady(pod)).hasSize(1);
@@ -206,7 +206,7 @@ class RollsApiTest extends WorldFixture {
           .anyMatch(pod -> Pods.isReady(pod) && Pods.image(pod.getSpec()).equals("kurve:bad"));
     }
     world.owned().delete(world.pods(PodRole.VOLUME_HOST).getFirst());
-    world.pass();
+    world.reconciliation();
     assertThat(world.owned().of(DaemonSet.class, PodRole.VOLUME_HOST))
         .as("though one of them is away")
         .map(set -> Pods.image(set.getSpec().getTemplate().getSpec()))
@@ -227,10 +227,10 @@ class RollsApiTest extends WorldFixture {
     for (int i = 0;
         i < 30 && world.pods(PodRole.VOLUME_HOST).stream().allMatch(Pods::isReady);
         i++) {
-      assertThat(world.pass()).isFalse();
+      assertThat(world.reconciliation()).isFalse();
       world.kubernetesActs();
     }
-    world.pass();
+    world.reconciliation();
     assertThat(world.cluster().getStatus().versions())
         .containsEntry("chunkserver", List.of("kurve:2"));
     assertThat(world.condition(Report.UP_TO_DATE).message())
@@ -239,11 +239,11 @@ class RollsApiTest extends WorldFixture {
     world.broken = _ -> false;
     world.engine.permit = new StopAnswer.Refused(StopRefusal.NO_MAJORITY, "a replica lags");
     world.patch(KurveCluster.class, world.name, "{'spec':{'image':null}}");
-    world.pass();
+    world.reconciliation();
     world.kubernetesActs();
 
     assertThat(world.pods(PodRole.VOLUME_HOST)).hasSize(3).allMatch(Pods::isReady);
-    world.pass();
+    world.reconciliation();
     assertThat(images.get()).containsExactly("kurve:1");
   }
 
@@ -258,7 +258,7 @@ class RollsApiTest extends WorldFixture {
     List.of(1, 2, 3).forEach(world::cordon);
 
     world.patch(KurveCluster.class, world.name, "{'spec':{'image':null}}");
-    world.pass();
+    world.reconciliation();
 
     assertThat(world.owned().of(DaemonSet.class, PodRole.VOLUME_HOST))
         .map(set -> Pods.image(set.getSpec().getTemplate().getSpec()))
@@ -270,9 +270,9 @@ class RollsApiTest extends WorldFixture {
     ready();
     world.engine.troubles = List.of(new ClusterInspection.Reason("COPYSET_DEGRADED", "1", "", ""));
     world.patch(KurveCluster.class, world.name, "{'spec':{'chunkservers':{'nonRoot':true}}}");
-    world.pass();
+    world.reconciliation();
     world.kubernetesActs();
-    world.pass();
+    world.reconciliation();
 
     assertThat(world.condition(Report.UP_TO_DATE).message()).contains("PodDisruptionBudget");
     assertThat(world.engine.orders).isEmpty();
@@ -289,9 +289,9 @@ class RollsApiTest extends WorldFixture {
           world.admin.resource(pod).updateStatus();
         };
     world.patch(KurveCluster.class, world.name, "{'spec':{'chunkservers':{'nonRoot':true}}}");
-    world.pass();
+    world.reconciliation();
     world.kubernetesActs();
-    world.pass();
+    world.reconciliation();
 
     assertThat(world.engine.orders).containsExactly("permit " + world.node(2));
     assertThat(chunkserversOn(2)).hasSize(1);

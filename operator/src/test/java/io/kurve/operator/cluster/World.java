@@ -65,15 +65,15 @@ final class World implements AutoCloseable {
       new KubernetesClientBuilder()
           .withHttpClientBuilderConsumer(http -> http.addOrReplaceInterceptor("death", new Death()))
           .build();
-  private final Surroundings around =
-      new Surroundings(
+  private final OperatorContext context =
+      new OperatorContext(
           mortal,
           name,
           "kurve:1",
           _ -> engine,
           _ -> new EtcdCertificate("c", "k"),
           new Statuses(mortal, InstantSource.system()));
-  private Clusters clusters = new Clusters(around);
+  private Clusters clusters = new Clusters(context);
 
   private final class Death implements Interceptor {
     @Override
@@ -186,15 +186,15 @@ final class World implements AutoCloseable {
   }
 
   UserVolumes userVolumes() {
-    return new UserVolumes(around, clusters);
+    return new UserVolumes(context, clusters);
   }
 
   /** One whole pass; a new process makes it again for as long as one dies. */
-  boolean pass() {
+  boolean reconciliation() {
     while (true) {
       try {
         boolean deleted = cluster().isMarkedForDeletion();
-        boolean done = deleted ? clusters.release(name) : clusters.keep(name);
+        boolean done = deleted ? clusters.release(name) : clusters.reconcile(name);
         if (deleted && done) {
           patch(KurveCluster.class, name, "{'metadata':{'finalizers':null}}");
         }
@@ -204,7 +204,7 @@ final class World implements AutoCloseable {
           throw e;
         }
         deaths++;
-        clusters = new Clusters(around);
+        clusters = new Clusters(context);
       } finally {
         dead = false;
       }
@@ -214,7 +214,7 @@ final class World implements AutoCloseable {
   /** Passes, and what Kubernetes does after each, until the operator is content. */
   void settle() {
     for (int i = 0; i < 30; i++) {
-      if (pass()) {
+      if (reconciliation()) {
         return;
       }
       kubernetesActs();

@@ -21,7 +21,7 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.Maintenance.StopRefusal;
 import io.kurve.core.metadata.VolumePolicy;
-import io.kurve.mds.ClusterBirth;
+import io.kurve.mds.ClusterBootstrap;
 import io.kurve.mds.record.StoredRecord.ClusterRecord;
 import io.kurve.metastore.embedded.EmbeddedMetaStore;
 import io.kurve.protocol.handshake.ClusterKey;
@@ -114,7 +114,7 @@ class CommandLineTest {
     try (EmbeddedMetaStore running = openStore(store)) {
       ClusterRecord born = new ClusterRecord(cluster, 3, 3, 16, Instant.EPOCH);
       assertThat(
-              ClusterBirth.bootstrap(running, born, VolumePolicy.STANDARD)
+              ClusterBootstrap.bootstrap(running, born, VolumePolicy.STANDARD)
                   .toCompletableFuture()
                   .get(10, TimeUnit.SECONDS))
           .isEqualTo(born);

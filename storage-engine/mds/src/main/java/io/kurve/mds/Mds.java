@@ -14,8 +14,8 @@ import io.kurve.core.metastore.Bytes;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.Election;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.MdsPorts;
-import io.kurve.mds.leadership.Office;
 import io.kurve.mds.leadership.OtherLeader;
 import io.kurve.mds.leadership.Timings;
 import io.kurve.mds.record.StoredRecord.RevisionsRecord;
@@ -59,7 +59,7 @@ public final class Mds implements AutoCloseable {
   private final OtherLeader other;
   private final Doors doors = new Doors(this);
   private final AtomicInteger underWay = new AtomicInteger();
-  private @Nullable Reign reign;
+  private @Nullable LeaderServices leaderServices;
   private final CompletableFuture<Void> inPlace = new CompletableFuture<>();
   private boolean stopped;
   private volatile String waitsFor = "not started";
@@ -124,14 +124,14 @@ public final class Mds implements AutoCloseable {
     if (stopped) {
       return;
     }
-    if (reign == null) {
+    if (leaderServices == null) {
       var _ = other.look().thenAccept(this::standBy);
     }
     EventLoop.Timer _ = ports.loop().schedule(STANDBY_POLL, this::lookForAnother);
   }
 
   private void standBy(Optional<HostAndPort> leader) {
-    if (reign == null && !stopped) {
+    if (leaderServices == null && !stopped) {
       waitsFor = leader.isPresent() ? "" : ELECTION;
       if (leader.isPresent()) {
         boolean _ = inPlace.complete(null);
@@ -198,7 +198,7 @@ public final class Mds implements AutoCloseable {
   }
 
   <T> CompletionStage<T> serve(
-      String operation, Needs needs, Function<Reign.Services, CompletionStage<T>> call) {
+      String operation, Needs needs, Function<LeaderServices.Services, CompletionStage<T>> call) {
     CompletableFuture<T> answer = new CompletableFuture<>();
     if (underWay.incrementAndGet() > MAX_REQUESTS) {
       underWay.decrementAndGet();
@@ -223,8 +223,8 @@ public final class Mds implements AutoCloseable {
   private record Request<T>(String operation, long startedNanos, CompletableFuture<T> answer) {}
 
   private <T> void enter(
-      Request<T> request, Needs needs, Function<Reign.Services, CompletionStage<T>> call) {
-    Reign now = reign;
+      Request<T> request, Needs needs, Function<LeaderServices.Services, CompletionStage<T>> call) {
+    LeaderServices now = leaderServices;
     Optional<KurveException> refusal = refusal(now, needs == Needs.HEARD ? Needs.LEADER : needs);
     if (now == null || refusal.isPresent()) {
       refuse(request, refusal.orElseGet(this::notLeader));
@@ -257,7 +257,7 @@ public final class Mds implements AutoCloseable {
         });
   }
 
-  private Optional<KurveException> refusal(@Nullable Reign asked, Needs needs) {
+  private Optional<KurveException> refusal(@Nullable LeaderServices asked, Needs needs) {
     if (asked == null) {
       return Optional.of(notLeader());
     }
@@ -286,7 +286,7 @@ public final class Mds implements AutoCloseable {
 
   /** Who is not the leader says who is. */
   private <T> void refuse(Request<T> request, KurveException why) {
-    if (why.code() != ErrorCode.NOT_LEADER || reign != null) {
+    if (why.code() != ErrorCode.NOT_LEADER || leaderServices != null) {
       fail(request, why);
       return;
     }
@@ -294,7 +294,7 @@ public final class Mds implements AutoCloseable {
   }
 
   private <T> void fail(Request<T> request, Throwable failure) {
-    if (Office.cause(failure) instanceof KurveException known) {
+    if (LeaderContext.cause(failure) instanceof KurveException known) {
       finish(request, Optional.of(known.code()));
       boolean _ = request.answer().completeExceptionally(known);
     } else {
@@ -312,10 +312,10 @@ public final class Mds implements AutoCloseable {
   }
 
   private void endReign(String why) {
-    if (reign != null) {
+    if (leaderServices != null) {
       LOG.info("no longer the leader: {}", why);
-      reign.end(why);
-      reign = null;
+      leaderServices.end(why);
+      leaderServices = null;
     }
     waitsFor = ELECTION;
   }
@@ -324,14 +324,14 @@ public final class Mds implements AutoCloseable {
     @Override
     public void elected(MetaStore.Leadership leadership, RevisionsRecord revisions) {
       waitsFor = "the metadata store to be read";
-      reign =
-          new Reign(
+      leaderServices =
+          new LeaderServices(
               ports,
               timings,
               repair,
               leadership,
               revisions,
-              new Reign.Listener() {
+              new LeaderServices.Listener() {
                 @Override
                 public void deposed(String why) {
                   election.resign(leadership, why);
@@ -343,7 +343,7 @@ public final class Mds implements AutoCloseable {
                   boolean _ = inPlace.complete(null);
                 }
               });
-      reign.begin();
+      leaderServices.begin();
     }
 
     @Override

@@ -127,7 +127,7 @@ final class MetastoreOpening {
               birth.get().copysets(),
               InstantSource.system().instant());
       ClusterRecord born =
-          patiently(() -> ClusterBirth.bootstrap(store, wanted, birth.get().policy()));
+          patiently(() -> ClusterBootstrap.bootstrap(store, wanted, birth.get().policy()));
       LOG.info("cluster {} was born at {}", born.cluster(), born.created());
       return;
     }
@@ -139,7 +139,7 @@ final class MetastoreOpening {
    */
   void check(MetaStore store) {
     ClusterRecord found =
-        patiently(() -> ClusterBirth.find(store))
+        patiently(() -> ClusterBootstrap.find(store))
             .orElseThrow(() ->
                 new KurveException(
                     ErrorCode.REFUSED,

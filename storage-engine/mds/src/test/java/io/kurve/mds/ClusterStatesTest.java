@@ -458,7 +458,9 @@ class ClusterStatesTest {
         new ClusterRecord(
             ClusterId.parse("00000000-0000-0000-0000-00000000ffff"), 3, 3, 16, TestCluster.BIRTH);
     assertThat(
-            cluster.refusal(ClusterBirth.bootstrap(cluster.session, other, cluster.policy)).code())
+            cluster
+                .refusal(ClusterBootstrap.bootstrap(cluster.session, other, cluster.policy))
+                .code())
         .isEqualTo(ErrorCode.REFUSED);
   }
 }

@@ -121,11 +121,11 @@ class MetadataCopyingTest {
       cluster.store.failNext(CommitFault.UNKNOWN_NOT_APPLIED, writes(step));
       assertThat(cluster.refusal(CopyImport.run(cluster.store.connect(), copy)).code())
           .isEqualTo(ErrorCode.UNKNOWN_OUTCOME);
-      assertThat(cluster.await(ClusterBirth.find(cluster.store.connect()))).isEmpty();
+      assertThat(cluster.await(ClusterBootstrap.find(cluster.store.connect()))).isEmpty();
       assertThat(
               cluster
                   .refusal(
-                      ClusterBirth.bootstrap(
+                      ClusterBootstrap.bootstrap(
                           cluster.store.connect(), copy.cluster(), cluster.policy))
                   .code())
           .isEqualTo(ErrorCode.REFUSED);

@@ -150,7 +150,7 @@ final class TestCluster {
 
   void bootstrap(int diskCount, int copysets) {
     await(
-        ClusterBirth.bootstrap(
+        ClusterBootstrap.bootstrap(
             session, new ClusterRecord(CLUSTER, 3, diskCount, copysets, BIRTH), policy));
   }
 

@@ -38,7 +38,7 @@ enum PlantedBug {
   /** Whoever asks is taken for the one who may. */
   ATTACHMENT_NOT_CHECKED(() ->
       new Adapters() {
-        private final CredulousDoor door = new CredulousDoor();
+        private final UnfencedEndpoint door = new UnfencedEndpoint();
 
         @Override
         public DataHandler data(DataHandler data) {
@@ -108,7 +108,7 @@ enum PlantedBug {
       new Adapters() {
         @Override
         public DataHandler data(DataHandler data) {
-          return new ForgetfulDoor(data);
+          return new ForgetfulEndpoint(data);
         }
       });
 

@@ -7,7 +7,7 @@ import io.kurve.chunkserver.service.CopysetReplica;
 import io.kurve.chunkserver.service.Copysets;
 import io.kurve.chunkserver.service.DataService;
 import io.kurve.chunkserver.service.MdsCommands;
-import io.kurve.chunkserver.service.ReplicaDoor;
+import io.kurve.chunkserver.service.ReplicaEndpoint;
 import io.kurve.chunkserver.service.ServiceLimits;
 import io.kurve.chunkserver.service.ServiceMetrics;
 import io.kurve.chunkserver.service.ServicePools;
@@ -256,7 +256,7 @@ final class SimChunkserver {
     private @Nullable Copysets copysets;
     private @Nullable DataHandler data;
     private @Nullable ChunkserverCommands commands;
-    private @Nullable ReplicaDoor door;
+    private @Nullable ReplicaEndpoint door;
 
     Life(EventLoop loop) {
       this.loop = loop;
@@ -336,7 +336,7 @@ final class SimChunkserver {
                   (old, next, last) -> {
                     throw new AssertionError("nobody loses " + old + " for good");
                   }));
-      door = new ReplicaDoor(opened, loop);
+      door = new ReplicaEndpoint(opened, loop);
       copysets = opened;
       for (CopysetKey copyset : simLogs.members()) {
         var _ = opened.open(copyset, Membership.ofVoters(List.of()));

@@ -8,7 +8,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.metadata.VolumePolicy;
-import io.kurve.mds.ClusterBirth;
+import io.kurve.mds.ClusterBootstrap;
 import io.kurve.mds.record.Keys;
 import io.kurve.mds.record.RecordCodec;
 import io.kurve.mds.record.StoredRecord;
@@ -96,7 +96,7 @@ final class SimCluster {
 
   void start() {
     var _ =
-        ClusterBirth.bootstrap(
+        ClusterBootstrap.bootstrap(
             store.connect(),
             new ClusterRecord(CLUSTER, 3, chunkservers.size(), COPYSETS, BIRTH),
             policy);

@@ -44,7 +44,7 @@ public final class VolumeHost implements VolumeHostService {
   private final Devices devices;
   private final GivingUp givingUp;
   private final Executor executor;
-  private final Patience patience;
+  private final Conditions patience;
 
   /** Guards the map. */
   private final ReentrantLock lock = new ReentrantLock();
@@ -53,10 +53,14 @@ public final class VolumeHost implements VolumeHostService {
 
   /**
    * @param executor of platform threads, bounded; operations wait on it for the kernel
-   * @param patience {@link Patience#STANDARD}
+   * @param patience {@link Conditions#STANDARD}
    */
   public VolumeHost(
-      Openings openings, Devices devices, GivingUp givingUp, Executor executor, Patience patience) {
+      Openings openings,
+      Devices devices,
+      GivingUp givingUp,
+      Executor executor,
+      Conditions patience) {
     this.openings = openings;
     this.devices = devices;
     this.givingUp = givingUp;
@@ -123,9 +127,9 @@ public final class VolumeHost implements VolumeHostService {
    * @param flush by an ordinary detach; it goes on after that, and the caller may ask again
    * @param shutDown by the last one: nobody can ask again
    */
-  public record Patience(Duration flush, Duration shutDown) {
-    public static final Patience STANDARD =
-        new Patience(Duration.ofSeconds(10), Duration.ofSeconds(25));
+  public record Conditions(Duration flush, Duration shutDown) {
+    public static final Conditions STANDARD =
+        new Conditions(Duration.ofSeconds(10), Duration.ofSeconds(25));
   }
 
   /**

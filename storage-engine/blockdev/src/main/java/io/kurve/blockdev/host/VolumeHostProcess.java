@@ -116,7 +116,7 @@ final class VolumeHostProcess implements AutoCloseable {
     Openings openings = new Openings(client::open, run, kernel.devices(), givingUp);
     VolumeHost host =
         new VolumeHost(
-            openings, kernel.devices(), givingUp, operations, VolumeHost.Patience.STANDARD);
+            openings, kernel.devices(), givingUp, operations, VolumeHost.Conditions.STANDARD);
     if (link.isPresent() && arguments.restartedBy() == RestartedBy.SUPERVISOR) {
       part(() -> leaveToKeeper(host, link.get()));
     } else {

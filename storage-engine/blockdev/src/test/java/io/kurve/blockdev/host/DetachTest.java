@@ -276,7 +276,7 @@ class DetachTest {
         new HostFixture(
             directory.resolve("hasty"),
             directory.resolve("links"),
-            new VolumeHost.Patience(Duration.ofMillis(50), Duration.ofSeconds(20)))) {
+            new VolumeHost.Conditions(Duration.ofMillis(50), Duration.ofSeconds(20)))) {
       MemoryVolume volume = hasty.offer(new MemoryVolume("demo", 9, SIZE, 4096));
       AttachedDevice device = hasty.attach("demo");
       byte[] bytes = writeCached(device, volume);
@@ -300,7 +300,7 @@ class DetachTest {
         new HostFixture(
             directory.resolve("hasty"),
             directory.resolve("links"),
-            new VolumeHost.Patience(Duration.ofMillis(50), Duration.ofMillis(200)))) {
+            new VolumeHost.Conditions(Duration.ofMillis(50), Duration.ofMillis(200)))) {
       MemoryVolume volume = hasty.offer(new MemoryVolume("demo", 9, SIZE, 4096, false));
       AttachedDevice device = hasty.attach("demo");
       byte[] unused = writeCached(device, volume);
@@ -318,7 +318,7 @@ class DetachTest {
         new HostFixture(
             directory.resolve("hasty"),
             directory.resolve("links"),
-            new VolumeHost.Patience(Duration.ofMillis(50), Duration.ofSeconds(20)))) {
+            new VolumeHost.Conditions(Duration.ofMillis(50), Duration.ofSeconds(20)))) {
       MemoryVolume volume = hasty.offer(new MemoryVolume("demo", 9, SIZE, 4096));
       AttachedDevice device = hasty.attach("demo");
       byte[] unused = writeCached(device, volume);

@@ -64,7 +64,7 @@ class HandOverTest {
               kernel.devices(),
               givingUp,
               executor,
-              VolumeHost.Patience.STANDARD);
+              VolumeHost.Conditions.STANDARD);
       Inheritance inheritance =
           new Inheritance(
               kernel.mounts(),

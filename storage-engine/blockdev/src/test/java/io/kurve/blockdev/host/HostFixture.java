@@ -67,10 +67,11 @@ final class HostFixture implements AutoCloseable {
   }
 
   HostFixture(Path directory, Path linkDirectory) throws IOException {
-    this(directory, linkDirectory, VolumeHost.Patience.STANDARD);
+    this(directory, linkDirectory, VolumeHost.Conditions.STANDARD);
   }
 
-  HostFixture(Path directory, Path linkDirectory, VolumeHost.Patience patience) throws IOException {
+  HostFixture(Path directory, Path linkDirectory, VolumeHost.Conditions patience)
+      throws IOException {
     assertThat(FuseMounts.DEVICE).as("the tests of block devices need /dev/fuse").exists();
     assertThat(Path.of("/dev/loop-control"))
         .as("the tests of block devices need /dev/loop-control")

@@ -391,7 +391,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
   }
 
   /** Its log had entries at the start: it has been there before, checkpoint or not. */
-  public void hadLog() {
+  public void markLogPresent() {
     hadLog = true;
   }
 

@@ -61,7 +61,7 @@ public final class Chunkserver implements AutoCloseable {
   private final StoreMemory memory;
   private final Pools pools;
   private final PeerTransport transport = new PeerTransport();
-  private final Doors doors = new Doors();
+  private final Endpoints endpoints = new Endpoints();
   private final DataServer dataServer;
   private final ControlServer controlServer;
   private final ObservabilityServer observability;
@@ -98,14 +98,14 @@ public final class Chunkserver implements AutoCloseable {
         DataServer.start(
             DataServerConfig.on(new HostAndPort(ports.host(), ports.data())),
             identity,
-            doors,
-            Optional.of(new PeerServices(transport, doors)),
+            endpoints,
+            Optional.of(new PeerServices(transport, endpoints)),
             wireMetrics);
     this.controlServer =
         ControlServer.start(
             new HostAndPort(ports.host(), ports.control()),
             identity,
-            new ChunkserverServices(doors));
+            new ChunkserverServices(endpoints));
     this.observability =
         ObservabilityServer.start(
             new HostAndPort(ports.host(), ports.metrics()),
@@ -232,7 +232,7 @@ public final class Chunkserver implements AutoCloseable {
             this::newcomer,
             config.reads());
     server.startReplicas(confirmed.superseded());
-    doors.open(server.services());
+    endpoints.open(server.services());
     running = server;
     return server;
   }
@@ -280,7 +280,7 @@ public final class Chunkserver implements AutoCloseable {
         leading.handOver();
       }
       stop.countDown();
-      doors.close();
+      endpoints.close();
       if (running == null) {
         // Ends a registration that is under way.
         mds.close();

@@ -1,7 +1,7 @@
 package io.kurve.chunkserver.server;
 
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
-import io.kurve.chunkserver.service.Succession;
+import io.kurve.chunkserver.service.UnsafeRecovery;
 import io.kurve.chunkserver.store.ChunkStore;
 import io.kurve.chunkserver.store.SlotStore.CopysetControl;
 import io.kurve.chunkserver.store.SlotStore.Slot;
@@ -31,7 +31,7 @@ import java.util.Set;
  * <p>A crash before 3 leaves the old replica whole, and a record of a group that has nothing; one
  * after 3 leaves an old record without a state. {@link #settle} removes whichever it is.
  */
-final class LastReplica implements Succession {
+final class LastReplica implements UnsafeRecovery {
   private final Membership alone;
   private final SharedWal wal;
   private final ChunkStore chunks;

@@ -5,7 +5,7 @@ import io.kurve.chunkserver.service.Copysets;
 import io.kurve.chunkserver.service.DataService;
 import io.kurve.chunkserver.service.MdsCommands;
 import io.kurve.chunkserver.service.ReadMode;
-import io.kurve.chunkserver.service.ReplicaDoor;
+import io.kurve.chunkserver.service.ReplicaEndpoint;
 import io.kurve.chunkserver.service.ServiceLimits;
 import io.kurve.chunkserver.service.ServiceMetrics;
 import io.kurve.chunkserver.store.ChunkStore;
@@ -56,7 +56,7 @@ final class RunningChunkserver {
   private final ReplicatedLogs logs;
   private final LastReplica lastReplica;
   private final Copysets copysets;
-  private final Doors.Services services;
+  private final Endpoints.Services services;
   private final Heartbeat heartbeat;
   private final Checkpointer checkpointer;
 
@@ -83,7 +83,7 @@ final class RunningChunkserver {
     KnownAddresses addresses = new KnownAddresses();
     parts.transport().open(client.peers(addresses));
     this.logs =
-        new FoundingLogs(
+        new BootstrappingLogs(
             parts.store().wal(),
             new JraftReplicas(
                 self,
@@ -95,7 +95,8 @@ final class RunningChunkserver {
                 ReplicationSettings.defaults()));
     this.lastReplica = new LastReplica(self, parts.store().wal(), parts.store().chunks());
     Map<ReplicaId, ReplicaService> replicas = new ConcurrentHashMap<>();
-    InstallPace pace = new InstallPace(InstallPace.BYTES_PER_SECOND, System::nanoTime);
+    InstallRateLimit pace =
+        new InstallRateLimit(InstallRateLimit.BYTES_PER_SECOND, System::nanoTime);
     ServiceLimits limits = ServiceLimits.defaults();
     this.copysets =
         new Copysets(
@@ -111,7 +112,7 @@ final class RunningChunkserver {
                     replicas.computeIfAbsent(
                         id,
                         absent ->
-                            new PacedReplica(
+                            new RateLimitedReplica(
                                 client.replica(absent, addresses, PEER_CALL),
                                 pace,
                                 copyset -> isNew(parts.store().chunks(), copyset))),
@@ -121,7 +122,7 @@ final class RunningChunkserver {
             limits,
             parts.metrics());
     this.services =
-        new Doors.Services(
+        new Endpoints.Services(
             new DataService(
                 parts.store().chunks().identity().cluster(),
                 self.store(),
@@ -129,7 +130,7 @@ final class RunningChunkserver {
                 limits,
                 parts.metrics(),
                 System::nanoTime),
-            new ReplicaDoor(copysets, parts.pools().service().io()),
+            new ReplicaEndpoint(copysets, parts.pools().service().io()),
             new MdsCommands(self, copysets, parts.memory(), () -> true, lastReplica));
     this.heartbeat =
         new Heartbeat(
@@ -165,7 +166,7 @@ final class RunningChunkserver {
     }
   }
 
-  Doors.Services services() {
+  Endpoints.Services services() {
     return services;
   }
 

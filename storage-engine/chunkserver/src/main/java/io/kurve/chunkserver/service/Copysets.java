@@ -46,7 +46,7 @@ public final class Copysets {
   private final BooleanSupplier confirmed;
   private final ServicePools pools;
   private final ServiceMetrics metrics;
-  private final Doorkeeping shared;
+  private final AdmissionContext shared;
   private final Map<CopysetKey, CopysetReplica> running = new ConcurrentSkipListMap<>();
 
   /** Replicas that could not be started, and why. */
@@ -87,7 +87,7 @@ public final class Copysets {
     this.pools = pools;
     this.metrics = metrics;
     this.shared =
-        new Doorkeeping(
+        new AdmissionContext(
             new SpaceGate(storage.store(), logs::space, limits),
             metrics,
             new SlowLog(limits.slowRequest(), metrics),
@@ -144,7 +144,7 @@ public final class Copysets {
         new CopysetStateMachine(
             copyset,
             storage.store(),
-            new RelievingWriter(storage.writer(), new SlotRelief(this::all, pools.waiting())),
+            new RelievingWriter(storage.writer(), new SlotReclaimer(this::all, pools.waiting())),
             storage.faults(),
             mayVote,
             new RemotePeers(peers.services()),
@@ -236,7 +236,7 @@ public final class Copysets {
    *
    * @return why not
    */
-  Optional<KurveException> succeed(CopysetKey old, CopysetKey next, Succession succession) {
+  Optional<KurveException> succeed(CopysetKey old, CopysetKey next, UnsafeRecovery unsafeRecovery) {
     opening.lock();
     try {
       if (running.containsKey(next)) {
@@ -256,7 +256,7 @@ public final class Copysets {
       replica.log().close();
       running.remove(old);
       try {
-        succession.found(old, next, replica.machine());
+        unsafeRecovery.found(old, next, replica.machine());
       } catch (KurveException e) {
         if (!storage.store().controls().containsKey(next)) {
           freeUnnamed(replica.machine());

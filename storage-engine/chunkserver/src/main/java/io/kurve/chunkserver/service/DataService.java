@@ -52,9 +52,9 @@ public final class DataService implements DataHandler {
 
   @Override
   public void handle(DataRequest request, DataResponder responder) {
-    Optional<DataReply> nonsense = nonsense(request);
-    if (nonsense.isPresent()) {
-      reply(request, responder, nonsense.get());
+    Optional<DataReply> refusal = validate(request);
+    if (refusal.isPresent()) {
+      reply(request, responder, refusal.get());
       return;
     }
     Optional<CopysetReplica> replica = copysets.find(request.context().copyset());
@@ -121,7 +121,7 @@ public final class DataService implements DataHandler {
     replica.changes().submit(change, expected, arrival, responder::reply);
   }
 
-  private Optional<DataReply> nonsense(DataRequest request) {
+  private Optional<DataReply> validate(DataRequest request) {
     DataRequest.Context context = request.context();
     if (!context.cluster().equals(cluster)) {
       return Optional.of(

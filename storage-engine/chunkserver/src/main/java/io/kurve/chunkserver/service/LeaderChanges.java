@@ -32,7 +32,7 @@ import java.util.function.Consumer;
  *
  * <pre>
  *   arrives ──> leads? verdict? room? ──> line of its chunk ──> compared ──> proposed ──> answered
- *                 │ no                       │ waits (see ChunkLine)  │ differs
+ *                 │ no                       │ waits (see ChunkWriteQueue)  │ differs
  *                 └──> answered              └──> later               └──> Mismatch
  * </pre>
  *
@@ -44,7 +44,7 @@ final class LeaderChanges {
   private final ReplicatedLog<CommandReply> log;
   private final LeaderProof proof;
   private final LeaderReads reads;
-  private final Doorkeeping shared;
+  private final AdmissionContext shared;
   private final Consumer<SlowWrite> followers;
 
   /** Guards the lines and what is in them. */
@@ -60,7 +60,7 @@ final class LeaderChanges {
       ReplicatedLog<CommandReply> log,
       LeaderProof proof,
       LeaderReads reads,
-      Doorkeeping shared,
+      AdmissionContext shared,
       Consumer<SlowWrite> followers) {
     this.machine = machine;
     this.log = log;
@@ -139,7 +139,7 @@ final class LeaderChanges {
 
   private void enter(PendingChange change, long termNumber) {
     Term term;
-    ChunkLine.Place place;
+    ChunkWriteQueue.Place place;
     lock.lock();
     try {
       if (termNumber > current.number()) {
@@ -147,7 +147,9 @@ final class LeaderChanges {
       }
       term = current;
       place =
-          termNumber == term.number() ? term.line(change).enter(change) : ChunkLine.Place.BLOCKED;
+          termNumber == term.number()
+              ? term.line(change).enter(change)
+              : ChunkWriteQueue.Place.BLOCKED;
     } finally {
       lock.unlock();
     }
@@ -276,7 +278,7 @@ final class LeaderChanges {
     List<PendingChange> next;
     lock.lock();
     try {
-      ChunkLine line = term.line(change);
+      ChunkWriteQueue line = term.line(change);
       next = line.left(change);
       if (line.isIdle()) {
         term.lines().remove(change.change().address().chunk());
@@ -318,13 +320,14 @@ final class LeaderChanges {
   }
 
   /** The lines of one term; those of an earlier one are left to the changes that stand in them. */
-  private record Term(long number, Map<ChunkId, ChunkLine> lines) {
+  private record Term(long number, Map<ChunkId, ChunkWriteQueue> lines) {
     Term(long number) {
       this(number, new HashMap<>());
     }
 
-    ChunkLine line(PendingChange change) {
-      return lines.computeIfAbsent(change.change().address().chunk(), absent -> new ChunkLine());
+    ChunkWriteQueue line(PendingChange change) {
+      return lines.computeIfAbsent(
+          change.change().address().chunk(), absent -> new ChunkWriteQueue());
     }
   }
 }

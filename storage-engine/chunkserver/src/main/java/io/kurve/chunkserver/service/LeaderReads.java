@@ -30,7 +30,7 @@ final class LeaderReads {
 
   private final CopysetStateMachine machine;
   private final LeaderProof proof;
-  private final Doorkeeping shared;
+  private final AdmissionContext shared;
   private final BlockRepair repair;
   private final Executor repairs;
   private final ReadPolling polling = new ReadPolling();
@@ -44,7 +44,7 @@ final class LeaderReads {
   LeaderReads(
       CopysetStateMachine machine,
       LeaderProof proof,
-      Doorkeeping shared,
+      AdmissionContext shared,
       BlockRepair repair,
       Executor repairs) {
     this.machine = machine;

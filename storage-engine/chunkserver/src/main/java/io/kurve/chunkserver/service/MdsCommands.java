@@ -34,7 +34,7 @@ public final class MdsCommands implements ChunkserverCommands {
   private final Copysets copysets;
   private final SeenNumbers seen;
   private final BooleanSupplier confirmed;
-  private final Succession succession;
+  private final UnsafeRecovery unsafeRecovery;
   private final MemberChanges members = new MemberChanges();
 
   public MdsCommands(
@@ -42,12 +42,12 @@ public final class MdsCommands implements ChunkserverCommands {
       Copysets copysets,
       SeenNumbers seen,
       BooleanSupplier confirmed,
-      Succession succession) {
+      UnsafeRecovery unsafeRecovery) {
     this.self = self;
     this.copysets = copysets;
     this.seen = seen;
     this.confirmed = confirmed;
-    this.succession = succession;
+    this.unsafeRecovery = unsafeRecovery;
   }
 
   @Override
@@ -164,7 +164,7 @@ public final class MdsCommands implements ChunkserverCommands {
       ReplicaId target, Authority authority, CopysetKey old, CopysetKey next) {
     Optional<KurveException> refusal = refusalOfMembers(target, authority);
     if (refusal.isEmpty()) {
-      refusal = copysets.succeed(old, next, succession);
+      refusal = copysets.succeed(old, next, unsafeRecovery);
     }
     return refusal.isEmpty()
         ? CompletableFuture.completedStage(null)

@@ -39,7 +39,7 @@ final class ObservedStateMachine implements ReplicatedStateMachine<CommandReply>
   void hadAtStart(long index) {
     ownIndex = index;
     if (index > 0) {
-      machine.hadLog();
+      machine.markLogPresent();
     }
   }
 

@@ -125,7 +125,7 @@ class InstallTest {
   void whatAReplicaLacksThatWasKilledBeforeItsFirstCheckpointIsADelta() throws Exception {
     fallBehind();
     Replica young = new Replica(64, peer);
-    young.machine.hadLog();
+    young.machine.markLogPresent();
     young.machine.install(Replica.SOURCE, leader.machine.restored());
     assertThat(young.received).containsOnlyKeys(CatchUp.Kind.DELTA);
   }

@@ -38,7 +38,7 @@ import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.testkit.failure.HaltingFaultHandler;
-import io.kurve.testkit.log.Patience;
+import io.kurve.testkit.log.Conditions;
 import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -227,7 +227,7 @@ final class ChunkserverWorld implements AutoCloseable {
   }
 
   static void await(String what, BooleanSupplier condition) {
-    Patience.await(what, PATIENCE, condition);
+    Conditions.await(what, PATIENCE, condition);
   }
 
   void grant(CopysetKey copyset) {

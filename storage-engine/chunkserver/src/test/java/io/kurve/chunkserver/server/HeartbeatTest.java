@@ -8,7 +8,7 @@ import io.kurve.chunkserver.copyset.FakeSlotStore;
 import io.kurve.chunkserver.copyset.Samples;
 import io.kurve.chunkserver.service.Copysets;
 import io.kurve.chunkserver.service.ReadMode;
-import io.kurve.chunkserver.service.ReplicaDoor;
+import io.kurve.chunkserver.service.ReplicaEndpoint;
 import io.kurve.chunkserver.service.ServiceLimits;
 import io.kurve.chunkserver.service.ServiceMetrics;
 import io.kurve.chunkserver.service.ServicePools;
@@ -247,7 +247,7 @@ class HeartbeatTest {
     }
     slots.damage(slots.slotOf(101), 0);
     var _ =
-        new ReplicaDoor(copysets, loop)
+        new ReplicaEndpoint(copysets, loop)
             .fetchBlocks(FIRST, new FetchBlocks(Samples.chunk(101).chunk(), new int[] {0}));
     loop.runUntilIdle();
     for (int time = 0; time < 2; time++) {

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.kurve.core.disk.Disk;
 import io.kurve.testkit.disk.ForwardedDisk;
 import io.kurve.testkit.disk.VolatileDisk;
-import io.kurve.testkit.log.Patience;
+import io.kurve.testkit.log.Conditions;
 import io.kurve.testkit.time.SeededRandom;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -69,7 +69,7 @@ class WatchedDiskTest {
     Thread.ofPlatform().start(first);
     inside.get();
     Thread beside = Thread.ofPlatform().start(second);
-    Patience.await(
+    Conditions.await(
         "the second waits, or is through",
         Duration.ofSeconds(10),
         () -> second.isDone() || beside.getState() == Thread.State.WAITING);

@@ -60,7 +60,7 @@ final class ServiceWorld {
   final Copysets copysets;
   final DataService data;
   final MdsCommands commands;
-  final ReplicaDoor door;
+  final ReplicaEndpoint door;
   final CopysetReplica replica;
   final FakeReplicatedLog<CommandReply> log;
 
@@ -113,7 +113,7 @@ final class ServiceWorld {
             (old, next, last) -> {
               throw new AssertionError("nobody loses " + old + " for good");
             });
-    door = new ReplicaDoor(copysets, loop);
+    door = new ReplicaEndpoint(copysets, loop);
   }
 
   /** Leads, with this attachment admitted. */

@@ -139,8 +139,8 @@ class SpaceReliefTest {
           }
         };
     Duration[] waited = {Duration.ZERO};
-    SlotRelief relief =
-        new SlotRelief(
+    SlotReclaimer relief =
+        new SlotReclaimer(
             world.copysets::all,
             (end, atMost) -> {
               if (!end.toCompletableFuture().isDone()) {

@@ -398,7 +398,7 @@ final class ServerProcess {
   }
 
   private String lastWords() throws IOException {
-    return LastWords.of(
+    return FinalLogLines.of(
         lines(layout.outFile(name), 0), lines(layout.logFile(name), logBytesBefore));
   }
 

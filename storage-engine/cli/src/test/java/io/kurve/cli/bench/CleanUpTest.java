@@ -2,7 +2,7 @@ package io.kurve.cli.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kurve.testkit.log.Patience;
+import io.kurve.testkit.log.Conditions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -20,7 +20,7 @@ final class CleanUpTest {
         cleanUp.make(
             () -> {
               end.start();
-              Patience.await(
+              Conditions.await(
                   "the end waits, or is through",
                   Duration.ofSeconds(10),
                   () -> !end.isAlive() || end.getState() == Thread.State.WAITING);

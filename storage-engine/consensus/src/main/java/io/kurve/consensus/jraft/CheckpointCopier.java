@@ -66,7 +66,9 @@ final class CheckpointCopier extends SnapshotCopier {
   @Override
   public @Nullable SnapshotReader getReader() {
     Checkpoint checkpoint = installed;
-    return checkpoint == null ? null : new CheckpointReader(self, checkpoint, new Loans());
+    return checkpoint == null
+        ? null
+        : new CheckpointReader(self, checkpoint, new PinnedCheckpoints());
   }
 
   @Override

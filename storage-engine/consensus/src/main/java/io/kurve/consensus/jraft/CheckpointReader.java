@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
 final class CheckpointReader extends SnapshotReader {
   private final ReplicaId holder;
   private final Checkpoint checkpoint;
-  private final Loans loans;
+  private final PinnedCheckpoints pinnedCheckpoints;
   private final AtomicBoolean lent = new AtomicBoolean();
 
-  CheckpointReader(ReplicaId holder, Checkpoint checkpoint, Loans loans) {
+  CheckpointReader(ReplicaId holder, Checkpoint checkpoint, PinnedCheckpoints pinnedCheckpoints) {
     this.holder = holder;
     this.checkpoint = checkpoint;
-    this.loans = loans;
+    this.pinnedCheckpoints = pinnedCheckpoints;
   }
 
   Checkpoint checkpoint() {
@@ -42,7 +42,7 @@ final class CheckpointReader extends SnapshotReader {
   @Override
   public void close() {
     if (lent.getAndSet(false)) {
-      loans.returned();
+      pinnedCheckpoints.returned();
     }
   }
 
@@ -54,7 +54,7 @@ final class CheckpointReader extends SnapshotReader {
   @Override
   public String generateURIForCopy() {
     if (!lent.getAndSet(true)) {
-      loans.lent(checkpoint.at().index());
+      pinnedCheckpoints.lent(checkpoint.at().index());
     }
     return PeerNames.peer(holder).getIp();
   }

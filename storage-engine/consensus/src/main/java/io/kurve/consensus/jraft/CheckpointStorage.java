@@ -29,7 +29,7 @@ final class CheckpointStorage implements SnapshotStorage {
 
   private final ReplicaId self;
   private final Installation installation;
-  private final Loans loans = new Loans();
+  private final PinnedCheckpoints pinnedCheckpoints = new PinnedCheckpoints();
   private final NavigableMap<Long, Long> terms = new ConcurrentSkipListMap<>();
 
   private volatile Checkpoint newest;
@@ -56,8 +56,8 @@ final class CheckpointStorage implements SnapshotStorage {
     return newest;
   }
 
-  Loans loans() {
-    return loans;
+  PinnedCheckpoints pinnedCheckpoints() {
+    return pinnedCheckpoints;
   }
 
   /** The log up to here may be dropped at any time. */
@@ -135,7 +135,9 @@ final class CheckpointStorage implements SnapshotStorage {
   @Override
   public @Nullable SnapshotReader open() {
     Checkpoint checkpoint = newest;
-    return checkpoint.at().index() == 0 ? null : new CheckpointReader(self, checkpoint, loans);
+    return checkpoint.at().index() == 0
+        ? null
+        : new CheckpointReader(self, checkpoint, pinnedCheckpoints);
   }
 
   @Override

@@ -96,8 +96,8 @@ final class Followers {
   }
 
   /** Those that lack some of the log, and can take it. */
-  List<Loans.Follower> borrowers(long lastIndex) {
-    List<Loans.Follower> borrowers = new ArrayList<>();
+  List<PinnedCheckpoints.Follower> borrowers(long lastIndex) {
+    List<PinnedCheckpoints.Follower> borrowers = new ArrayList<>();
     ReplicatorGroup replicators = replicators();
     if (replicators != null) {
       long now = Utils.monotonicMs();
@@ -105,7 +105,7 @@ final class Followers {
           .forEach((member, next) -> {
             long heard = replicators.getLastRpcSendTimestamp(PeerNames.peer(member));
             if (next <= lastIndex && !next.equals(stuckAt.get(member))) {
-              borrowers.add(new Loans.Follower(next, Duration.ofMillis(now - heard)));
+              borrowers.add(new PinnedCheckpoints.Follower(next, Duration.ofMillis(now - heard)));
             }
           });
     }

@@ -302,7 +302,9 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     Checkpoint before = checkpoints.newest();
     if (!forSpace
         && !room().isPressing()
-        && checkpoints.loans().need(before.at().index(), followers.borrowers(log.lastIndex()))) {
+        && checkpoints
+            .pinnedCheckpoints()
+            .need(before.at().index(), followers.borrowers(log.lastIndex()))) {
       end.complete(before.at());
       return end;
     }
@@ -482,7 +484,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     return node.isLeader(false);
   }
 
-  LogRoom room() {
+  WalAdmission room() {
     return context.room();
   }
 

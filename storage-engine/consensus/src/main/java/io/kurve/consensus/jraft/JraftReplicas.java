@@ -55,7 +55,7 @@ public final class JraftReplicas implements ReplicatedLogs {
     this.context =
         new ReplicaContext(
             self,
-            new LogRoom(logs, settings.fullPercent()),
+            new WalAdmission(logs, settings.fullPercent()),
             transport,
             new SharedHeartbeats(
                 transport,

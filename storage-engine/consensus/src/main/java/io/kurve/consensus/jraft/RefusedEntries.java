@@ -19,7 +19,7 @@ final class RefusedEntries {
   }
 
   /** Only of the same leader and place: what another one sends may be shorter, and make room. */
-  synchronized boolean wouldFollow(AppendEntriesRequest probe, LogRoom room) {
+  synchronized boolean wouldFollow(AppendEntriesRequest probe, WalAdmission room) {
     if (first != null && first.term == probe.getTerm() && first.after == probe.getPrevLogIndex()) {
       if (!room.enter(first.bytes)) {
         return true;

@@ -14,8 +14,8 @@ import io.kurve.core.log.Proposal;
 import io.kurve.core.log.ReadPermission;
 import io.kurve.core.log.ReplicaStatus;
 import io.kurve.core.log.ReplicatedStateMachine.Checkpoint;
+import io.kurve.testkit.log.Conditions;
 import io.kurve.testkit.log.ListStateMachine;
-import io.kurve.testkit.log.Patience;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -38,8 +38,8 @@ final class JraftAdapterTest extends ThreeReplicas {
     ReplicaId leader = startAll();
     wal(leader).failAppends();
     CompletableFuture<Proposal<Integer>> end = propose(leader, "x");
-    Patience.await("the process halts", DEADLINE, () -> cluster.faults(leader).isHalted());
-    Patience.await(
+    Conditions.await("the process halts", DEADLINE, () -> cluster.faults(leader).isHalted());
+    Conditions.await(
         "the replica has failed",
         DEADLINE,
         () -> cluster.log(leader).status().role() == ReplicaStatus.Role.FAILED);
@@ -72,12 +72,12 @@ final class JraftAdapterTest extends ThreeReplicas {
     wal(others.getFirst()).failVotes();
     wal(others.getLast()).failVotes();
     cluster.kill(leader);
-    Patience.await(
+    Conditions.await(
         "who had to write a term halts",
         DEADLINE,
         () -> others.stream().anyMatch(replica -> cluster.faults(replica).isHalted()));
     assertThat(
-            Patience.becomesTrue(
+            Conditions.becomesTrue(
                 LoopbackCluster.ELECTION_TIMEOUT.multipliedBy(4),
                 () -> others.stream().anyMatch(this::leads)))
         .isFalse();
@@ -91,14 +91,14 @@ final class JraftAdapterTest extends ThreeReplicas {
     others.forEach(replica -> wal(replica).lackRoomForVotes(true));
     cluster.kill(leader);
     assertThat(
-            Patience.becomesTrue(
+            Conditions.becomesTrue(
                 LoopbackCluster.ELECTION_TIMEOUT.multipliedBy(4),
                 () -> others.stream().anyMatch(this::leads)))
         .isFalse();
     others.forEach(replica -> assertThat(cluster.faults(replica).isHalted()).isFalse());
     wal(others.getFirst()).lackRoomForVotes(false);
     assertThat(
-            Patience.becomesTrue(
+            Conditions.becomesTrue(
                 LoopbackCluster.ELECTION_TIMEOUT.multipliedBy(4),
                 () -> others.stream().anyMatch(this::leads)))
         .as("one that may promise is no majority")
@@ -121,7 +121,7 @@ final class JraftAdapterTest extends ThreeReplicas {
     assertThat(next).isNotEqualTo(cramped);
     assertThat(end(propose(next, "with the other"))).isInstanceOf(Proposal.Applied.class);
     assertThat(
-            Patience.becomesTrue(
+            Conditions.becomesTrue(
                 LoopbackCluster.ELECTION_TIMEOUT.multipliedBy(4),
                 () -> !cluster.machine(cramped).commands().isEmpty()))
         .isFalse();
@@ -139,12 +139,12 @@ final class JraftAdapterTest extends ThreeReplicas {
     try {
       end = propose(leader, "stalled");
       for (ReplicaId follower : others(leader)) {
-        Patience.await(
+        Conditions.await(
             "the followers have it",
             DEADLINE,
             () -> cluster.log(follower).status().indexes().durable().index() >= 3);
       }
-      Patience.await(
+      Conditions.await(
           "the majority committed it",
           DEADLINE,
           () -> cluster.log(leader).status().indexes().committed() >= 3);
@@ -209,7 +209,7 @@ final class JraftAdapterTest extends ThreeReplicas {
     awaitCaughtUp(leader, dead);
     cluster.kill(dead);
     applied("missed");
-    Patience.await(
+    Conditions.await(
         "it is missed",
         DEADLINE,
         () ->
@@ -248,12 +248,12 @@ final class JraftAdapterTest extends ThreeReplicas {
     for (int n = 0; n < 20; n++) {
       applied("refused " + n);
     }
-    Patience.await(
+    Conditions.await(
         "nothing is read for many probes",
         DEADLINE,
         () -> {
           int before = readToBeSent();
-          return !Patience.becomesTrue(
+          return !Conditions.becomesTrue(
               LoopbackCluster.ELECTION_TIMEOUT.multipliedBy(3), () -> readToBeSent() > before);
         });
     wal(full).space(0, 1 << 20);
@@ -268,7 +268,7 @@ final class JraftAdapterTest extends ThreeReplicas {
     assertThat(end(propose(leader, "x"))).isInstanceOf(Proposal.Applied.class);
     assertThat(cluster.machine(follower).commands()).isEmpty();
     wal(follower).space(0, 1 << 20);
-    Patience.await(
+    Conditions.await(
         "the follower catches up",
         DEADLINE,
         () -> cluster.machine(follower).commands().size() == 1);
@@ -310,7 +310,7 @@ final class JraftAdapterTest extends ThreeReplicas {
     CompletableFuture<Proposal<Integer>> end = propose(leader, "x");
     var log = cluster.log(leader);
     long term = cluster.machine(leader).leadingTerm();
-    Patience.await(
+    Conditions.await(
         "it is in the leader's log", DEADLINE, () -> log.status().indexes().durable().index() == 2);
     log.close();
     assertThat(end(end)).isInstanceOf(Proposal.Unknown.class);
@@ -392,7 +392,7 @@ final class JraftAdapterTest extends ThreeReplicas {
     // It takes a checkpoint, and no entry behind that.
     wal(returns).space(100, 100);
     change(leader, new Membership(List.of(leader, behind, joins), List.of(returns)));
-    Patience.await(
+    Conditions.await(
         "it has the checkpoint from before it was removed",
         DEADLINE,
         () -> cluster.machine(returns).commands().size() == 3);
@@ -401,7 +401,7 @@ final class JraftAdapterTest extends ThreeReplicas {
     cluster.cut(joins, returns);
     cluster.join(behind, returns);
     assertThat(
-            Patience.becomesTrue(
+            Conditions.becomesTrue(
                 LoopbackCluster.ELECTION_TIMEOUT.multipliedBy(6),
                 () -> leads(behind) || leads(returns)))
         .isFalse();
@@ -416,11 +416,11 @@ final class JraftAdapterTest extends ThreeReplicas {
     cluster.kill(leader);
     cluster.kill(others(leader).getLast());
     cluster.join(behind, joins);
-    Patience.await("the one that has all leads", DEADLINE, () -> leads(joins));
+    Conditions.await("the one that has all leads", DEADLINE, () -> leads(joins));
     assertThat(cluster.machine(joins).commands()).contains("acknowledged");
     assertThat(end(propose(joins, "after"))).isInstanceOf(Proposal.Applied.class);
     assertThat(
-            Patience.becomesTrue(
+            Conditions.becomesTrue(
                 LoopbackCluster.ELECTION_TIMEOUT.multipliedBy(6), () -> !leads(joins)))
         .as("it leads no more")
         .isFalse();
@@ -436,7 +436,7 @@ final class JraftAdapterTest extends ThreeReplicas {
     change(leader, new Membership(cluster.replicas(), List.of(joins)));
     change(leader, Membership.ofVoters(List.of(leader, next, joins)));
     cluster.kill(leader);
-    Patience.await("one of the two leads", DEADLINE, () -> leads(next) || leads(joins));
+    Conditions.await("one of the two leads", DEADLINE, () -> leads(next) || leads(joins));
     cluster.start(leader);
     ReplicaId leads = leads(next) ? next : joins;
     assertThat(end(propose(leads, "in the next term"))).isInstanceOf(Proposal.Applied.class);
@@ -445,7 +445,7 @@ final class JraftAdapterTest extends ThreeReplicas {
     cluster.cut(joins, next);
     long term = cluster.log(joins).status().term();
     assertThat(
-            Patience.becomesTrue(
+            Conditions.becomesTrue(
                 LoopbackCluster.ELECTION_TIMEOUT.multipliedBy(8),
                 () -> cluster.log(joins).status().term() > term))
         .isFalse();
@@ -464,13 +464,13 @@ final class JraftAdapterTest extends ThreeReplicas {
   }
 
   private void change(ReplicaId leader, Membership wanted) {
-    Patience.await(
+    Conditions.await(
         wanted.toString(),
         DEADLINE,
         () -> {
           CompletableFuture<Void> change =
               cluster.log(leader).changeMembership(wanted).toCompletableFuture();
-          return Patience.becomesTrue(DEADLINE, change::isDone)
+          return Conditions.becomesTrue(DEADLINE, change::isDone)
               && !change.isCompletedExceptionally();
         });
   }
@@ -497,7 +497,7 @@ final class JraftAdapterTest extends ThreeReplicas {
     assertThat(end(propose(leader, "before"))).isInstanceOf(Proposal.Applied.class);
     cluster.storage(leader).full();
     assertThat(end(propose(leader, "unknown"))).isInstanceOf(Proposal.Unknown.class);
-    Patience.await(
+    Conditions.await(
         "the leader's replica has failed",
         DEADLINE,
         () -> cluster.log(leader).status().role() == ReplicaStatus.Role.FAILED);

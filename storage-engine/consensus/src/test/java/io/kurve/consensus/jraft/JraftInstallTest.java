@@ -9,7 +9,7 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.log.Proposal;
-import io.kurve.testkit.log.Patience;
+import io.kurve.testkit.log.Conditions;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
@@ -39,7 +39,7 @@ final class JraftInstallTest extends ThreeReplicas {
     awaitCaughtUp(leader, follower);
     long terms = cluster.log(leader).status().term() - term;
     assertThat(cluster.storage(follower).installs()).isLessThanOrEqualTo(1 + (int) terms);
-    Patience.await(
+    Conditions.await(
         "the log is dropped again",
         DEADLINE,
         () -> {
@@ -59,7 +59,7 @@ final class JraftInstallTest extends ThreeReplicas {
       assertThat(end(propose(leader, "during " + n))).isInstanceOf(Proposal.Applied.class);
       checkpoint(leader);
     }
-    Patience.await(
+    Conditions.await(
         "the log is dropped",
         DEADLINE,
         () -> cluster.log(leader).status().indexes().first() > wanted + 1);
@@ -74,7 +74,7 @@ final class JraftInstallTest extends ThreeReplicas {
     ReplicaId follower = others(leader).getFirst();
     startInstall(leader, follower).countDown();
     var lent = cluster.storage(leader).checkpoint();
-    Patience.await(
+    Conditions.await(
         "the leader knows that it is installed",
         DEADLINE,
         () -> {
@@ -84,7 +84,7 @@ final class JraftInstallTest extends ThreeReplicas {
     // What is left of an install by one who led in between.
     cluster.storage(follower).markInstalling();
     applied("after");
-    Patience.await(
+    Conditions.await(
         "it is whole again",
         DEADLINE,
         () -> cluster.machine(follower).commands().contains("after"));
@@ -169,13 +169,13 @@ final class JraftInstallTest extends ThreeReplicas {
     long last = cluster.log(leader).status().indexes().applied();
     checkpoint(leader);
     checkpoint(leader);
-    Patience.await(
+    Conditions.await(
         "the log is dropped",
         DEADLINE,
         () -> cluster.log(leader).status().indexes().first() > last);
     // Those of one who is behind take another way than those that were set before.
     heartbeats.set(0);
-    Patience.await("heartbeats go on", DEADLINE, () -> heartbeats.get() > 2);
+    Conditions.await("heartbeats go on", DEADLINE, () -> heartbeats.get() > 2);
     held.getFirst().deliver();
     assertThat(asked).succeedsWithin(DEADLINE);
 
@@ -191,7 +191,7 @@ final class JraftInstallTest extends ThreeReplicas {
                     .setSuccess(false)
                     .setLastLogIndex(second.getPrevLogIndex() - 1)
                     .build()));
-    Patience.await(
+    Conditions.await(
         "the leader has heard it",
         DEADLINE,
         () -> next(leader, follower) == second.getPrevLogIndex());
@@ -216,7 +216,8 @@ final class JraftInstallTest extends ThreeReplicas {
     CountDownLatch install = cluster.storage(follower).stallInstalls();
     cluster.start(follower);
     wal(follower).space(0, 1 << 20);
-    Patience.await("an install begins", DEADLINE, () -> cluster.storage(follower).installs() == 1);
+    Conditions.await(
+        "an install begins", DEADLINE, () -> cluster.storage(follower).installs() == 1);
     return install;
   }
 }

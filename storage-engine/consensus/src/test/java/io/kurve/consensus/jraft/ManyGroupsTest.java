@@ -9,7 +9,7 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.log.ReadPermission;
 import io.kurve.core.log.ReplicaStatus;
 import io.kurve.core.log.ReplicatedLog;
-import io.kurve.testkit.log.Patience;
+import io.kurve.testkit.log.Conditions;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -81,7 +81,7 @@ final class ManyGroupsTest {
 
   @Test
   void rule14QuietGroupsKeepTheirLeadersAndLeasesByFewMessages() {
-    Patience.await(
+    Conditions.await(
         "each has a leader with a lease",
         Duration.ofSeconds(20),
         () -> logs().filter(this::leadsWithLease).count() == GROUPS);
@@ -90,7 +90,7 @@ final class ManyGroupsTest {
     long handedOver = handOvers();
     List<Long> leases = new ArrayList<>();
     boolean wrong =
-        Patience.becomesTrue(
+        Conditions.becomesTrue(
             QUIET,
             () -> {
               leases.add(logs().filter(this::leadsWithLease).count());

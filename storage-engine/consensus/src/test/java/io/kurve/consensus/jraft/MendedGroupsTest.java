@@ -6,8 +6,8 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.log.Proposal;
 import io.kurve.core.log.ReplicaStatus;
+import io.kurve.testkit.log.Conditions;
 import io.kurve.testkit.log.ListStateMachine;
-import io.kurve.testkit.log.Patience;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -77,7 +77,7 @@ final class MendedGroupsTest {
       ReplicaId one = processes.members().get(random.nextInt(3));
       Duration time = ELECTION_TIMEOUT.multipliedBy(random.nextInt(1, 5));
       Runnable mend = begin(trouble, one);
-      boolean _ = Patience.becomesTrue(time, () -> false);
+      boolean _ = Conditions.becomesTrue(time, () -> false);
       mend.run();
       over.set(true);
       awaitAllCommit(when);
@@ -146,7 +146,7 @@ final class MendedGroupsTest {
               .map(end -> end.getNow(null) instanceof Proposal.Rejected)
               .orElse(true);
       if (refused) {
-        boolean _ = Patience.becomesTrue(Duration.ofMillis(5), over::get);
+        boolean _ = Conditions.becomesTrue(Duration.ofMillis(5), over::get);
       } else {
         left--;
       }
@@ -168,7 +168,7 @@ final class MendedGroupsTest {
   private void awaitAllCommit(String when) {
     for (CopysetKey copyset : processes.copysets()) {
       boolean commits =
-          Patience.becomesTrue(
+          Conditions.becomesTrue(
               DEADLINE,
               () ->
                   propose(copyset, ListStateMachine.command(when)).stream()
@@ -178,14 +178,14 @@ final class MendedGroupsTest {
   }
 
   private static boolean isApplied(CompletableFuture<Proposal<Integer>> end) {
-    return Patience.becomesTrue(ELECTION_TIMEOUT.multipliedBy(4), end::isDone)
+    return Conditions.becomesTrue(ELECTION_TIMEOUT.multipliedBy(4), end::isDone)
         && end.join() instanceof Proposal.Applied;
   }
 
   private void awaitAllEqual(String when) {
     for (CopysetKey copyset : processes.copysets()) {
       boolean equal =
-          Patience.becomesTrue(
+          Conditions.becomesTrue(
               DEADLINE,
               () ->
                   processes.replicas(copyset).stream()

@@ -11,7 +11,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.kurve.consensus.RaftTransport;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.log.LogPosition;
-import io.kurve.testkit.log.Patience;
+import io.kurve.testkit.log.Conditions;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -57,9 +57,9 @@ final class ReplacedEntriesTest {
     var unused = even.begins(2, at(1, 1), 1, data(2), data(2));
     even.probes(2, at(2, 3), 1);
     odd.probes(3, at(2, 3), 3);
-    assertThat(Patience.becomesTrue(A_WHILE, () -> !commands().isEmpty())).isFalse();
+    assertThat(Conditions.becomesTrue(A_WHILE, () -> !commands().isEmpty())).isFalse();
     disk.countDown();
-    Patience.await("both are applied", DEADLINE, () -> commands().equals(List.of("2", "2")));
+    Conditions.await("both are applied", DEADLINE, () -> commands().equals(List.of("2", "2")));
     assertThat(cluster.machine(follower).breaches()).isEmpty();
   }
 
@@ -68,21 +68,21 @@ final class ReplacedEntriesTest {
     odd.appends(1, at(0, 0), 0, membership(1));
     even.appends(2, at(1, 1), 1, membership(2));
     even.probes(2, at(2, 2), 1);
-    Patience.await("the first one", DEADLINE, () -> position().equals(at(1, 1)));
+    Conditions.await("the first one", DEADLINE, () -> position().equals(at(1, 1)));
     disk = wal.logs().stallAppends();
     var unused = odd.begins(3, at(1, 1), 1, membership(3));
     odd.probes(3, at(3, 2), 2);
-    Patience.await(
+    Conditions.await(
         "raft has applied it",
         DEADLINE,
         () -> cluster.log(follower).status().indexes().applied() == 2);
     odd.probes(3, at(3, 2), 2);
     CompletableFuture<LogPosition> checkpoint =
         cluster.log(follower).checkpoint().toCompletableFuture();
-    assertThat(Patience.becomesTrue(A_WHILE, () -> !position().equals(at(1, 1)))).isFalse();
-    Patience.await("no checkpoint", DEADLINE, checkpoint::isCompletedExceptionally);
+    assertThat(Conditions.becomesTrue(A_WHILE, () -> !position().equals(at(1, 1)))).isFalse();
+    Conditions.await("no checkpoint", DEADLINE, checkpoint::isCompletedExceptionally);
     disk.countDown();
-    Patience.await(
+    Conditions.await(
         "the second one",
         DEADLINE,
         () -> {
@@ -138,7 +138,7 @@ final class ReplacedEntriesTest {
 
     /** Until it is answered well. */
     void appends(long term, LogPosition previous, long committed, EntryMeta... entries) {
-      Patience.await(
+      Conditions.await(
           "it is appended", DEADLINE, () -> begins(term, previous, committed, entries).join());
     }
 

@@ -20,7 +20,7 @@ import io.kurve.core.log.ReadPermission;
 import io.kurve.core.log.ReplicatedLog;
 import io.kurve.core.log.ReplicatedStateMachine;
 import io.kurve.testkit.failure.HaltingFaultHandler;
-import io.kurve.testkit.log.Patience;
+import io.kurve.testkit.log.Conditions;
 import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -136,7 +136,7 @@ public final class ReplicationBench {
   }
 
   private int leader() {
-    Patience.await(
+    Conditions.await(
         "one leads",
         Duration.ofSeconds(20),
         () ->

@@ -3,8 +3,8 @@ package io.kurve.consensus.jraft;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.log.Proposal;
 import io.kurve.core.log.ReadPermission;
+import io.kurve.testkit.log.Conditions;
 import io.kurve.testkit.log.ListStateMachine;
-import io.kurve.testkit.log.Patience;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,7 +44,7 @@ abstract class ThreeReplicas {
   }
 
   final void awaitCaughtUp(ReplicaId leader, ReplicaId follower) {
-    Patience.await(
+    Conditions.await(
         "the follower has all",
         DEADLINE,
         () -> cluster.machine(follower).commands().equals(cluster.machine(leader).commands()));
@@ -68,7 +68,7 @@ abstract class ThreeReplicas {
   final ReplicaId awaitLeader() {
     // Looked for once: who leads in one moment may have left office in the next.
     List<ReplicaId> found = new ArrayList<>();
-    Patience.await(
+    Conditions.await(
         "one leads",
         DEADLINE,
         () -> {
@@ -95,7 +95,7 @@ abstract class ThreeReplicas {
 
   /** By whoever leads: one of two may leave office when a machine is too busy to hear the other. */
   final void applied(String command) {
-    Patience.await(
+    Conditions.await(
         "it is applied",
         DEADLINE,
         () -> propose(awaitLeader(), command).join() instanceof Proposal.Applied);

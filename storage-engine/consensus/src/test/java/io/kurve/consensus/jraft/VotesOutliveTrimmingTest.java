@@ -9,8 +9,8 @@ import io.kurve.consensus.RaftTransport;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.log.Proposal;
+import io.kurve.testkit.log.Conditions;
 import io.kurve.testkit.log.ListStateMachine;
-import io.kurve.testkit.log.Patience;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -164,7 +164,7 @@ final class VotesOutliveTrimmingTest {
 
   /** By whoever leads, until it is acknowledged. */
   private void write(CopysetKey copyset, ByteBuffer command) {
-    Patience.await(
+    Conditions.await(
         copyset + " takes a command",
         DEADLINE,
         () ->
@@ -176,11 +176,11 @@ final class VotesOutliveTrimmingTest {
   private static boolean isApplied(LoopbackProcesses.Replica leader, ByteBuffer command) {
     CompletableFuture<Proposal<Integer>> end = new CompletableFuture<>();
     leader.log().propose(command, leader.machine().leadingTerm(), end::complete);
-    return Patience.becomesTrue(DEADLINE, end::isDone) && end.join() instanceof Proposal.Applied;
+    return Conditions.becomesTrue(DEADLINE, end::isDone) && end.join() instanceof Proposal.Applied;
   }
 
   private void awaitEqual(CopysetKey copyset) {
-    Patience.await(
+    Conditions.await(
         "the replicas of " + copyset + " stand at one place",
         DEADLINE,
         () ->
@@ -195,7 +195,7 @@ final class VotesOutliveTrimmingTest {
   private void trim(CopysetKey copyset) {
     awaitEqual(copyset);
     for (LoopbackProcesses.Replica replica : processes.replicas(copyset)) {
-      Patience.await(
+      Conditions.await(
           copyset + " has an empty log",
           DEADLINE,
           () -> {

@@ -112,7 +112,7 @@ final class WalLogStorageTest {
                 new WalMetrics(new CollectorRegistry()))
             .orThrow();
     GroupLog log = wal.found(new CopysetKey(new CopysetId(1), new CopysetGeneration(1)), alone);
-    LogRoom door = new LogRoom(wal, ReplicationSettings.defaults().fullPercent());
+    WalAdmission door = new WalAdmission(wal, ReplicationSettings.defaults().fullPercent());
     List<LogEntry> admitted = new ArrayList<>();
     ByteBuffer payload = ByteBuffer.allocate(entryBytes);
     while (door.enter(entryBytes)) {

@@ -5,7 +5,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.ImageReader;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.MetadataCopy;
 import io.kurve.mds.record.StoredRecord;
 import io.kurve.mds.state.Versioned;
@@ -27,11 +27,11 @@ public final class CopyExport {
   public static CompletionStage<MetadataCopy> read(MetaStore store, EventLoop loop, Instant made) {
     return ImageReader.read(store, loop, 0)
         .exceptionally(failure -> {
-          throw Office.cause(failure) instanceof KurveException damaged
+          throw LeaderContext.cause(failure) instanceof KurveException damaged
               ? damaged
               : new KurveException(
                   ErrorCode.UNAVAILABLE,
-                  "the metadata store can't be read: " + Office.cause(failure).getMessage(),
+                  "the metadata store can't be read: " + LeaderContext.cause(failure).getMessage(),
                   "try again later");
         })
         .thenApply(contents -> {

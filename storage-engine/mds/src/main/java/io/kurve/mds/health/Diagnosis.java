@@ -18,7 +18,7 @@ import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.StopPermits;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.state.Names;
-import io.kurve.mds.topology.Presence;
+import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.volume.AttachmentLeases.SilentHost;
 import io.kurve.mds.volume.SegmentAllocator;
 import java.util.ArrayList;
@@ -36,16 +36,16 @@ final class Diagnosis {
   private static final String MAKE_ROOM = "delete volumes, purge deleted ones, or add disks";
 
   private final Image image;
-  private final Presence presence;
+  private final FailureDetector detector;
   private final SegmentAllocator allocator;
   private final Moves moves;
   private final StopPermits permits;
   private final List<Reason> reasons = new ArrayList<>();
 
-  Diagnosis(Image image, Presence presence, Moves moves, StopPermits permits) {
+  Diagnosis(Image image, FailureDetector detector, Moves moves, StopPermits permits) {
     this.image = image;
-    this.presence = presence;
-    this.allocator = new SegmentAllocator(image, _ -> true, presence::slotsInUse);
+    this.detector = detector;
+    this.allocator = new SegmentAllocator(image, _ -> true, detector::slotsInUse);
     this.moves = moves;
     this.permits = permits;
   }
@@ -63,7 +63,7 @@ final class Diagnosis {
             "no volume can be written yet: " + waits,
             "start the chunkservers that are missing"));
     image.chunkservers().values().stream()
-        .filter(disk -> !presence.isForgotten(disk))
+        .filter(disk -> !detector.isForgotten(disk))
         .forEach(this::disk);
     pool();
     copysets();
@@ -111,7 +111,7 @@ final class Diagnosis {
   private void disk(ChunkserverRecord disk) {
     String object = Names.of(disk);
     String cureProcess = "start its chunkserver, or see its log";
-    switch (presence.state(disk)) {
+    switch (detector.state(disk)) {
       case ONLINE -> {}
       case UNSTABLE ->
           add(
@@ -126,7 +126,7 @@ final class Diagnosis {
               object,
               object
                   + " failed: "
-                  + presence
+                  + detector
                       .report(disk.id())
                       .flatMap(ChunkserverReport::diskFailure)
                       .orElse("it did not say how")
@@ -140,11 +140,11 @@ final class Diagnosis {
               ReasonCode.STORE_UNCONFIRMED,
               object,
               disk.suspended()
-                  .or(() -> presence.suspicion(disk.replica()))
+                  .or(() -> detector.suspicion(disk.replica()))
                   .orElse(object + " may not take part"),
               "give back the disk's current contents, or format it: it joins as a new, empty one");
     }
-    presence
+    detector
         .copyOf(disk.replica())
         .ifPresent(why ->
             add(
@@ -169,11 +169,11 @@ final class Diagnosis {
   }
 
   private void reports(ChunkserverRecord disk) {
-    if (!presence.live(disk.replica())) {
+    if (!detector.live(disk.replica())) {
       return;
     }
     List<CopysetReport> copysets =
-        presence.report(disk.id()).map(ChunkserverReport::copysets).orElse(List.of());
+        detector.report(disk.id()).map(ChunkserverReport::copysets).orElse(List.of());
     String object = Names.of(disk);
     long installing = copysets.stream().filter(CopysetReport::installing).count();
     if (installing > 0) {
@@ -199,7 +199,7 @@ final class Diagnosis {
             .filter(copyset -> laggards(copyset).contains(disk.replica()))
             .count();
     if (lagging > 0) {
-      boolean beats = presence.beats(disk.replica());
+      boolean beats = detector.beats(disk.replica());
       String howMany = lagging + (lagging == 1 ? " copyset" : " copysets");
       add(
           ReasonCode.REPLICA_LAGGING,
@@ -213,7 +213,7 @@ final class Diagnosis {
 
   private void outOfService(ChunkserverRecord disk, String object) {
     List<OutOfService> all =
-        presence.report(disk.id()).map(ChunkserverReport::outOfService).orElse(List.of());
+        detector.report(disk.id()).map(ChunkserverReport::outOfService).orElse(List.of());
     outOfService(
         ReasonCode.REPLICA_FAILED,
         object,
@@ -244,9 +244,9 @@ final class Diagnosis {
   }
 
   private List<ReplicaId> laggards(CopysetRecord copyset) {
-    return presence
+    return detector
         .leader(copyset)
-        .flatMap(leader -> presence.report(leader, copyset.copyset().id()))
+        .flatMap(leader -> detector.report(leader, copyset.copyset().id()))
         .map(CopysetReport::lagging)
         .orElse(List.of());
   }
@@ -303,20 +303,20 @@ final class Diagnosis {
   private void copysets() {
     aggregate(
         ReasonCode.COPYSET_NO_QUORUM,
-        copyset -> !presence.hasQuorumLately(copyset),
+        copyset -> !detector.hasQuorumLately(copyset),
         "have no majority of their disks: their volumes wait, nothing is lost",
         "start the chunkservers that are away");
     aggregate(
         ReasonCode.COPYSET_NO_LEADER,
-        copyset -> presence.hasQuorumLately(copyset) && presence.leaderLately(copyset).isEmpty(),
-        presence.heardOfAll()
+        copyset -> detector.hasQuorumLately(copyset) && detector.leaderLately(copyset).isEmpty(),
+        detector.heardOfAll()
             ? "have no leader at the moment: their volumes wait"
             : "have named no leader yet to this MDS, which has just begun to lead; their I/O may well go on",
         "wait some seconds; if it stays, see the chunkservers' logs");
     aggregate(
         ReasonCode.COPYSET_DEGRADED,
         copyset ->
-            presence.hasQuorumLately(copyset)
+            detector.hasQuorumLately(copyset)
                 && lately(copyset) < copyset.membership().voters().size(),
         "miss a replica: reads and writes go on",
         "start the chunkservers that are away");
@@ -393,7 +393,7 @@ final class Diagnosis {
             .flatMap(id -> Optional.ofNullable(image.copysets().get(id)).stream())
             .flatMap(copyset ->
                 copyset.membership().voters().stream()
-                    .filter(member -> !presence.servesLately(member, copyset.copyset().id())))
+                    .filter(member -> !detector.servesLately(member, copyset.copyset().id())))
             .map(ReplicaId::chunkserver)
             .collect(Collectors.toCollection(TreeSet::new));
     return away.isEmpty()
@@ -405,7 +405,7 @@ final class Diagnosis {
   }
 
   private long lately(CopysetRecord copyset) {
-    return count(copyset, member -> presence.servesLately(member, copyset.copyset().id()) ? 1 : 0);
+    return count(copyset, member -> detector.servesLately(member, copyset.copyset().id()) ? 1 : 0);
   }
 
   private static long count(CopysetRecord copyset, ToLongFunction<ReplicaId> each) {
@@ -413,7 +413,7 @@ final class Diagnosis {
   }
 
   private long seconds(ChunkserverRecord disk) {
-    return presence.silence(disk.id()).toSeconds();
+    return detector.silence(disk.id()).toSeconds();
   }
 
   private String name(VolumeId volume) {

@@ -10,15 +10,15 @@ import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
 import io.kurve.mds.record.StoredRecord.ClusterRecord;
 import io.kurve.mds.recovery.Recovery;
 import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.StopPermits;
+import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.MetastoreBehind;
-import io.kurve.mds.topology.PoolFounding;
-import io.kurve.mds.topology.Presence;
+import io.kurve.mds.topology.PoolBootstrap;
 import io.kurve.mds.volume.AttachmentLeases;
 import io.kurve.mds.volume.Fencing;
 import io.kurve.mds.volume.Purge;
@@ -30,16 +30,20 @@ import java.util.concurrent.CompletionStage;
 
 /** Answers about the cluster, from the image and what was heard. */
 public final class Inspection {
-  private final Office office;
-  private final Presence presence;
+  private final LeaderContext context;
+  private final FailureDetector detector;
   private final MetastoreBehind behind;
-  private final PoolFounding pool;
+  private final PoolBootstrap pool;
   private final Work work;
 
   public Inspection(
-      Office office, Presence presence, MetastoreBehind behind, PoolFounding pool, Work work) {
-    this.office = office;
-    this.presence = presence;
+      LeaderContext context,
+      FailureDetector detector,
+      MetastoreBehind behind,
+      PoolBootstrap pool,
+      Work work) {
+    this.context = context;
+    this.detector = detector;
     this.behind = behind;
     this.pool = pool;
     this.work = work;
@@ -56,28 +60,28 @@ public final class Inspection {
       Recovery recovery) {}
 
   public CompletionStage<ClusterStatus> status() {
-    return office.gate().read(this::statusNow);
+    return context.gate().read(this::statusNow);
   }
 
   public CompletionStage<List<DiskInfo>> disks() {
-    return office.gate().read(this::disksNow);
+    return context.gate().read(this::disksNow);
   }
 
   public CompletionStage<List<CopysetPlacement>> copysets() {
-    return office
+    return context
         .gate()
-        .read(() -> office.image().copysets().values().stream().map(presence::placement).toList());
+        .read(() -> context.image().copysets().values().stream().map(detector::placement).toList());
   }
 
   private ClusterStatus statusNow() {
-    ClusterId cluster = office.image().cluster().map(ClusterRecord::cluster).orElseThrow();
+    ClusterId cluster = context.image().cluster().map(ClusterRecord::cluster).orElseThrow();
     List<Reason> reasons =
         behind
             .found()
             .map(Inspection::behindReason)
             .or(() -> work.recovery().waitsFor().map(Inspection::recoveringReason))
             .orElseGet(() ->
-                new Diagnosis(office.image(), presence, work.moves(), work.permits())
+                new Diagnosis(context.image(), detector, work.moves(), work.permits())
                         .find(
                             pool.missing(),
                             work.leases().silentHosts(),
@@ -88,13 +92,13 @@ public final class Inspection {
                         .sorted(Comparator.comparing(Inspection::health).reversed())
                         .toList());
     Health health = reasons.stream().findFirst().map(Inspection::health).orElse(Health.OK);
-    int replicas = office.image().cluster().map(ClusterRecord::replicas).orElse(1);
+    int replicas = context.image().cluster().map(ClusterRecord::replicas).orElse(1);
     List<DiskInfo> disks = disksNow();
     return new ClusterStatus(
         cluster,
         health,
         reasons,
-        SegmentAllocator.capacity(office.image()).map(ByteSize::bytes).orElse(0L),
+        SegmentAllocator.capacity(context.image()).map(ByteSize::bytes).orElse(0L),
         disks.stream().mapToLong(DiskInfo::usedBytes).sum() / replicas);
   }
 
@@ -117,8 +121,8 @@ public final class Inspection {
   }
 
   private List<DiskInfo> disksNow() {
-    return office.image().chunkservers().values().stream()
-        .filter(disk -> !presence.isForgotten(disk))
+    return context.image().chunkservers().values().stream()
+        .filter(disk -> !detector.isForgotten(disk))
         .map(this::disk)
         .toList();
   }
@@ -128,19 +132,19 @@ public final class Inspection {
         record.replica(),
         record.failureDomain(),
         record.diskName(),
-        presence.state(record),
+        detector.state(record),
         record.addresses(),
         (long) record.slots() * Geometry.CHUNK_BYTES,
-        (long) presence.slotsInUse(record) * Geometry.CHUNK_BYTES,
+        (long) detector.slotsInUse(record) * Geometry.CHUNK_BYTES,
         copysetsOf(record.id()),
         leadersOf(record),
-        presence.lastHeard(record),
-        office.image().drains().containsKey(record.id()));
+        detector.lastHeard(record),
+        context.image().drains().containsKey(record.id()));
   }
 
   private int copysetsOf(ChunkserverId id) {
     return (int)
-        office.image().copysets().values().stream()
+        context.image().copysets().values().stream()
             .filter(copyset ->
                 copyset.membership().voters().stream()
                     .anyMatch(member -> member.chunkserver().equals(id)))
@@ -149,9 +153,9 @@ public final class Inspection {
 
   private int leadersOf(ChunkserverRecord record) {
     return (int)
-        office.image().copysets().values().stream()
+        context.image().copysets().values().stream()
             .filter(
-                copyset -> presence.leader(copyset).filter(record.replica()::equals).isPresent())
+                copyset -> detector.leader(copyset).filter(record.replica()::equals).isPresent())
             .count();
   }
 }

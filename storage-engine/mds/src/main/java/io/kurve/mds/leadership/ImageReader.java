@@ -51,7 +51,7 @@ public final class ImageReader {
                   if (failure == null) {
                     add(page, notBefore);
                   } else {
-                    boolean _ = result.completeExceptionally(Office.cause(failure));
+                    boolean _ = result.completeExceptionally(LeaderContext.cause(failure));
                   }
                 }));
   }

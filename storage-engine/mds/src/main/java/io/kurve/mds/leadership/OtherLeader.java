@@ -44,7 +44,7 @@ public final class OtherLeader {
       CompletableFuture<Optional<HostAndPort>> look = new CompletableFuture<>();
       looking = look;
       var _ =
-          Patience.within(loop, PATIENCE, asked(), OtherLeader::tooLong)
+          Timeouts.within(loop, PATIENCE, asked(), OtherLeader::tooLong)
               .whenComplete((found, _) -> {
                 looking = null;
                 looked = found != null;

@@ -15,7 +15,7 @@ import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.core.metadata.ClusterRecovery.Losses;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.Decision;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
 import io.kurve.mds.record.StoredRecord.CopysetRecord;
 import io.kurve.mds.record.StoredRecord.MoveRecord;
@@ -23,7 +23,7 @@ import io.kurve.mds.record.StoredRecord.RetiredRecord;
 import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Versioned;
-import io.kurve.mds.topology.Presence;
+import io.kurve.mds.topology.FailureDetector;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -68,15 +68,16 @@ public final class LostMajorities {
           .thenComparingLong(report -> end(report).term())
           .thenComparingLong(report -> end(report).index());
 
-  private final Office office;
-  private final Presence presence;
+  private final LeaderContext context;
+  private final FailureDetector detector;
   private final ChunkserverCommands commands;
   private final Set<CopysetId> told = new TreeSet<>();
   private boolean looking;
 
-  public LostMajorities(Office office, Presence presence, ChunkserverCommands commands) {
-    this.office = office;
-    this.presence = presence;
+  public LostMajorities(
+      LeaderContext context, FailureDetector detector, ChunkserverCommands commands) {
+    this.context = context;
+    this.detector = detector;
     this.commands = commands;
   }
 
@@ -89,9 +90,9 @@ public final class LostMajorities {
   }
 
   private void look() {
-    if (!office.gate().ended()) {
-      office.image().copysets().values().forEach(this::tell);
-      EventLoop.Timer _ = office.loop().schedule(LOOK, this::look);
+    if (!context.gate().ended()) {
+      context.image().copysets().values().forEach(this::tell);
+      EventLoop.Timer _ = context.loop().schedule(LOOK, this::look);
     }
   }
 
@@ -102,15 +103,15 @@ public final class LostMajorities {
       return;
     }
     ReplicaId last = voters.getFirst();
-    presence
+    detector
         .report(last, id)
         .map(CopysetReport::copyset)
         .filter(old -> old.compareTo(copyset.copyset()) < 0)
         .ifPresent(old -> {
           boolean _ = told.add(id);
-          office.background(
-              office
-                  .soon(commands.succeed(last, office.authority(), old, copyset.copyset()))
+          context.background(
+              context
+                  .soon(commands.succeed(last, context.authority(), old, copyset.copyset()))
                   .whenComplete((_, failure) -> {
                     boolean _ = told.remove(id);
                     if (failure != null) {
@@ -124,7 +125,7 @@ public final class LostMajorities {
 
   /** See {@link io.kurve.core.metadata.ClusterRecovery}. */
   public CompletionStage<Losses> recover(Set<CopysetId> wanted, boolean confirmed) {
-    return office
+    return context
         .gate()
         .read(() -> {
           List<CopysetRecord> chosen = chosen(wanted);
@@ -138,15 +139,15 @@ public final class LostMajorities {
 
   private List<CopysetRecord> chosen(Set<CopysetId> wanted) {
     // Also while the metadata store is being recovered: that waits for these copysets.
-    if (!presence.heardOfAll()) {
+    if (!detector.heardOfAll()) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
           "not all chunkservers have been heard of yet",
           "try again in some seconds");
     }
-    Collection<CopysetRecord> all = office.image().copysets().values();
+    Collection<CopysetRecord> all = context.image().copysets().values();
     wanted.stream()
-        .filter(id -> !office.image().copysets().containsKey(id))
+        .filter(id -> !context.image().copysets().containsKey(id))
         .findFirst()
         .ifPresent(id -> {
           throw new KurveException(
@@ -166,7 +167,7 @@ public final class LostMajorities {
   }
 
   private boolean hasLostItsMajority(CopysetRecord copyset) {
-    if (presence.leader(copyset).isPresent()) {
+    if (detector.leader(copyset).isPresent()) {
       return false;
     }
     List<ReplicaId> voters =
@@ -182,9 +183,9 @@ public final class LostMajorities {
    */
   private Optional<CopysetReport> whole(ReplicaId member, CopysetRecord copyset) {
     CopysetId id = copyset.copyset().id();
-    return presence
+    return detector
         .report(member, id)
-        .filter(_ -> presence.serves(member, id))
+        .filter(_ -> detector.serves(member, id))
         .filter(report -> !report.installing())
         .filter(
             report -> copyset.membership().voters().contains(member) || end(report).index() > 0);
@@ -200,7 +201,7 @@ public final class LostMajorities {
   private Optional<ReplicaId> holder(CopysetRecord copyset) {
     return Stream.concat(
             copyset.members().stream(),
-            office.image().chunkservers().values().stream().map(ChunkserverRecord::replica))
+            context.image().chunkservers().values().stream().map(ChunkserverRecord::replica))
         .filter(replica -> whole(replica, copyset).isPresent())
         .filter(replica -> !wasMovedAway(replica, copyset))
         .max(Comparator.comparing(member -> whole(member, copyset).orElseThrow(), BY_LOG));
@@ -209,7 +210,7 @@ public final class LostMajorities {
   /** The group itself has let it go, and has written without it since. */
   private boolean wasMovedAway(ReplicaId replica, CopysetRecord copyset) {
     RetiredRecord tombstone = new RetiredRecord(copyset.copyset(), replica);
-    return office.image().retired().stream().map(Versioned::record).anyMatch(tombstone::equals);
+    return context.image().retired().stream().map(Versioned::record).anyMatch(tombstone::equals);
   }
 
   private ReplicaId best(CopysetRecord copyset) {
@@ -232,9 +233,9 @@ public final class LostMajorities {
   private List<String> volumes(List<CopysetRecord> copysets) {
     Set<CopysetId> ids =
         copysets.stream().map(copyset -> copyset.copyset().id()).collect(Collectors.toSet());
-    return office.image().volumes().values().stream()
+    return context.image().volumes().values().stream()
         .map(Versioned::record)
-        .filter(volume -> office.image().everGranted(volume.id()).stream().anyMatch(ids::contains))
+        .filter(volume -> context.image().everGranted(volume.id()).stream().anyMatch(ids::contains))
         .map(VolumeRecord::name)
         .toList();
   }
@@ -254,7 +255,7 @@ public final class LostMajorities {
   }
 
   private String name(ReplicaId replica) {
-    return office
+    return context
         .image()
         .chunkserver(replica.chunkserver())
         .map(ChunkserverRecord::diskName)
@@ -262,7 +263,7 @@ public final class LostMajorities {
   }
 
   private CompletionStage<Boolean> order(Set<CopysetId> wanted) {
-    return office
+    return context
         .gate()
         .write(() -> {
           List<CopysetRecord> chosen = chosen(wanted);
@@ -287,19 +288,19 @@ public final class LostMajorities {
    */
   private void requireGone(ReplicaId replica) {
     ChunkserverId id = replica.chunkserver();
-    Optional<ChunkserverRecord> known = office.image().chunkserver(id);
+    Optional<ChunkserverRecord> known = context.image().chunkserver(id);
     boolean mayComeBack =
         known
-            .map(disk -> presence.state(disk) == DiskState.UNSTABLE)
-            .orElseGet(() -> !presence.isOffline(id));
-    if (presence.isStarting(id) || mayComeBack) {
+            .map(disk -> detector.state(disk) == DiskState.UNSTABLE)
+            .orElseGet(() -> !detector.isOffline(id));
+    if (detector.isStarting(id) || mayComeBack) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
           name(replica)
-              + (presence.isStarting(id)
+              + (detector.isStarting(id)
                   ? " comes back: it has just registered"
                   : " may come back: it has been silent for "
-                      + presence.silence(id).toSeconds()
+                      + detector.silence(id).toSeconds()
                       + " s only"),
           "try again in some seconds");
     }
@@ -309,9 +310,9 @@ public final class LostMajorities {
   private void requireNotNewer(CopysetRecord copyset, ReplicaId best, ReplicaId other) {
     CopysetId id = copyset.copyset().id();
     boolean newer =
-        presence.live(other)
-            && presence.isOutOfService(other, id)
-            && presence
+        detector.live(other)
+            && detector.isOutOfService(other, id)
+            && detector
                 .report(other, id)
                 .filter(report -> !report.installing())
                 .filter(report -> BY_LOG.compare(report, whole(best, copyset).orElseThrow()) > 0)
@@ -341,7 +342,7 @@ public final class LostMajorities {
                 copyset.epoch() + 1)));
     others(copyset, best)
         .forEach(given -> changes.add(new Change.Put(new RetiredRecord(old, given))));
-    MoveRecord move = office.image().moves().get(old.id());
+    MoveRecord move = context.image().moves().get(old.id());
     if (move != null) {
       changes.add(new Change.Remove(move));
     }

@@ -13,7 +13,7 @@ import io.kurve.core.metadata.ClusterRecovery.Progress;
 import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.Decision;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.AttachmentsRecord;
 import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
 import io.kurve.mds.record.StoredRecord.ClusterRecord;
@@ -28,8 +28,8 @@ import io.kurve.mds.recovery.Comparison.Finding;
 import io.kurve.mds.recovery.Comparison.Step;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Versioned;
+import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.MetastoreBehind;
-import io.kurve.mds.topology.Presence;
 import io.kurve.mds.volume.Grants;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -86,8 +86,8 @@ public final class Recovery {
       "the metadata store was recovered from an older copy, and may take a volume for deleted that"
           + " was had back since";
 
-  private final Office office;
-  private final Presence presence;
+  private final LeaderContext context;
+  private final FailureDetector detector;
   private final MetastoreBehind behind;
   private final Grants grants;
   private final ChunkserverCommands commands;
@@ -99,14 +99,14 @@ public final class Recovery {
    * @param newTerm gives the leadership back: the next term begins with what is stored then
    */
   public Recovery(
-      Office office,
-      Presence presence,
+      LeaderContext context,
+      FailureDetector detector,
       MetastoreBehind behind,
       Grants grants,
       ChunkserverCommands commands,
       Runnable newTerm) {
-    this.office = office;
-    this.presence = presence;
+    this.context = context;
+    this.detector = detector;
     this.behind = behind;
     this.grants = grants;
     this.commands = commands;
@@ -115,24 +115,24 @@ public final class Recovery {
 
   /** Whenever the image has been read. */
   public void resume() {
-    if (!underWay && office.image().isRecovering()) {
+    if (!underWay && context.image().isRecovering()) {
       underWay = true;
-      office.background(round().whenComplete((_, failure) -> again(failure)));
+      context.background(round().whenComplete((_, failure) -> again(failure)));
     }
   }
 
   private void again(@Nullable Throwable failure) {
-    if (failure != null && Office.cause(failure) instanceof KurveException known) {
+    if (failure != null && LeaderContext.cause(failure) instanceof KurveException known) {
       waitsFor = known.text();
     }
     EventLoop.Timer _ =
-        office
+        context
             .loop()
             .schedule(
                 LOOK,
                 () -> {
                   underWay = false;
-                  if (!office.gate().ended()) {
+                  if (!context.gate().ended()) {
                     resume();
                   }
                 });
@@ -140,14 +140,14 @@ public final class Recovery {
 
   /** What holds it up; empty when nothing is to be recovered. */
   public Optional<String> waitsFor() {
-    return office.image().isRecovering() ? Optional.of(waitsFor) : Optional.empty();
+    return context.image().isRecovering() ? Optional.of(waitsFor) : Optional.empty();
   }
 
   // ---- the order
 
   /** See {@link io.kurve.core.metadata.ClusterRecovery}. */
   public CompletionStage<Progress> recover(Set<ChunkserverId> lost) {
-    return office
+    return context
         .gate()
         .write(() -> decide(lost))
         .thenApply(raised -> {
@@ -156,21 +156,21 @@ public final class Recovery {
           }
           return new Progress(
               waitsFor(),
-              office.image().recovery().map(RecoveryRecord::findings).orElse(List.of()));
+              context.image().recovery().map(RecoveryRecord::findings).orElse(List.of()));
         });
   }
 
   private Decision<Boolean> decide(Set<ChunkserverId> lost) {
     if (behind.found().isEmpty()) {
-      if (!office.image().isRecovering() && !presence.heardOfAll()) {
+      if (!context.image().isRecovering() && !detector.heardOfAll()) {
         throw notHeardYet();
       }
       return Decision.reply(false);
     }
     List<ChunkserverRecord> unheard =
-        disks().filter(disk -> !behind.heardOf(disk.id()) && !presence.isForgotten(disk)).toList();
+        disks().filter(disk -> !behind.heardOf(disk.id()) && !detector.isForgotten(disk)).toList();
     // The first heartbeat shows that the store is old; nobody is given up for being the second.
-    if (unheard.stream().anyMatch(disk -> !presence.isOffline(disk.id()))) {
+    if (unheard.stream().anyMatch(disk -> !detector.isOffline(disk.id()))) {
       throw notHeardYet();
     }
     List<ChunkserverRecord> silent =
@@ -198,7 +198,7 @@ public final class Recovery {
   }
 
   private Stream<ChunkserverRecord> disks() {
-    return office.image().chunkservers().values().stream()
+    return context.image().chunkservers().values().stream()
         .filter(disk -> disk.suspended().isEmpty());
   }
 
@@ -212,7 +212,7 @@ public final class Recovery {
     Seen seen = behind.highest();
     long reached = Math.max(seen.term().value(), seen.metastoreRevision());
     long ids = seen.highestId() + MORE_IDS;
-    RetentionClockRecord clock = office.image().retentionClock();
+    RetentionClockRecord clock = context.image().retentionClock();
     LOG.warn("recovering: all counters go on above {}", seen);
     List<Change> changes = new ArrayList<>();
     changes.add(new Change.Put(RevisionsRecord.above(reached)));
@@ -220,7 +220,7 @@ public final class Recovery {
     changes.add(
         new Change.Put(
             new IdCounterRecord(IdKind.ATTACHMENT, seen.highestAttachment().value() + MORE_IDS)));
-    changes.add(new Change.Put(new RecoveryRecord(ids, office.now(), false, List.of())));
+    changes.add(new Change.Put(new RecoveryRecord(ids, context.now(), false, List.of())));
     changes.add(
         new Change.Put(new RetentionClockRecord(clock.observedMillis(), Optional.of(BIN_IS_OLD))));
     lost.forEach(disk -> changes.add(new Change.Put(disk.suspendedFor(GIVEN_UP))));
@@ -230,7 +230,7 @@ public final class Recovery {
   // ---- what it takes
 
   private CompletionStage<Void> round() {
-    return office
+    return context
         .gate()
         .write(() -> some(members()))
         .thenCompose(left -> {
@@ -244,21 +244,21 @@ public final class Recovery {
 
   /** A copy from before the pool was founded has none: it would be founded a second time. */
   private void requireAllCopysets() {
-    Set<CopysetId> known = office.image().copysets().keySet();
-    ClusterRecord cluster = office.image().cluster().orElseThrow();
+    Set<CopysetId> known = context.image().copysets().keySet();
+    ClusterRecord cluster = context.image().cluster().orElseThrow();
     if (known.size() >= cluster.copysets()) {
       return;
     }
     List<ChunkserverRecord> silent =
-        disks().filter(disk -> presence.report(disk.id()).isEmpty()).toList();
+        disks().filter(disk -> detector.report(disk.id()).isEmpty()).toList();
     Optional<CopysetId> unknown =
         disks()
-            .flatMap(disk -> presence.report(disk.id()).stream())
+            .flatMap(disk -> detector.report(disk.id()).stream())
             .flatMap(report -> report.copysets().stream())
             .map(report -> report.copyset().id())
             .filter(held -> !known.contains(held))
             .findFirst();
-    int missing = cluster.chunkservers() - office.image().chunkservers().size();
+    int missing = cluster.chunkservers() - context.image().chunkservers().size();
     if (unknown.isPresent()) {
       throw new KurveException(ErrorCode.UNAVAILABLE, "a leader of " + unknown.get(), "");
     } else if (!silent.isEmpty()) {
@@ -277,14 +277,14 @@ public final class Recovery {
   private List<Change> members() {
     Map<CopysetId, CopysetReport> leaders = new TreeMap<>();
     disks()
-        .flatMap(disk -> presence.report(disk.id()).stream())
+        .flatMap(disk -> detector.report(disk.id()).stream())
         .flatMap(report -> report.copysets().stream())
         .filter(CopysetReport::leading)
         .forEach(report -> leaders.merge(report.copyset().id(), report, Recovery::later));
     List<Change> changes = new ArrayList<>();
     leaders.values().forEach(report -> members(report).ifPresent(changes::add));
-    office.image().moves().values().forEach(move -> changes.add(new Change.Remove(move)));
-    office.image().retired().stream()
+    context.image().moves().values().forEach(move -> changes.add(new Change.Remove(move)));
+    context.image().retired().stream()
         .map(Versioned::record)
         .filter(old -> !isGivenUp(old))
         .forEach(old -> changes.add(new Change.Remove(old)));
@@ -293,7 +293,7 @@ public final class Recovery {
 
   /** Its copyset has gone on without it: that holds whenever the copy was made. */
   private boolean isGivenUp(RetiredRecord replica) {
-    CopysetRecord now = office.image().copysets().get(replica.copyset().id());
+    CopysetRecord now = context.image().copysets().get(replica.copyset().id());
     return now != null && now.copyset().compareTo(replica.copyset()) > 0;
   }
 
@@ -304,7 +304,7 @@ public final class Recovery {
 
   private Optional<Change> members(CopysetReport report) {
     Membership members = Membership.ofVoters(report.membership().voters());
-    CopysetRecord known = office.image().copysets().get(report.copyset().id());
+    CopysetRecord known = context.image().copysets().get(report.copyset().id());
     if (known != null && known.copyset().compareTo(report.copyset()) > 0) {
       // It has gone on without this leader, which may be dead by now.
       return Optional.empty();
@@ -329,7 +329,7 @@ public final class Recovery {
 
   /** What each copyset holds, asked one after the other. */
   private CompletionStage<Map<CopysetId, CopysetContents>> survey() {
-    return survey(new ArrayDeque<>(office.image().copysets().values()), new TreeMap<>());
+    return survey(new ArrayDeque<>(context.image().copysets().values()), new TreeMap<>());
   }
 
   private CompletionStage<Map<CopysetId, CopysetContents>> survey(
@@ -339,9 +339,9 @@ public final class Recovery {
     }
     CopysetRecord next = left.remove();
     CopysetId id = next.copyset().id();
-    return presence
+    return detector
         .leader(next)
-        .map(leader -> office.soon(commands.contents(leader, next.copyset())))
+        .map(leader -> context.soon(commands.contents(leader, next.copyset())))
         .orElseGet(() ->
             CompletableFuture.failedStage(
                 new KurveException(ErrorCode.UNAVAILABLE, "a leader of " + id, "")))
@@ -364,7 +364,7 @@ public final class Recovery {
             .filter(admission -> !admission.admitted().isEmpty())
             .forEach(admission ->
                 admitting.computeIfAbsent(admission.volume(), _ -> new TreeSet<>()).add(copyset)));
-    return office
+    return context
         .gate()
         .write(() -> some(holders(admitting.keySet())))
         .thenCompose(
@@ -372,19 +372,19 @@ public final class Recovery {
   }
 
   private List<Change> holders(Collection<VolumeId> admitted) {
-    Set<VolumeId> volumes = new TreeSet<>(office.image().volumes().keySet());
+    Set<VolumeId> volumes = new TreeSet<>(context.image().volumes().keySet());
     volumes.addAll(admitted);
     // The orchestrator may have moved a volume since, and would never take the old publication
     // back;
     // and a file system that was begun may have been used.
     Stream<Change> unpublished =
-        office.image().provisions().values().stream()
+        context.image().provisions().values().stream()
             .filter(known -> !known.publications().isEmpty() || known.fileSystemBegun())
             .map(known -> new Change.Put(known.published(List.of()).withFileSystemBegun(false)));
     Stream<Change> detached =
         volumes.stream()
             .filter(volume -> {
-              Versioned<AttachmentsRecord> known = office.image().attachments(volume);
+              Versioned<AttachmentsRecord> known = context.image().attachments(volume);
               return !known.record().holdings().isEmpty()
                   || (known.revision() == 0 && admitted.contains(volume));
             })
@@ -401,7 +401,7 @@ public final class Recovery {
   }
 
   private CompletionStage<Void> compare(Map<CopysetId, CopysetContents> contents) {
-    return office
+    return context
         .gate()
         .write(() -> missing(contents))
         .thenCompose(whole -> {
@@ -414,10 +414,10 @@ public final class Recovery {
   }
 
   private Decision<Boolean> missing(Map<CopysetId, CopysetContents> contents) {
-    RecoveryRecord before = office.image().recovery().orElseThrow();
+    RecoveryRecord before = context.image().recovery().orElseThrow();
     List<String> findings = new ArrayList<>(before.findings());
     List<Change> changes = new ArrayList<>();
-    for (Step step : new Comparison(office.image(), contents, office.now()).steps()) {
+    for (Step step : new Comparison(context.image(), contents, context.now()).steps()) {
       if (changes.size() < AT_ONCE) {
         changes.addAll(step.changes());
         step.finding()

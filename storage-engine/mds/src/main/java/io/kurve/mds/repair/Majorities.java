@@ -7,7 +7,7 @@ import io.kurve.mds.record.StoredRecord.CopysetRecord;
 import io.kurve.mds.record.StoredRecord.MoveStep;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.state.Names;
-import io.kurve.mds.topology.Presence;
+import io.kurve.mds.topology.FailureDetector;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * their leader and lack next to nothing. To be online is not enough: a replica that has to catch up
  * first holds all writes up until then.
  */
-record Majorities(Image image, Presence presence) {
+record Majorities(Image image, FailureDetector detector) {
 
   Stream<CopysetRecord> copysetsOf(ReplicaId replica) {
     return image.copysets().values().stream().filter(copyset -> copyset.hasMember(replica));
@@ -34,7 +34,7 @@ record Majorities(Image image, Presence presence) {
         copysets.add(copyset.copyset().id());
         memberships(copyset)
             .flatMap(List::stream)
-            .filter(voter -> !isOn(server, voter) && !presence.hasCaughtUp(voter, copyset))
+            .filter(voter -> !isOn(server, voter) && !detector.hasCaughtUp(voter, copyset))
             .flatMap(voter -> image.chunkserver(voter.chunkserver()).stream())
             .map(Names::of)
             .forEach(missing::add);
@@ -54,7 +54,7 @@ record Majorities(Image image, Presence presence) {
   private boolean needs(String server, List<ReplicaId> voters, CopysetRecord copyset) {
     long others =
         voters.stream()
-            .filter(voter -> !isOn(server, voter) && presence.hasCaughtUp(voter, copyset))
+            .filter(voter -> !isOn(server, voter) && detector.hasCaughtUp(voter, copyset))
             .count();
     return voters.stream().anyMatch(voter -> isOn(server, voter)) && others <= voters.size() / 2;
   }

@@ -12,7 +12,7 @@ import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.mds.leadership.Decision;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
 import io.kurve.mds.record.StoredRecord.CopysetRecord;
 import io.kurve.mds.record.StoredRecord.MoveRecord;
@@ -20,9 +20,9 @@ import io.kurve.mds.record.StoredRecord.MoveStep;
 import io.kurve.mds.record.StoredRecord.RetiredRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Versioned;
+import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.Heartbeats;
 import io.kurve.mds.topology.MetastoreBehind;
-import io.kurve.mds.topology.Presence;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -65,8 +65,8 @@ public final class Moves {
   /** It is the only thing here that is looked for although nothing has happened. */
   private static final int LOOKS_TO_EVEN_OUT = 10;
 
-  private final Office office;
-  private final Presence presence;
+  private final LeaderContext context;
+  private final FailureDetector detector;
   private final Heartbeats heartbeats;
   private final MetastoreBehind behind;
   private final ChunkserverCommands commands;
@@ -92,21 +92,21 @@ public final class Moves {
   private long looks;
 
   public Moves(
-      Office office,
-      Presence presence,
+      LeaderContext context,
+      FailureDetector detector,
       Heartbeats heartbeats,
       MetastoreBehind behind,
       ChunkserverCommands commands,
       RepairPolicy policy,
       StopPermits permits) {
-    this.office = office;
-    this.presence = presence;
+    this.context = context;
+    this.detector = detector;
     this.heartbeats = heartbeats;
     this.behind = behind;
     this.commands = commands;
     this.policy = policy;
     this.permits = permits;
-    this.restlessNanos = office.loop().nanoTime();
+    this.restlessNanos = context.loop().nanoTime();
     this.firstBeganNanos = restlessNanos;
   }
 
@@ -119,43 +119,43 @@ public final class Moves {
   }
 
   private void look() {
-    if (office.gate().ended()) {
+    if (context.gate().ended()) {
       return;
     }
-    if (presence.gathered() && behind.found().isEmpty()) {
+    if (detector.gathered() && behind.found().isEmpty()) {
       looks++;
       if (isRestless()) {
-        restlessNanos = office.loop().nanoTime();
+        restlessNanos = context.loop().nanoTime();
       }
-      plan = MovePlanner.plan(office.image(), new Heard(), free());
+      plan = MovePlanner.plan(context.image(), new Heard(), free());
       if (plan.waiting() == 0) {
         ended = 0;
-        firstBeganNanos = office.loop().nanoTime();
+        firstBeganNanos = context.loop().nanoTime();
       }
       if (!plan.proposals().isEmpty()) {
         alone("plan", this::begin);
       }
-      sinceNanos.keySet().retainAll(office.image().moves().values());
-      office.image().moves().values().forEach(move -> alone(move.key(), () -> step(move)));
-      office.image().copysets().values().forEach(this::dropStrayLearner);
-      office.image().retired().forEach(this::purgeIfHeard);
+      sinceNanos.keySet().retainAll(context.image().moves().values());
+      context.image().moves().values().forEach(move -> alone(move.key(), () -> step(move)));
+      context.image().copysets().values().forEach(this::dropStrayLearner);
+      context.image().retired().forEach(this::purgeIfHeard);
     }
-    var _ = office.loop().schedule(LOOK, this::look);
+    var _ = context.loop().schedule(LOOK, this::look);
   }
 
   /** Something is missing, has to go, or is about to be stopped. */
   private boolean isRestless() {
     return plan.waiting() > 0
         || !plan.stuck().isEmpty()
-        || office.image().stopPermit().isPresent()
-        || office.image().copysets().values().stream()
+        || context.image().stopPermit().isPresent()
+        || context.image().copysets().values().stream()
             .anyMatch(copyset ->
                 copyset.membership().voters().stream()
-                    .anyMatch(member -> !presence.servesLately(member, copyset.copyset().id())));
+                    .anyMatch(member -> !detector.servesLately(member, copyset.copyset().id())));
   }
 
   private int free() {
-    return Math.max(0, policy.movesAtOnce() - office.image().moves().size());
+    return Math.max(0, policy.movesAtOnce() - context.image().moves().size());
   }
 
   /** One at a time of each name; what fails is tried again with the next look. */
@@ -163,18 +163,18 @@ public final class Moves {
     if (!running.add(name)) {
       return;
     }
-    office.background(work.get().whenComplete((_, _) -> running.remove(name)));
+    context.background(work.get().whenComplete((_, _) -> running.remove(name)));
   }
 
   // ---- begin and end
 
   private CompletionStage<?> begin() {
-    return office
+    return context
         .gate()
         .write(() -> {
           List<Change> changes = new ArrayList<>();
           for (MovePlanner.Proposal proposal :
-              MovePlanner.plan(office.image(), new Heard(), free()).proposals()) {
+              MovePlanner.plan(context.image(), new Heard(), free()).proposals()) {
             changes.addAll(beginning(proposal));
           }
           return new Decision<>(changes, () -> changes.size());
@@ -183,8 +183,8 @@ public final class Moves {
 
   private List<Change> beginning(MovePlanner.Proposal proposal) {
     CopysetRecord copyset = proposal.copyset();
-    if (ended == 0 && office.image().moves().isEmpty()) {
-      firstBeganNanos = office.loop().nanoTime();
+    if (ended == 0 && context.image().moves().isEmpty()) {
+      firstBeganNanos = context.loop().nanoTime();
     }
     LOG.info(
         "{}: its replica moves from {} to {}: {}",
@@ -209,16 +209,16 @@ public final class Moves {
                 proposal.joining(),
                 MoveStep.CREATE,
                 proposal.why(),
-                office.now())));
+                context.now())));
     return changes;
   }
 
   private CompletionStage<Boolean> end(MoveRecord move, boolean done) {
-    return office
+    return context
         .gate()
         .write(() -> {
-          CopysetRecord copyset = office.image().copysets().get(move.copyset());
-          if (copyset == null || !move.equals(office.image().moves().get(move.copyset()))) {
+          CopysetRecord copyset = context.image().copysets().get(move.copyset());
+          if (copyset == null || !move.equals(context.image().moves().get(move.copyset()))) {
             return Decision.reply(false);
           }
           ReplicaId gone = done ? move.leaving() : move.joining();
@@ -264,7 +264,7 @@ public final class Moves {
   // ---- the steps between
 
   private CompletionStage<?> step(MoveRecord move) {
-    CopysetRecord copyset = office.image().copysets().get(move.copyset());
+    CopysetRecord copyset = context.image().copysets().get(move.copyset());
     if (copyset == null) {
       return done();
     }
@@ -286,11 +286,11 @@ public final class Moves {
   }
 
   private CompletionStage<Boolean> create(MoveRecord move, CopysetRecord copyset) {
-    return office
+    return context
         .soon(
             commands.createCopyset(
                 move.joining(),
-                office.authority(),
+                context.authority(),
                 copyset.copyset(),
                 new Membership(List.of(), List.of(move.joining()))))
         .thenCompose(_ -> put(move, MoveStep.LEARN));
@@ -313,12 +313,12 @@ public final class Moves {
   }
 
   private CompletionStage<Void> change(CopysetRecord copyset, Membership wanted) {
-    Optional<ReplicaId> leader = presence.leader(copyset);
+    Optional<ReplicaId> leader = detector.leader(copyset);
     if (leader.isEmpty()) {
       return failed(copyset + " has no leader");
     }
-    return office.soon(
-        commands.changeMembership(leader.get(), office.authority(), copyset.copyset(), wanted));
+    return context.soon(
+        commands.changeMembership(leader.get(), context.authority(), copyset.copyset(), wanted));
   }
 
   /**
@@ -327,20 +327,20 @@ public final class Moves {
    */
   private boolean hasCaughtUp(MoveRecord move, CopysetRecord copyset) {
     return isOnRecord(move.joining(), copyset)
-        && presence
+        && detector
             .report(move.joining(), move.copyset())
             .filter(learner -> !learner.installing() && learner.appliedIndex() > 0)
             .isPresent()
-        && presence
+        && detector
             .leader(copyset)
-            .flatMap(leader -> presence.report(leader, move.copyset()))
+            .flatMap(leader -> detector.report(leader, move.copyset()))
             .filter(leader -> leader.caughtUp().contains(move.joining()))
             .isPresent();
   }
 
   /** From then on it is known for sure when the disk loses its memory (rule 11). */
   private boolean isOnRecord(ReplicaId replica, CopysetRecord copyset) {
-    return office
+    return context
         .image()
         .durable(replica.chunkserver())
         .filter(record -> record.durableIndexes().containsKey(copyset.copyset()))
@@ -348,9 +348,9 @@ public final class Moves {
   }
 
   private boolean isVoter(ReplicaId replica, CopysetRecord copyset) {
-    return presence
+    return detector
         .leader(copyset)
-        .flatMap(leader -> presence.report(leader, copyset.copyset().id()))
+        .flatMap(leader -> detector.report(leader, copyset.copyset().id()))
         .filter(report -> report.membership().voters().contains(replica))
         .isPresent();
   }
@@ -372,13 +372,13 @@ public final class Moves {
   /** The new disk is dead, too, or its replica is: it would never catch up, and others wait. */
   private boolean shouldBeTakenBack(MoveRecord move, CopysetRecord copyset) {
     boolean usable =
-        office
+        context
             .image()
             .chunkserver(move.joining().chunkserver())
             .filter(disk -> new Heard().leave(disk).isEmpty())
-            .filter(disk -> !presence.isOutOfService(disk.replica(), move.copyset()))
+            .filter(disk -> !detector.isOutOfService(disk.replica(), move.copyset()))
             .isPresent();
-    if (presence.leader(copyset).isEmpty()) {
+    if (detector.leader(copyset).isEmpty()) {
       sinceNanos.remove(move); // nobody could have given it anything
       return false;
     }
@@ -387,10 +387,10 @@ public final class Moves {
 
   /** It beats, and after the time in which a dead disk is given up it still has nothing. */
   private boolean isDeaf(MoveRecord move) {
-    long now = office.loop().nanoTime();
+    long now = context.loop().nanoTime();
     long since = sinceNanos.computeIfAbsent(move, _ -> now);
     boolean begun =
-        presence
+        detector
             .report(move.joining(), move.copyset())
             .filter(report -> report.installing() || report.appliedIndex() > 0)
             .isPresent();
@@ -403,15 +403,15 @@ public final class Moves {
 
   private boolean wasDeafLately(ChunkserverRecord disk) {
     Long since = deafSinceNanos.get(disk.id());
-    return since != null && office.loop().nanoTime() - since < policy.grace().toNanos();
+    return since != null && context.loop().nanoTime() - since < policy.grace().toNanos();
   }
 
   private CompletionStage<Boolean> put(MoveRecord move, MoveStep step) {
     lastFailures.remove(move.copyset());
-    return office
+    return context
         .gate()
         .write(() ->
-            move.equals(office.image().moves().get(move.copyset()))
+            move.equals(context.image().moves().get(move.copyset()))
                 ? new Decision<>(List.of(new Change.Put(move.at(step))), () -> true)
                 : Decision.reply(false));
   }
@@ -421,10 +421,10 @@ public final class Moves {
   /** Of a move that was taken back. */
   private void dropStrayLearner(CopysetRecord copyset) {
     boolean stray =
-        !office.image().moves().containsKey(copyset.copyset().id())
-            && presence
+        !context.image().moves().containsKey(copyset.copyset().id())
+            && detector
                 .leader(copyset)
-                .flatMap(leader -> presence.report(leader, copyset.copyset().id()))
+                .flatMap(leader -> detector.report(leader, copyset.copyset().id()))
                 .map(CopysetReport::membership)
                 .filter(now -> now.voters().equals(copyset.membership().voters()))
                 .filter(now -> !now.learners().isEmpty())
@@ -436,19 +436,19 @@ public final class Moves {
 
   private void purgeIfHeard(Versioned<RetiredRecord> retired) {
     RetiredRecord record = retired.record();
-    if (office.image().belongs(record.replica(), record.copyset()) || isNeeded(record)) {
+    if (context.image().belongs(record.replica(), record.copyset()) || isNeeded(record)) {
       return;
     }
-    if (presence.live(record.replica())
-        && presence.report(record.replica().chunkserver()).isPresent()) {
+    if (detector.live(record.replica())
+        && detector.report(record.replica().chunkserver()).isPresent()) {
       alone(
           record.key(),
           () ->
-              office
+              context
                   .soon(
                       commands.purgeReplica(
                           record.replica(),
-                          office.authority(),
+                          context.authority(),
                           record.copyset(),
                           retired.revision()))
                   .thenCompose(_ -> forget(retired)));
@@ -458,22 +458,22 @@ public final class Moves {
   /** Until its copyset has gone on without it, it may be the only one that has all. */
   private boolean isNeeded(RetiredRecord retired) {
     CopysetKey old = retired.copyset();
-    return Optional.ofNullable(office.image().copysets().get(old.id()))
+    return Optional.ofNullable(context.image().copysets().get(old.id()))
         .filter(now -> old.compareTo(now.copyset()) < 0)
         .filter(now ->
-            presence
+            detector
                 .leader(now)
-                .flatMap(leader -> presence.report(leader, old.id()))
+                .flatMap(leader -> detector.report(leader, old.id()))
                 .filter(report -> report.copyset().equals(now.copyset()))
                 .isEmpty())
         .isPresent();
   }
 
   private CompletionStage<Boolean> forget(Versioned<RetiredRecord> retired) {
-    return office
+    return context
         .gate()
         .write(() ->
-            office.image().retired().contains(retired)
+            context.image().retired().contains(retired)
                 ? new Decision<>(List.of(new Change.Remove(retired.record())), () -> true)
                 : Decision.reply(false));
   }
@@ -491,9 +491,9 @@ public final class Moves {
    * well would remove the next.
    */
   public Outlook outlook() {
-    MovePlanner.Plan now = MovePlanner.plan(office.image(), new Heard(), free());
+    MovePlanner.Plan now = MovePlanner.plan(context.image(), new Heard(), free());
     // A new leader has not heard yet of the disks that they may go to.
-    return presence.gathered()
+    return detector.gathered()
         ? new Outlook(progress(now.waiting()), now.stuck())
         : new Outlook(progress(now.waiting() + now.stuck().size()), Map.of());
   }
@@ -505,11 +505,11 @@ public final class Moves {
     String text =
         "%d replicas are to be rebuilt on other disks, %d of them now; %d are done"
             .formatted(
-                Math.max(left, office.image().moves().size()),
-                office.image().moves().size(),
+                Math.max(left, context.image().moves().size()),
+                context.image().moves().size(),
                 ended);
     if (ended > 0) {
-      long each = (office.loop().nanoTime() - firstBeganNanos) / ended;
+      long each = (context.loop().nanoTime() - firstBeganNanos) / ended;
       text += ", the rest takes about " + Duration.ofNanos(each * left).toSeconds() + " s";
     }
     return Optional.of(
@@ -530,7 +530,7 @@ public final class Moves {
   }
 
   private static String text(Throwable failure) {
-    Throwable cause = Office.cause(failure);
+    Throwable cause = LeaderContext.cause(failure);
     return cause instanceof KurveException known ? known.text() : cause.toString();
   }
 
@@ -538,9 +538,9 @@ public final class Moves {
   private final class Heard implements MovePlanner.View {
     @Override
     public Optional<String> leave(ChunkserverRecord disk) {
-      DiskState state = presence.state(disk);
+      DiskState state = detector.state(disk);
       boolean silent =
-          presence.silence(disk.id()).compareTo(policy.grace()) >= 0 && !permits.mayBeStopped(disk);
+          detector.silence(disk.id()).compareTo(policy.grace()) >= 0 && !permits.mayBeStopped(disk);
       Optional<String> drained =
           isDrained(disk) ? Optional.of(disk.diskName() + " is to be emptied") : Optional.empty();
       return switch (state) {
@@ -557,7 +557,7 @@ public final class Moves {
     /** For what is committed: the replica applies nothing more. */
     @Override
     public Optional<String> outOfRoom(ReplicaId replica, CopysetId copyset) {
-      return presence.report(replica.chunkserver()).stream()
+      return detector.report(replica.chunkserver()).stream()
           .flatMap(report -> report.outOfService().stream())
           .filter(one -> one.needsMove() && one.copyset().id().equals(copyset))
           .map(ChunkserverReport.OutOfService::why)
@@ -567,29 +567,29 @@ public final class Moves {
     @Override
     public boolean atRest() {
       return looks % LOOKS_TO_EVEN_OUT == 0
-          && office.loop().nanoTime() - restlessNanos >= policy.rest().toNanos();
+          && context.loop().nanoTime() - restlessNanos >= policy.rest().toNanos();
     }
 
     private boolean isDrained(ChunkserverRecord disk) {
-      return office.image().drains().containsKey(disk.id());
+      return context.image().drains().containsKey(disk.id());
     }
 
     @Override
     public boolean takes(ChunkserverRecord disk) {
-      return presence.state(disk) == DiskState.ONLINE
-          && presence.beats(disk.replica())
+      return detector.state(disk) == DiskState.ONLINE
+          && detector.beats(disk.replica())
           && !wasDeafLately(disk)
           && !isDrained(disk);
     }
 
     @Override
     public boolean serves(ReplicaId replica, CopysetId copyset) {
-      return presence.serves(replica, copyset);
+      return detector.serves(replica, copyset);
     }
 
     @Override
     public int slotsInUse(ChunkserverRecord disk) {
-      return presence.slotsInUse(disk);
+      return detector.slotsInUse(disk);
     }
   }
 }

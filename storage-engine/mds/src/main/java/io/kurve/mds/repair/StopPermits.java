@@ -9,11 +9,11 @@ import io.kurve.core.metadata.Maintenance.StopRefusal;
 import io.kurve.core.unit.Moment;
 import io.kurve.core.unit.TimeSpan;
 import io.kurve.mds.leadership.Decision;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
 import io.kurve.mds.record.StoredRecord.StopPermitRecord;
 import io.kurve.mds.state.Change;
-import io.kurve.mds.topology.Presence;
+import io.kurve.mds.topology.FailureDetector;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
@@ -47,15 +47,15 @@ public final class StopPermits {
   private static final Logger LOG = LoggerFactory.getLogger(StopPermits.class);
   private static final Duration LOOK = Duration.ofSeconds(1);
 
-  private final Office office;
+  private final LeaderContext context;
   private final Majorities majorities;
   private long askedNanos;
   private boolean looking;
 
-  public StopPermits(Office office, Presence presence) {
-    this.office = office;
-    this.majorities = new Majorities(office.image(), presence);
-    this.askedNanos = office.loop().nanoTime();
+  public StopPermits(LeaderContext context, FailureDetector detector) {
+    this.context = context;
+    this.majorities = new Majorities(context.image(), detector);
+    this.askedNanos = context.loop().nanoTime();
   }
 
   /** Whenever the image is there anew. */
@@ -67,27 +67,27 @@ public final class StopPermits {
   }
 
   private void look() {
-    if (office.gate().ended()) {
+    if (context.gate().ended()) {
       return;
     }
-    if (office.image().stopPermit().isPresent() && held().isEmpty()) {
-      office.background(office.gate().write(this::dropWhatIsOver));
+    if (context.image().stopPermit().isPresent() && held().isEmpty()) {
+      context.background(context.gate().write(this::dropWhatIsOver));
     }
-    var _ = office.loop().schedule(LOOK, this::look);
+    var _ = context.loop().schedule(LOOK, this::look);
   }
 
   /** As {@link io.kurve.core.metadata.Maintenance#permitStop}. */
   public CompletionStage<StopAnswer> permitStop(String server, Duration length) {
-    return office.gate().write(() -> decide(server, length));
+    return context.gate().write(() -> decide(server, length));
   }
 
   public CompletionStage<Void> endStop(String server) {
-    return office
+    return context
         .gate()
         .write(() -> {
           disks(server);
           return remove(
-              office.image().stopPermit().filter(permit -> permit.server().equals(server)));
+              context.image().stopPermit().filter(permit -> permit.server().equals(server)));
         })
         .thenAccept(_ -> {});
   }
@@ -125,7 +125,7 @@ public final class StopPermits {
     if (missing.isPresent()) {
       return Decision.reply(new StopAnswer.Refused(StopRefusal.NO_MAJORITY, missing.get()));
     }
-    askedNanos = office.loop().nanoTime();
+    askedNanos = context.loop().nanoTime();
     StopAnswer permitted = new StopAnswer.Permitted(length);
     // Who asks after all were started anew wants to stop them once more.
     Optional<StopPermitRecord> same = held.filter(permit -> !areStartedAnew(permit, _ -> true));
@@ -134,13 +134,13 @@ public final class StopPermits {
     }
     StopPermitRecord permit =
         same.map(before -> new StopPermitRecord(server, length, before.since(), before.starts()))
-            .orElseGet(() -> new StopPermitRecord(server, length, office.now(), starts(disks)));
+            .orElseGet(() -> new StopPermitRecord(server, length, context.now(), starts(disks)));
     return new Decision<>(List.of(new Change.Put(permit)), () -> permitted);
   }
 
   private List<ChunkserverRecord> disks(String server) {
     List<ChunkserverRecord> disks =
-        office.image().chunkservers().values().stream()
+        context.image().chunkservers().values().stream()
             .filter(disk -> disk.failureDomain().equals(server))
             .toList();
     if (disks.isEmpty()) {
@@ -163,7 +163,7 @@ public final class StopPermits {
 
   /** The permit that counts. */
   private Optional<StopPermitRecord> held() {
-    return office
+    return context
         .image()
         .stopPermit()
         .filter(permit -> !left(permit).isZero())
@@ -171,7 +171,7 @@ public final class StopPermits {
   }
 
   private Duration left(StopPermitRecord permit) {
-    Duration left = permit.length().minusNanos(office.loop().nanoTime() - askedNanos);
+    Duration left = permit.length().minusNanos(context.loop().nanoTime() - askedNanos);
     return left.isNegative() ? Duration.ZERO : left;
   }
 
@@ -185,7 +185,7 @@ public final class StopPermits {
   private boolean areStartedAnew(StopPermitRecord permit, Predicate<ChunkserverRecord> also) {
     return permit.starts().entrySet().stream()
         .allMatch(before ->
-            office
+            context
                 .image()
                 .chunkserver(before.getKey())
                 .filter(disk ->
@@ -196,7 +196,7 @@ public final class StopPermits {
   private boolean isWhole(ChunkserverRecord disk) {
     return majorities
         .copysetsOf(disk.replica())
-        .allMatch(copyset -> majorities.presence().hasCaughtUp(disk.replica(), copyset));
+        .allMatch(copyset -> majorities.detector().hasCaughtUp(disk.replica(), copyset));
   }
 
   private String describe(StopPermitRecord permit) {
@@ -205,7 +205,7 @@ public final class StopPermits {
   }
 
   private Decision<Boolean> dropWhatIsOver() {
-    return remove(office.image().stopPermit().filter(_ -> held().isEmpty()));
+    return remove(context.image().stopPermit().filter(_ -> held().isEmpty()));
   }
 
   private static Decision<Boolean> remove(Optional<StopPermitRecord> permit) {

@@ -13,7 +13,7 @@ import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.mds.leadership.Decision;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
 import io.kurve.mds.record.StoredRecord.CopysetRecord;
 import io.kurve.mds.record.StoredRecord.DurableRecord;
@@ -43,10 +43,10 @@ import java.util.concurrent.CompletionStage;
 public final class Heartbeats {
   private static final Duration WRITE_INTERVAL = Duration.ofSeconds(5);
 
-  private final Office office;
-  private final Presence presence;
+  private final LeaderContext context;
+  private final FailureDetector detector;
   private final MetastoreBehind behind;
-  private final Successions successions;
+  private final LeaderTransfers leaderTransfers;
   private final Map<ChunkserverId, Long> writtenAtNanos = new TreeMap<>();
   private final Map<ReplicaId, Memory> memories = new TreeMap<>();
 
@@ -63,15 +63,15 @@ public final class Heartbeats {
     }
   }
 
-  public Heartbeats(Office office, Presence presence, MetastoreBehind behind) {
-    this.office = office;
-    this.presence = presence;
+  public Heartbeats(LeaderContext context, FailureDetector detector, MetastoreBehind behind) {
+    this.context = context;
+    this.detector = detector;
     this.behind = behind;
-    this.successions = new Successions(office);
+    this.leaderTransfers = new LeaderTransfers(context);
   }
 
   CompletionStage<HeartbeatReply> take(ChunkserverReport report) {
-    return office
+    return context
         .gate()
         .read(() -> admit(report))
         .thenCompose(mustWriteFirst -> {
@@ -79,9 +79,9 @@ public final class Heartbeats {
             return write(report);
           }
           if (writeIsDue(report)) {
-            office.background(write(report));
+            context.background(write(report));
           }
-          return office.gate().read(() -> reply(report));
+          return context.gate().read(() -> reply(report));
         });
   }
 
@@ -95,7 +95,7 @@ public final class Heartbeats {
     if (memory != null) {
       memory.durable.forEach((copyset, index) -> known.merge(copyset, index, Math::max));
     }
-    known.keySet().removeIf(copyset -> !office.image().belongs(replica, copyset));
+    known.keySet().removeIf(copyset -> !context.image().belongs(replica, copyset));
     return known;
   }
 
@@ -106,7 +106,7 @@ public final class Heartbeats {
   }
 
   private long recordedRevision(ReplicaId replica) {
-    return office
+    return context
         .image()
         .durable(replica.chunkserver())
         .map(DurableRecord::seenRevision)
@@ -114,7 +114,7 @@ public final class Heartbeats {
   }
 
   private NavigableMap<CopysetKey, Long> recorded(ReplicaId replica) {
-    return office
+    return context
         .image()
         .durable(replica.chunkserver())
         .map(DurableRecord::durableIndexes)
@@ -122,7 +122,7 @@ public final class Heartbeats {
   }
 
   boolean heardOf(ReplicaId replica, StoreGeneration generation) {
-    return office
+    return context
         .image()
         .durable(replica.chunkserver())
         .filter(record -> record.generation().equals(generation))
@@ -133,7 +133,7 @@ public final class Heartbeats {
     ReplicaId replica = report.replica();
     behind.compare(replica.chunkserver().toString(), report.seen());
     ChunkserverRecord record =
-        office
+        context
             .image()
             .chunkserver(replica.chunkserver())
             .filter(known -> known.replica().equals(replica))
@@ -161,7 +161,7 @@ public final class Heartbeats {
           "one of them is a copy or a process of before: stop it");
     }
     boolean mustWriteFirst =
-        office
+        context
             .image()
             .durable(replica.chunkserver())
             .filter(durable -> durable.generation().equals(report.start().generation()))
@@ -171,7 +171,7 @@ public final class Heartbeats {
                     .filter(copyset -> counts(report, copyset))
                     .allMatch(durable.durableIndexes()::containsKey))
             .isEmpty();
-    presence.hear(report);
+    detector.hear(report);
     remember(report);
     return mustWriteFirst;
   }
@@ -186,14 +186,17 @@ public final class Heartbeats {
     Memory memory = memories.get(report.replica());
     if (memory == null || !memory.generation.equals(report.start().generation())) {
       Memory before = memory;
-      memory = new Memory(report.start().generation(), office.image().revision());
+      memory = new Memory(report.start().generation(), context.image().revision());
       if (before != null) {
         memory.durable.putAll(before.durable);
         memory.seenRevision = before.seenRevision;
       }
       memories.put(report.replica(), memory);
     }
-    memory.durable.keySet().removeIf(copyset -> !office.image().belongs(report.replica(), copyset));
+    memory
+        .durable
+        .keySet()
+        .removeIf(copyset -> !context.image().belongs(report.replica(), copyset));
     for (CopysetReport copyset : report.copysets()) {
       if (counts(report, copyset.copyset())) {
         memory.durable.merge(copyset.copyset(), copyset.durableIndex(), Math::max);
@@ -207,8 +210,8 @@ public final class Heartbeats {
    * such a report was made before the store had seen that it belongs there again.
    */
   private boolean counts(ChunkserverReport report, CopysetKey copyset) {
-    return office.image().belongs(report.replica(), copyset)
-        && report.seen().metastoreRevision() >= office.image().changedAt(copyset.id());
+    return context.image().belongs(report.replica(), copyset)
+        && report.seen().metastoreRevision() >= context.image().changedAt(copyset.id());
   }
 
   /** A replica is made anew there: what is to be changed so that no earlier one counts for it. */
@@ -217,7 +220,7 @@ public final class Heartbeats {
     if (memory != null) {
       memory.durable.remove(copyset);
     }
-    return office
+    return context
         .image()
         .durable(replica.chunkserver())
         .filter(record -> record.durableIndexes().containsKey(copyset))
@@ -238,7 +241,7 @@ public final class Heartbeats {
       return true;
     }
     Long written = writtenAtNanos.get(id);
-    return (written == null || office.loop().nanoTime() - written >= WRITE_INTERVAL.toNanos())
+    return (written == null || context.loop().nanoTime() - written >= WRITE_INTERVAL.toNanos())
         && !lastDurable(report.replica()).equals(recorded(report.replica()));
   }
 
@@ -252,8 +255,8 @@ public final class Heartbeats {
 
   private CompletionStage<HeartbeatReply> write(ChunkserverReport report) {
     ChunkserverId id = report.replica().chunkserver();
-    writtenAtNanos.put(id, office.loop().nanoTime());
-    return office
+    writtenAtNanos.put(id, context.loop().nanoTime());
+    return context
         .gate()
         .write(() ->
             new Decision<>(
@@ -273,12 +276,12 @@ public final class Heartbeats {
     Map<CopysetKey, Membership> founding = new TreeMap<>();
     List<CopysetPlacement> placements = new ArrayList<>();
     boolean caughtUp = true;
-    for (CopysetRecord copyset : office.image().copysets().values()) {
+    for (CopysetRecord copyset : context.image().copysets().values()) {
       if (copyset.hasMember(replica)) {
-        placements.add(presence.allMembers(copyset));
-        caughtUp = caughtUp && presence.hasCaughtUp(replica, copyset);
+        placements.add(detector.allMembers(copyset));
+        caughtUp = caughtUp && detector.hasCaughtUp(replica, copyset);
         // Only by those that it began with: who comes later has to learn first (rule 11).
-        if (!office.image().isRecovering()
+        if (!context.image().isRecovering()
             && copyset.epoch() == 0
             && copyset.membership().voters().contains(replica)
             && !known.containsKey(copyset.copyset())) {
@@ -287,6 +290,6 @@ public final class Heartbeats {
       }
     }
     return new HeartbeatReply(
-        office.authority(), founding, placements, successions.of(report), caughtUp);
+        context.authority(), founding, placements, leaderTransfers.of(report), caughtUp);
   }
 }

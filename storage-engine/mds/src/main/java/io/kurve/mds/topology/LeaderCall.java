@@ -7,7 +7,7 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.ChunkserverCommands.Authority;
 import io.kurve.core.time.EventLoop;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.CopysetRecord;
 import java.time.Duration;
 import java.util.List;
@@ -25,8 +25,8 @@ public final class LeaderCall {
   private static final long FIRST_PAUSE_MILLIS = 50;
   private static final long LONGEST_PAUSE_MILLIS = 2000;
 
-  private final Office office;
-  private final Presence presence;
+  private final LeaderContext context;
+  private final FailureDetector detector;
   private final CopysetId copyset;
   private final Command command;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
@@ -34,9 +34,10 @@ public final class LeaderCall {
   private String lastFailure = "it was not asked yet";
   private boolean dropped;
 
-  private LeaderCall(Office office, Presence presence, CopysetId copyset, Command command) {
-    this.office = office;
-    this.presence = presence;
+  private LeaderCall(
+      LeaderContext context, FailureDetector detector, CopysetId copyset, Command command) {
+    this.context = context;
+    this.detector = detector;
     this.copyset = copyset;
     this.command = command;
   }
@@ -48,8 +49,8 @@ public final class LeaderCall {
   }
 
   public static LeaderCall start(
-      Office office, Presence presence, CopysetId copyset, Command command) {
-    LeaderCall call = new LeaderCall(office, presence, copyset, command);
+      LeaderContext context, FailureDetector detector, CopysetId copyset, Command command) {
+    LeaderCall call = new LeaderCall(context, detector, copyset, command);
     call.attempt();
     return call;
   }
@@ -74,34 +75,34 @@ public final class LeaderCall {
   }
 
   private void attempt() {
-    if (dropped || office.gate().ended()) {
+    if (dropped || context.gate().ended()) {
       return;
     }
-    Optional<CopysetRecord> record = Optional.ofNullable(office.image().copysets().get(copyset));
+    Optional<CopysetRecord> record = Optional.ofNullable(context.image().copysets().get(copyset));
     if (record.isEmpty()) {
       failed("it is unknown");
       return;
     }
     CompletableFuture<Void> answer = new CompletableFuture<>();
     EventLoop.Timer deadline =
-        office
+        context
             .loop()
             .schedule(
-                office.timings().deadline(),
+                context.timings().deadline(),
                 () -> {
                   boolean _ =
                       answer.completeExceptionally(
                           new KurveException(
                               ErrorCode.DEADLINE_EXCEEDED,
-                              "no answer in " + office.timings().deadline().toSeconds() + " s",
+                              "no answer in " + context.timings().deadline().toSeconds() + " s",
                               ""));
                 });
     ReplicaId target = target(record.get());
     var _ =
         command
-            .send(target, office.authority(), record.get().copyset())
+            .send(target, context.authority(), record.get().copyset())
             .whenComplete((nothing, failure) ->
-                office
+                context
                     .loop()
                     .execute(() -> {
                       boolean _ =
@@ -123,7 +124,7 @@ public final class LeaderCall {
   private ReplicaId target(CopysetRecord record) {
     List<ReplicaId> members = record.membership().voters();
     ReplicaId inTurn = members.get(attempts / 2 % members.size());
-    return attempts % 2 == 0 ? presence.leader(record).orElse(inTurn) : inTurn;
+    return attempts % 2 == 0 ? detector.leader(record).orElse(inTurn) : inTurn;
   }
 
   private void failed(String why) {
@@ -131,15 +132,15 @@ public final class LeaderCall {
     attempts++;
     long pause = Math.min(LONGEST_PAUSE_MILLIS, FIRST_PAUSE_MILLIS << Math.min(attempts, 8));
     EventLoop.Timer _ =
-        office
+        context
             .loop()
             .schedule(
-                Duration.ofMillis(pause / 2 + office.random().nextLong(pause / 2 + 1)),
+                Duration.ofMillis(pause / 2 + context.random().nextLong(pause / 2 + 1)),
                 this::attempt);
   }
 
   private static String text(Throwable failure) {
-    Throwable cause = Office.cause(failure);
+    Throwable cause = LeaderContext.cause(failure);
     return cause instanceof KurveException known ? known.text() : cause.toString();
   }
 }

@@ -5,7 +5,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.metadata.ChunkserverReport.Seen;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.IdKind;
 import java.util.Map;
 import java.util.Optional;
@@ -24,12 +24,12 @@ public final class MetastoreBehind {
           + " `kurve recover`; no data has been touched";
   private static final Logger LOG = LoggerFactory.getLogger(MetastoreBehind.class);
 
-  private final Office office;
+  private final LeaderContext context;
   private final Map<String, Seen> heard = new TreeMap<>();
   private @Nullable KurveException found;
 
-  public MetastoreBehind(Office office) {
-    this.office = office;
+  public MetastoreBehind(LeaderContext context) {
+    this.context = context;
   }
 
   /** Set once and for the rest of the term. */
@@ -46,13 +46,13 @@ public final class MetastoreBehind {
       throw found;
     }
     otherHistory(who, seen)
-        .or(() -> more(who, "term", seen.term().value(), office.term().value()))
+        .or(() -> more(who, "term", seen.term().value(), context.term().value()))
         .or(() ->
             more(
                 who,
                 "metadata store revision",
                 seen.metastoreRevision(),
-                office.image().revision()))
+                context.image().revision()))
         .or(() -> more(who, "id", seen.highestId(), reserved(IdKind.GENERAL)))
         .or(() ->
             more(
@@ -75,8 +75,8 @@ public final class MetastoreBehind {
   public Seen highest() {
     Seen highest =
         new Seen(
-            office.term(),
-            office.image().revision(),
+            context.term(),
+            context.image().revision(),
             reserved(IdKind.GENERAL),
             new AttachmentId(reserved(IdKind.ATTACHMENT)));
     for (Seen seen : heard.values()) {
@@ -108,7 +108,7 @@ public final class MetastoreBehind {
 
   /** What happened after the copy was made that this store was imported from. */
   private Optional<KurveException> otherHistory(String who, Seen seen) {
-    return office.image().revisions().unknown().stream()
+    return context.image().revisions().unknown().stream()
         .filter(gap -> gap.has(seen.metastoreRevision()) || gap.has(seen.term().value()))
         .findFirst()
         .map(gap ->
@@ -123,7 +123,7 @@ public final class MetastoreBehind {
   }
 
   private long reserved(IdKind kind) {
-    return office.image().reservedThrough(kind);
+    return context.image().reservedThrough(kind);
   }
 
   private static Optional<KurveException> more(String who, String what, long seen, long known) {

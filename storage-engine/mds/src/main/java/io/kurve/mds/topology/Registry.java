@@ -9,7 +9,7 @@ import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.mds.leadership.Decision;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
 import io.kurve.mds.record.StoredRecord.CopysetRecord;
 import io.kurve.mds.record.StoredRecord.IdKind;
@@ -48,8 +48,8 @@ import org.slf4j.LoggerFactory;
 public final class Registry implements ChunkserverRegistry {
   private static final Logger LOG = LoggerFactory.getLogger(Registry.class);
 
-  private final Office office;
-  private final Presence presence;
+  private final LeaderContext context;
+  private final FailureDetector detector;
   private final Heartbeats heartbeats;
   private final MetastoreBehind behind;
   private final Runnable registered;
@@ -58,13 +58,13 @@ public final class Registry implements ChunkserverRegistry {
    * @param registered called after each confirmation
    */
   public Registry(
-      Office office,
-      Presence presence,
+      LeaderContext context,
+      FailureDetector detector,
       Heartbeats heartbeats,
       MetastoreBehind behind,
       Runnable registered) {
-    this.office = office;
-    this.presence = presence;
+    this.context = context;
+    this.detector = detector;
     this.heartbeats = heartbeats;
     this.behind = behind;
     this.registered = registered;
@@ -72,13 +72,13 @@ public final class Registry implements ChunkserverRegistry {
 
   @Override
   public CompletionStage<Registration> register(Newcomer newcomer) {
-    return office
+    return context
         .gate()
         .write(() -> decide(newcomer))
         .thenApply(registration -> {
           switch (registration) {
             case Registration.Confirmed confirmed -> {
-              presence.confirmed(new ReplicaId(confirmed.id(), newcomer.store()));
+              detector.confirmed(new ReplicaId(confirmed.id(), newcomer.store()));
               registered.run();
             }
             case Registration.Unconfirmed unconfirmed -> {
@@ -100,7 +100,7 @@ public final class Registry implements ChunkserverRegistry {
 
   private Decision<Registration> decide(Newcomer newcomer) {
     String who = "the store " + newcomer.store() + " of " + newcomer.failureDomain();
-    office
+    context
         .image()
         .cluster()
         .filter(cluster -> !cluster.cluster().equals(newcomer.cluster()))
@@ -111,7 +111,7 @@ public final class Registry implements ChunkserverRegistry {
               "start it with the address of its own cluster's MDS");
         });
     behind.compare(newcomer.id().map(ChunkserverId::toString).orElse(who), newcomer.seen());
-    Optional<ChunkserverRecord> known = office.image().chunkserverOf(newcomer.store());
+    Optional<ChunkserverRecord> known = context.image().chunkserverOf(newcomer.store());
     if (known.isPresent()) {
       return again(newcomer, known.get());
     }
@@ -128,7 +128,7 @@ public final class Registry implements ChunkserverRegistry {
                   + newcomer.id().map(ChunkserverId::toString).orElse("a member of copysets")
                   + ", which this one does not know"));
     }
-    Ids.Taken id = office.ids().take(IdKind.GENERAL, 1);
+    Ids.Taken id = context.ids().take(IdKind.GENERAL, 1);
     ChunkserverRecord record = record(newcomer, new ChunkserverId(id.first()), Optional.empty());
     List<Change> changes = new ArrayList<>(id.changes());
     changes.add(new Change.Put(record));
@@ -137,8 +137,8 @@ public final class Registry implements ChunkserverRegistry {
 
   /** It registered after the copy was made that the metadata store is. */
   private boolean mayBeForgotten(ChunkserverId id) {
-    return office.image().recovery().filter(r -> id.value() <= r.highestId()).isPresent()
-        && office.image().chunkserver(id).isEmpty();
+    return context.image().recovery().filter(r -> id.value() <= r.highestId()).isPresent()
+        && context.image().chunkserver(id).isEmpty();
   }
 
   private Decision<Registration> again(Newcomer newcomer, ChunkserverRecord known) {
@@ -183,7 +183,7 @@ public final class Registry implements ChunkserverRegistry {
     Optional<String> lost = lostMemory(newcomer, known);
     if (lost.isPresent()) {
       String why = known.id() + " is older than what it had reported: " + lost.get();
-      if (presence.beats(known.replica())) {
+      if (detector.beats(known.replica())) {
         // The store itself runs: what comes is a copy, or the store asks again in a moment.
         return Decision.reply(
             new Registration.Unconfirmed(
@@ -210,13 +210,13 @@ public final class Registry implements ChunkserverRegistry {
 
   /** For the cluster's status; a late message of the store's own start before is no news. */
   private void name(Newcomer newcomer, ReplicaId replica, String why) {
-    Optional<ChunkserverRecord> known = office.image().chunkserverOf(newcomer.store());
+    Optional<ChunkserverRecord> known = context.image().chunkserverOf(newcomer.store());
     boolean isCopy = known.filter(record -> runsBeside(newcomer, record)).isPresent();
-    if (!isCopy && !presence.beats(replica)) {
-      presence.suspect(replica, why);
+    if (!isCopy && !detector.beats(replica)) {
+      detector.suspect(replica, why);
     } else if (isCopy
         || known.filter(record -> !record.addresses().equals(newcomer.addresses())).isPresent()) {
-      presence.copy(replica, why);
+      detector.copy(replica, why);
     }
   }
 
@@ -243,14 +243,14 @@ public final class Registry implements ChunkserverRegistry {
 
   /** An older copy of the metadata names it as a member that was removed since. */
   private boolean mayHaveLeft(Newcomer newcomer, CopysetKey copyset) {
-    return office.image().isRecovering() && !newcomer.durableIndexes().containsKey(copyset);
+    return context.image().isRecovering() && !newcomer.durableIndexes().containsKey(copyset);
   }
 
   /** Of its replicas those of earlier generations; but for the one that a copyset goes on with. */
   private Set<CopysetKey> superseded(Newcomer newcomer) {
     return newcomer.durableIndexes().keySet().stream()
         .filter(held ->
-            Optional.ofNullable(office.image().copysets().get(held.id()))
+            Optional.ofNullable(context.image().copysets().get(held.id()))
                 .filter(copyset -> copyset.copyset().compareTo(held) > 0)
                 .filter(copyset -> !isLeftTo(newcomer.store(), copyset))
                 .isPresent())
@@ -264,7 +264,7 @@ public final class Registry implements ChunkserverRegistry {
 
   private Registration confirmed(ChunkserverRecord record, Set<CopysetKey> superseded) {
     return new Registration.Confirmed(
-        record.id(), office.timings().heartbeatInterval(), superseded);
+        record.id(), context.timings().heartbeatInterval(), superseded);
   }
 
   private ChunkserverRecord record(
@@ -276,7 +276,7 @@ public final class Registry implements ChunkserverRegistry {
         newcomer.failureDomain(),
         newcomer.diskName(),
         newcomer.capacity().slots(),
-        before.map(ChunkserverRecord::registered).orElseGet(office::now),
+        before.map(ChunkserverRecord::registered).orElseGet(context::now),
         Optional.empty());
   }
 }

@@ -3,7 +3,7 @@ package io.kurve.mds.volume;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.MetadataService;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.Holding;
 import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Versioned;
@@ -25,24 +25,24 @@ public final class AttachmentLeases {
   /** On this clock, so that it is over on one that runs at half the speed. */
   private static final Duration NOT_MAPPED_HOLDS = MetadataService.NOT_MAPPED_HOLDS.multipliedBy(2);
 
-  private final Office office;
+  private final LeaderContext context;
   private long sinceNanos;
   private final Map<AttachmentId, Long> renewedNanos = new TreeMap<>();
   private final Map<AttachmentId, Long> notMappedUntilNanos = new TreeMap<>();
 
-  public AttachmentLeases(Office office) {
-    this.office = office;
-    this.sinceNanos = office.loop().nanoTime();
+  public AttachmentLeases(LeaderContext context) {
+    this.context = context;
+    this.sinceNanos = context.loop().nanoTime();
   }
 
   /** The MDS answers, or does so again: nobody was silent who was not heard. */
   public void restart() {
-    sinceNanos = office.loop().nanoTime();
+    sinceNanos = context.loop().nanoTime();
     renewedNanos.clear();
   }
 
   void renew(AttachmentId id) {
-    renewedNanos.put(id, office.loop().nanoTime());
+    renewedNanos.put(id, context.loop().nanoTime());
   }
 
   void forget(AttachmentId id) {
@@ -52,26 +52,26 @@ public final class AttachmentLeases {
 
   /** Its holder is told now that a segment is not mapped. */
   void toldNotMapped(AttachmentId id) {
-    notMappedUntilNanos.put(id, office.loop().nanoTime() + NOT_MAPPED_HOLDS.toNanos());
+    notMappedUntilNanos.put(id, context.loop().nanoTime() + NOT_MAPPED_HOLDS.toNanos());
   }
 
   /** Its holder asks for nothing any more, so what it was told does not matter. */
   void atRest(AttachmentId id) {
-    notMappedUntilNanos.put(id, office.loop().nanoTime());
+    notMappedUntilNanos.put(id, context.loop().nanoTime());
   }
 
   /** What an earlier leader told it is not known here. */
   Duration untilNotMappedIsForgotten(AttachmentId id) {
     long until = notMappedUntilNanos.getOrDefault(id, sinceNanos + NOT_MAPPED_HOLDS.toNanos());
-    return Duration.ofNanos(Math.max(0, until - office.loop().nanoTime()));
+    return Duration.ofNanos(Math.max(0, until - context.loop().nanoTime()));
   }
 
   boolean expired(AttachmentId id) {
-    return silence(id).compareTo(office.timings().attachmentLease()) >= 0;
+    return silence(id).compareTo(context.timings().attachmentLease()) >= 0;
   }
 
   private Duration silence(AttachmentId id) {
-    return Duration.ofNanos(office.loop().nanoTime() - renewedNanos.getOrDefault(id, sinceNanos));
+    return Duration.ofNanos(context.loop().nanoTime() - renewedNanos.getOrDefault(id, sinceNanos));
   }
 
   /** A host that lets leases expire, for how long it has been silent, and whose volumes it has. */
@@ -79,9 +79,9 @@ public final class AttachmentLeases {
 
   public List<SilentHost> silentHosts() {
     Map<String, SilentHost> found = new TreeMap<>();
-    for (Versioned<VolumeRecord> stored : office.image().volumes().values()) {
+    for (Versioned<VolumeRecord> stored : context.image().volumes().values()) {
       VolumeRecord volume = stored.record();
-      for (Holding holding : office.image().attachments(volume.id()).record().holdings()) {
+      for (Holding holding : context.image().attachments(volume.id()).record().holdings()) {
         if (describe(volume, holding).state() == Attachment.State.LEASE_EXPIRED) {
           found.merge(
               holding.host(),

@@ -14,7 +14,7 @@ import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.leadership.Decision;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.CopysetRecord;
 import io.kurve.mds.record.StoredRecord.Holding;
 import io.kurve.mds.record.StoredRecord.IdKind;
@@ -35,9 +35,9 @@ import java.util.function.Supplier;
 
 /** What an attached volume asks: open, renew, close, and where its chunks live. */
 public final class Attachments implements MetadataService {
-  private final Office office;
+  private final LeaderContext context;
   private final Volumes volumes;
-  private final Succession succession;
+  private final AttachmentTakeover takeover;
   private final AttachmentLeases leases;
   private final Grants grants;
   private final MetastoreBehind behind;
@@ -51,16 +51,16 @@ public final class Attachments implements MetadataService {
       Supplier<SegmentAllocator> allocators, Function<CopysetRecord, CopysetPlacement> placement) {}
 
   public Attachments(
-      Office office,
+      LeaderContext context,
       Volumes volumes,
-      Succession succession,
+      AttachmentTakeover takeover,
       AttachmentLeases leases,
       Grants grants,
       MetastoreBehind behind,
       Ground ground) {
-    this.office = office;
+    this.context = context;
     this.volumes = volumes;
-    this.succession = succession;
+    this.takeover = takeover;
     this.leases = leases;
     this.grants = grants;
     this.behind = behind;
@@ -70,12 +70,12 @@ public final class Attachments implements MetadataService {
   @Override
   public CompletionStage<Opened> open(
       String volumeName, String host, String requestId, AccessMode mode, TakeOver takeOver) {
-    return succession.open(volumeName, new Succession.Asked(host, requestId, mode, takeOver));
+    return takeover.open(volumeName, new AttachmentTakeover.Asked(host, requestId, mode, takeOver));
   }
 
   @Override
   public CompletionStage<List<AttachmentId>> renew(String host, List<AttachmentId> attachments) {
-    return office
+    return context
         .gate()
         .read(() -> {
           List<AttachmentId> fenced = new ArrayList<>();
@@ -98,7 +98,7 @@ public final class Attachments implements MetadataService {
 
   @Override
   public CompletionStage<Void> close(String host, AttachmentId attachment) {
-    return office
+    return context
         .gate()
         .read(() -> {
           Optional<Holding> holding = holding(attachment);
@@ -119,7 +119,7 @@ public final class Attachments implements MetadataService {
   @Override
   public CompletionStage<SegmentMapping> segment(
       VolumeId volume, AttachmentId attachment, long segmentIndex, boolean allocate) {
-    return office
+    return context
         .gate()
         .read(() -> {
           Optional<SegmentMap> found = mapped(volume, attachment, segmentIndex);
@@ -131,7 +131,7 @@ public final class Attachments implements MetadataService {
         .thenCompose(found ->
             found.isPresent() || !allocate
                 ? CompletableFuture.completedStage(found)
-                : office.gate().write(() -> decideMap(volume, attachment, segmentIndex)))
+                : context.gate().write(() -> decideMap(volume, attachment, segmentIndex)))
         .thenCompose(found ->
             found.isPresent()
                 ? granted(attachment, found.get())
@@ -141,7 +141,7 @@ public final class Attachments implements MetadataService {
 
   @Override
   public CompletionStage<List<CopysetPlacement>> placements(List<CopysetId> copysets) {
-    return office
+    return context
         .gate()
         .read(() ->
             copysets.stream()
@@ -152,7 +152,7 @@ public final class Attachments implements MetadataService {
 
   @Override
   public CompletionStage<Volume> volume(VolumeId volume) {
-    return office.gate().read(() -> office.image().describe(volumes.active(volume)));
+    return context.gate().read(() -> context.image().describe(volumes.active(volume)));
   }
 
   private Optional<SegmentMap> mapped(VolumeId volumeId, AttachmentId attachment, long index) {
@@ -163,7 +163,7 @@ public final class Attachments implements MetadataService {
           "segment " + index + " is not in volume " + volume.name(),
           "stay within its " + volume.sizeBytes() + " bytes");
     }
-    return Optional.ofNullable(office.image().segmentsOf(volumeId).get(index))
+    return Optional.ofNullable(context.image().segmentsOf(volumeId).get(index))
         .map(SegmentRecord::map);
   }
 
@@ -174,7 +174,7 @@ public final class Attachments implements MetadataService {
       return Decision.reply(found);
     }
     VolumeRecord volume = volumes.active(volumeId);
-    Ids.Taken chunks = office.ids().take(IdKind.GENERAL, Geometry.CHUNKS_PER_SEGMENT);
+    Ids.Taken chunks = context.ids().take(IdKind.GENERAL, Geometry.CHUNKS_PER_SEGMENT);
     long chunksLeft =
         volume.sizeBytes() / Geometry.CHUNK_BYTES - index * Geometry.CHUNKS_PER_SEGMENT;
     List<CopysetId> copysets =
@@ -196,7 +196,7 @@ public final class Attachments implements MetadataService {
     return grants
         .ensureSoon(map.volume(), copysets)
         .thenCompose(_ ->
-            office
+            context
                 .gate()
                 .read(() -> {
                   checkOpen(map.volume(), attachment);
@@ -206,7 +206,7 @@ public final class Attachments implements MetadataService {
   }
 
   private CopysetPlacement placement(CopysetId id) {
-    CopysetRecord copyset = office.image().copysets().get(id);
+    CopysetRecord copyset = context.image().copysets().get(id);
     if (copyset == null) {
       throw new KurveException(
           ErrorCode.NOT_FOUND, id + " does not exist", "ask for copysets that a segment names");
@@ -215,11 +215,11 @@ public final class Attachments implements MetadataService {
   }
 
   private Optional<Holding> holding(AttachmentId id) {
-    return office
+    return context
         .image()
         .volumeOf(id)
         .flatMap(volume ->
-            office.image().attachments(volume).record().holdings().stream()
+            context.image().attachments(volume).record().holdings().stream()
                 .filter(holding -> holding.id().equals(id))
                 .findFirst());
   }
@@ -228,7 +228,7 @@ public final class Attachments implements MetadataService {
   private void checkOpen(VolumeId volume, AttachmentId attachment) {
     behind.check(attachment);
     boolean open =
-        office.image().volumeOf(attachment).filter(volume::equals).isPresent()
+        context.image().volumeOf(attachment).filter(volume::equals).isPresent()
             && holding(attachment).filter(holding -> !holding.fencing()).isPresent();
     if (!open) {
       throw fenced(attachment);

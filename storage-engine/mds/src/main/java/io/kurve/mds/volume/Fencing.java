@@ -5,7 +5,7 @@ import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.Decision;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.AttachmentsRecord;
 import io.kurve.mds.record.StoredRecord.Holding;
 import io.kurve.mds.state.Change;
@@ -35,28 +35,28 @@ import org.slf4j.LoggerFactory;
 public final class Fencing {
   private static final Logger LOG = LoggerFactory.getLogger(Fencing.class);
 
-  private final Office office;
+  private final LeaderContext context;
   private final Grants grants;
   private final AttachmentLeases leases;
   private final Map<AttachmentId, CompletableFuture<Void>> underWay = new TreeMap<>();
 
-  public Fencing(Office office, Grants grants, AttachmentLeases leases) {
-    this.office = office;
+  public Fencing(LeaderContext context, Grants grants, AttachmentLeases leases) {
+    this.context = context;
     this.grants = grants;
     this.leases = leases;
   }
 
   /** Ends when the attachment is fenced; at once if it is already. */
   CompletionStage<Void> fence(AttachmentId attachment) {
-    return office.gate().write(() -> decide(attachment)).thenCompose(_ -> carryOn(attachment));
+    return context.gate().write(() -> decide(attachment)).thenCompose(_ -> carryOn(attachment));
   }
 
   /** Goes on with all that the records say is being fenced. */
   public void resume() {
-    for (VolumeId volume : List.copyOf(office.image().volumes().keySet())) {
-      office.image().attachments(volume).record().holdings().stream()
+    for (VolumeId volume : List.copyOf(context.image().volumes().keySet())) {
+      context.image().attachments(volume).record().holdings().stream()
           .filter(Holding::fencing)
-          .forEach(holding -> office.background(carryOn(holding.id())));
+          .forEach(holding -> context.background(carryOn(holding.id())));
     }
   }
 
@@ -70,18 +70,18 @@ public final class Fencing {
   }
 
   Optional<String> holdUp(AttachmentId attachment) {
-    return office
+    return context
         .image()
         .volumeOf(attachment)
-        .flatMap(volume -> grants.holdUp(volume, office.image().everGranted(volume)));
+        .flatMap(volume -> grants.holdUp(volume, context.image().everGranted(volume)));
   }
 
   private Decision<Boolean> decide(AttachmentId attachment) {
-    Optional<VolumeId> volume = office.image().volumeOf(attachment);
+    Optional<VolumeId> volume = context.image().volumeOf(attachment);
     if (volume.isEmpty()) {
       return Decision.reply(false);
     }
-    AttachmentsRecord record = office.image().attachments(volume.get()).record();
+    AttachmentsRecord record = context.image().attachments(volume.get()).record();
     List<Holding> holdings = new ArrayList<>();
     boolean changed = false;
     for (Holding holding : record.holdings()) {
@@ -97,7 +97,7 @@ public final class Fencing {
 
   /** Ends when it is fenced; the record says already that it is being fenced. */
   CompletionStage<Void> carryOn(AttachmentId attachment) {
-    Optional<VolumeId> volume = office.image().volumeOf(attachment);
+    Optional<VolumeId> volume = context.image().volumeOf(attachment);
     if (volume.isEmpty()) {
       return CompletableFuture.completedStage(null);
     }
@@ -107,12 +107,12 @@ public final class Fencing {
     }
     CompletableFuture<Void> done = new CompletableFuture<>();
     underWay.put(attachment, done);
-    List<CopysetId> copysets = List.copyOf(office.image().everGranted(volume.get()));
-    office.background(
+    List<CopysetId> copysets = List.copyOf(context.image().everGranted(volume.get()));
+    context.background(
         grants
             .ensure(volume.get(), copysets)
             .thenCompose(_ -> untilNotMappedIsForgotten(attachment))
-            .thenCompose(_ -> office.gate().write(() -> remove(volume.get(), attachment)))
+            .thenCompose(_ -> context.gate().write(() -> remove(volume.get(), attachment)))
             .whenComplete((_, failure) -> {
               underWay.remove(attachment);
               leases.forget(attachment);
@@ -130,7 +130,7 @@ public final class Fencing {
   private CompletionStage<Void> untilNotMappedIsForgotten(AttachmentId attachment) {
     CompletableFuture<Void> forgotten = new CompletableFuture<>();
     EventLoop.Timer _ =
-        office
+        context
             .loop()
             .schedule(
                 leases.untilNotMappedIsForgotten(attachment),
@@ -141,7 +141,7 @@ public final class Fencing {
   }
 
   private Decision<Boolean> remove(VolumeId volume, AttachmentId attachment) {
-    AttachmentsRecord record = office.image().attachments(volume).record();
+    AttachmentsRecord record = context.image().attachments(volume).record();
     List<Holding> left =
         record.holdings().stream().filter(h -> !h.id().equals(attachment)).toList();
     return left.size() == record.holdings().size()

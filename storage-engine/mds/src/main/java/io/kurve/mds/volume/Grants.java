@@ -9,15 +9,15 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
 import io.kurve.core.metadata.Volume;
-import io.kurve.mds.leadership.Office;
-import io.kurve.mds.leadership.Patience;
+import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.leadership.Timeouts;
 import io.kurve.mds.record.StoredRecord.AttachmentsRecord;
 import io.kurve.mds.record.StoredRecord.CopysetRecord;
 import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.state.Versioned;
+import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.LeaderCall;
-import io.kurve.mds.topology.Presence;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -43,8 +43,8 @@ import java.util.concurrent.CompletionStage;
  * single replica had, which may lack the last grants.
  */
 public final class Grants {
-  private final Office office;
-  private final Presence presence;
+  private final LeaderContext context;
+  private final FailureDetector detector;
   private final ChunkserverCommands commands;
   private final Map<Place, Told> committed = new TreeMap<>();
 
@@ -55,9 +55,9 @@ public final class Grants {
   private final List<Waiter> waiters = new ArrayList<>();
   private final Set<VolumeId> foundShared = new TreeSet<>();
 
-  public Grants(Office office, Presence presence, ChunkserverCommands commands) {
-    this.office = office;
-    this.presence = presence;
+  public Grants(LeaderContext context, FailureDetector detector, ChunkserverCommands commands) {
+    this.context = context;
+    this.detector = detector;
     this.commands = commands;
   }
 
@@ -85,9 +85,9 @@ public final class Grants {
    */
   public CompletionStage<Void> ensureSoon(VolumeId volume, Collection<CopysetId> copysets) {
     CompletionStage<Void> ensured = ensure(volume, copysets);
-    return Patience.within(
-        office.loop(),
-        copysets.stream().allMatch(this::mayAnswer) ? office.timings().deadline() : Duration.ZERO,
+    return Timeouts.within(
+        context.loop(),
+        copysets.stream().allMatch(this::mayAnswer) ? context.timings().deadline() : Duration.ZERO,
         ensured,
         () -> {
           waiters.removeIf(waiter -> waiter.done().equals(ensured));
@@ -102,13 +102,13 @@ public final class Grants {
   }
 
   private boolean mayAnswer(CopysetId id) {
-    CopysetRecord copyset = office.image().copysets().get(id);
-    return copyset == null || presence.hasQuorumLately(copyset);
+    CopysetRecord copyset = context.image().copysets().get(id);
+    return copyset == null || detector.hasQuorumLately(copyset);
   }
 
   /** Ends when each of the copysets has committed who is admitted now, or a later set. */
   CompletionStage<Void> ensure(VolumeId volume, Collection<CopysetId> copysets) {
-    long revision = office.image().attachments(volume).revision();
+    long revision = context.image().attachments(volume).revision();
     Waiter waiter = new Waiter(volume, List.copyOf(copysets), revision, new CompletableFuture<>());
     waiters.add(waiter);
     copysets.forEach(copyset -> send(new Place(volume, copyset), revision));
@@ -118,7 +118,7 @@ public final class Grants {
 
   /** The copysets that have not committed it yet, with what became of the last attempt. */
   Optional<String> holdUp(VolumeId volume, Collection<CopysetId> copysets) {
-    long revision = office.image().attachments(volume).revision();
+    long revision = context.image().attachments(volume).revision();
     return copysets.stream()
         .map(copyset -> new Place(volume, copyset))
         .filter(place -> committedRevision(place) < revision)
@@ -153,17 +153,17 @@ public final class Grants {
     if (copyset.generation().equals(CopysetGeneration.FIRST) || informed.contains(copyset)) {
       return true;
     }
-    if (office.image().isRecovering()) {
+    if (context.image().isRecovering()) {
       return false;
     }
     List<Place> places =
-        office.image().volumes().values().stream()
+        context.image().volumes().values().stream()
             .map(Versioned::record)
             // Of those nothing may be granted any more.
             .filter(volume -> volume.state() != Volume.State.DELETING)
             .map(volume -> new Place(volume.id(), copyset.id()))
             .filter(place -> revision(place) > 0)
-            .filter(place -> office.image().mayHaveGrant(place.volume(), place.copyset()))
+            .filter(place -> context.image().mayHaveGrant(place.volume(), place.copyset()))
             .filter(place -> committedRevision(place) < revision(place))
             .toList();
     places.forEach(place -> send(place, revision(place)));
@@ -171,13 +171,13 @@ public final class Grants {
   }
 
   private long revision(Place place) {
-    return office.image().attachments(place.volume()).revision();
+    return context.image().attachments(place.volume()).revision();
   }
 
   private long committedRevision(Place place) {
     return Optional.ofNullable(committed.get(place))
         .filter(told ->
-            Optional.ofNullable(office.image().copysets().get(place.copyset()))
+            Optional.ofNullable(context.image().copysets().get(place.copyset()))
                 .map(CopysetRecord::copyset)
                 .filter(told.copyset()::equals)
                 .isPresent())
@@ -192,16 +192,16 @@ public final class Grants {
     Told[] sent = new Told[1];
     LeaderCall call =
         LeaderCall.start(
-            office,
-            presence,
+            context,
+            detector,
             place.copyset(),
             (target, authority, copyset) -> {
-              Versioned<AttachmentsRecord> now = office.image().attachments(place.volume());
+              Versioned<AttachmentsRecord> now = context.image().attachments(place.volume());
               sent[0] = new Told(copyset, now.revision());
               return commands.grant(target, authority, copyset, grant(place.volume(), now));
             });
     running.put(place, call);
-    office.background(
+    context.background(
         call.done()
             .thenRun(() -> {
               running.remove(place);
@@ -212,7 +212,7 @@ public final class Grants {
 
   private Grant grant(VolumeId volume, Versioned<AttachmentsRecord> now) {
     boolean shared =
-        office
+        context
             .image()
             .volume(volume)
             .map(VolumeRecord::shared)

@@ -8,7 +8,7 @@ import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.mds.leadership.Decision;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.AttachmentsRecord;
 import io.kurve.mds.record.StoredRecord.Holding;
 import io.kurve.mds.record.StoredRecord.ProvisionRecord;
@@ -41,11 +41,11 @@ import java.util.function.Predicate;
  */
 public final class Publications implements Provisioning {
 
-  private final Office office;
+  private final LeaderContext context;
   private final Volumes volumes;
 
-  public Publications(Office office, Volumes volumes) {
-    this.office = office;
+  public Publications(LeaderContext context, Volumes volumes) {
+    this.context = context;
     this.volumes = volumes;
   }
 
@@ -58,15 +58,15 @@ public final class Publications implements Provisioning {
 
   @Override
   public CompletionStage<Provisioned> provisioned(VolumeId volume) {
-    return office.gate().read(() -> describe(volumes.active(volume)));
+    return context.gate().read(() -> describe(volumes.active(volume)));
   }
 
   @Override
   public CompletionStage<List<Provisioned>> allProvisioned() {
-    return office
+    return context
         .gate()
         .read(() ->
-            office.image().volumes().values().stream()
+            context.image().volumes().values().stream()
                 .map(Versioned::record)
                 .filter(volume -> volume.state() == Volume.State.ACTIVE)
                 .map(this::describe)
@@ -75,21 +75,21 @@ public final class Publications implements Provisioning {
 
   @Override
   public CompletionStage<Long> room() {
-    return office.gate().read(() -> VolumeSpace.roomBytes(office.image()));
+    return context.gate().read(() -> VolumeSpace.roomBytes(context.image()));
   }
 
   @Override
   public CompletionStage<Publication> publish(
       VolumeId volume, long epoch, String host, Access access, int hostLimit) {
     VolumeRules.label("a host's name", host);
-    return office
+    return context
         .gate()
         .write(() -> decidePublish(volumes.active(volume), epoch, host, access, hostLimit));
   }
 
   @Override
   public CompletionStage<Void> unpublish(VolumeId volume, long epoch, Optional<String> host) {
-    return office
+    return context
         .gate()
         .write(() -> decideUnpublish(volumes.active(volume), epoch, host))
         .thenCompose(leaving ->
@@ -104,7 +104,7 @@ public final class Publications implements Provisioning {
       VolumeId volume, AttachmentId attachment, Volume.Formatted fileSystem, boolean whole) {
     VolumeRules.label("a file system's type", fileSystem.fileSystem());
     VolumeRules.label("a file system's UUID", fileSystem.uuid());
-    return office
+    return context
         .gate()
         .write(() -> decideFileSystem(volumes.active(volume), attachment, fileSystem, whole))
         .thenAccept(_ -> {});
@@ -112,7 +112,7 @@ public final class Publications implements Provisioning {
 
   private Decision<Publication> decidePublish(
       VolumeRecord volume, long epoch, String host, Access access, int hostLimit) {
-    ProvisionRecord record = office.image().provision(volume.id());
+    ProvisionRecord record = context.image().provision(volume.id());
     Optional<Publication> own = record.publicationOf(host);
     if (own.isPresent()) {
       if (!own.get().access().equals(access)) {
@@ -125,7 +125,7 @@ public final class Publications implements Provisioning {
     }
     requireEpoch(volume, record, epoch);
     refuseOthers(volume, record, access);
-    if (office.image().publicationsOf(host) >= hostLimit) {
+    if (context.image().publicationsOf(host) >= hostLimit) {
       throw new KurveException(
           ErrorCode.NO_SPACE,
           "volume %s can't be published to %s, which has its %d volumes"
@@ -172,7 +172,7 @@ public final class Publications implements Provisioning {
   private Decision<List<AttachmentId>> decideUnpublish(
       VolumeRecord volume, long epoch, Optional<String> host) {
     Predicate<String> meant = name -> host.map(name::equals).orElse(true);
-    ProvisionRecord record = office.image().provision(volume.id());
+    ProvisionRecord record = context.image().provision(volume.id());
     List<Publication> staying =
         record.publications().stream().filter(one -> !meant.test(one.host())).toList();
     if (staying.size() < record.publications().size()) {
@@ -207,7 +207,7 @@ public final class Publications implements Provisioning {
         .noneMatch(holding -> holding.id().equals(attachment) && !holding.fencing())) {
       throw Attachments.fenced(attachment);
     }
-    ProvisionRecord record = office.image().provision(volume.id());
+    ProvisionRecord record = context.image().provision(volume.id());
     Optional<Volume.Formatted> known = volume.formatted();
     if (known.isPresent()
         && (!known.get().equals(fileSystem) || (!whole && !record.fileSystemBegun()))) {
@@ -225,11 +225,11 @@ public final class Publications implements Provisioning {
   }
 
   private List<Holding> holdings(VolumeId volume) {
-    return office.image().attachments(volume).record().holdings();
+    return context.image().attachments(volume).record().holdings();
   }
 
   private Provisioned describe(VolumeRecord volume) {
-    ProvisionRecord record = office.image().provision(volume.id());
+    ProvisionRecord record = context.image().provision(volume.id());
     return new Provisioned(
         volumes.use(volume),
         record.retention(),

@@ -6,13 +6,13 @@ import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.Decision;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.SegmentRecord;
 import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Versioned;
+import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.LeaderCall;
-import io.kurve.mds.topology.Presence;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -45,8 +45,8 @@ public final class Purge {
   /** Well below the number of writes that any store takes in one transaction. */
   private static final int REMOVALS_AT_ONCE = 100;
 
-  private final Office office;
-  private final Presence presence;
+  private final LeaderContext context;
+  private final FailureDetector detector;
   private final ChunkserverCommands commands;
   private final Grants grants;
   private final Map<VolumeId, Turn> running = new TreeMap<>();
@@ -54,9 +54,13 @@ public final class Purge {
   /** How often those that wait gave way. */
   private final Map<VolumeId, Integer> gaveWay = new TreeMap<>();
 
-  public Purge(Office office, Presence presence, ChunkserverCommands commands, Grants grants) {
-    this.office = office;
-    this.presence = presence;
+  public Purge(
+      LeaderContext context,
+      FailureDetector detector,
+      ChunkserverCommands commands,
+      Grants grants) {
+    this.context = context;
+    this.detector = detector;
     this.commands = commands;
     this.grants = grants;
   }
@@ -76,7 +80,7 @@ public final class Purge {
   }
 
   private List<VolumeId> waiting() {
-    return office.image().volumes().values().stream()
+    return context.image().volumes().values().stream()
         .map(Versioned::record)
         .filter(volume -> volume.state() == Volume.State.DELETING)
         .map(VolumeRecord::id)
@@ -108,7 +112,7 @@ public final class Purge {
   }
 
   private void begin(VolumeId volume) {
-    Versioned<VolumeRecord> record = office.image().volumes().get(volume);
+    Versioned<VolumeRecord> record = context.image().volumes().get(volume);
     if (record == null) {
       return;
     }
@@ -116,12 +120,12 @@ public final class Purge {
     Turn turn = new Turn();
     Map<CopysetId, LeaderCall> calls = turn.calls;
     running.put(volume, turn);
-    List<CopysetId> copysets = List.copyOf(office.image().everGranted(volume));
+    List<CopysetId> copysets = List.copyOf(context.image().everGranted(volume));
     for (CopysetId copyset : copysets) {
       LeaderCall call =
           LeaderCall.start(
-              office,
-              presence,
+              context,
+              detector,
               copyset,
               (target, authority, key) ->
                   commands.purgeVolume(target, authority, key, volume, deletingTransaction));
@@ -132,7 +136,7 @@ public final class Purge {
     }
     giveWayIfHeldUp(volume, turn, calls.size());
     for (LeaderCall call : List.copyOf(calls.values())) {
-      office.background(
+      context.background(
           call.done()
               .thenRun(() -> {
                 calls.remove(call.copyset());
@@ -145,13 +149,13 @@ public final class Purge {
 
   private void giveWayIfHeldUp(VolumeId volume, Turn turn, int left) {
     EventLoop.Timer _ =
-        office
+        context
             .loop()
             .schedule(
                 PATIENCE,
                 () -> {
                   boolean over = running.get(volume) != turn || turn.calls.isEmpty();
-                  if (over || office.gate().ended()) {
+                  if (over || context.gate().ended()) {
                     return;
                   }
                   if (turn.calls.size() < left || waiting().isEmpty()) {
@@ -166,8 +170,8 @@ public final class Purge {
   }
 
   private void removeRecords(VolumeId volume) {
-    office.background(
-        office
+    context.background(
+        context
             .gate()
             .write(() -> removeSome(volume))
             .whenComplete((more, failure) -> {
@@ -187,19 +191,19 @@ public final class Purge {
   }
 
   private Decision<Boolean> removeSome(VolumeId volume) {
-    Optional<VolumeRecord> record = office.image().volume(volume);
+    Optional<VolumeRecord> record = context.image().volume(volume);
     if (record.isEmpty()) {
       return Decision.reply(false);
     }
     List<SegmentRecord> segments =
-        office.image().segmentsOf(volume).values().stream().limit(REMOVALS_AT_ONCE).toList();
+        context.image().segmentsOf(volume).values().stream().limit(REMOVALS_AT_ONCE).toList();
     List<Change> changes = new ArrayList<>();
     segments.forEach(segment -> changes.add(new Change.Remove(segment)));
     boolean last = segments.size() < REMOVALS_AT_ONCE;
     if (last) {
-      changes.add(new Change.Remove(office.image().attachments(volume).record()));
+      changes.add(new Change.Remove(context.image().attachments(volume).record()));
       changes.add(new Change.Remove(record.get()));
-      Optional.ofNullable(office.image().provisions().get(volume))
+      Optional.ofNullable(context.image().provisions().get(volume))
           .ifPresent(provision -> changes.add(new Change.Remove(provision)));
     }
     return new Decision<>(changes, () -> !last);

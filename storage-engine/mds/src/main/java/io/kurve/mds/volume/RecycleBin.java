@@ -6,7 +6,7 @@ import io.kurve.core.time.EventLoop;
 import io.kurve.core.unit.Moment;
 import io.kurve.core.unit.TimeSpan;
 import io.kurve.mds.leadership.Decision;
-import io.kurve.mds.leadership.Office;
+import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.StoredRecord.Binned;
 import io.kurve.mds.record.StoredRecord.RetentionClockRecord;
 import io.kurve.mds.record.StoredRecord.VolumeRecord;
@@ -54,7 +54,7 @@ public final class RecycleBin {
   /** Well below the number of writes that any store takes in one transaction. */
   private static final int AT_ONCE = 50;
 
-  private final Office office;
+  private final LeaderContext context;
   private final Purge purge;
   private final BooleanSupplier newest;
   private boolean ticking;
@@ -68,8 +68,8 @@ public final class RecycleBin {
   /**
    * @param newest whether the metadata store is no older copy, as far as most disks know
    */
-  public RecycleBin(Office office, Purge purge, BooleanSupplier newest) {
-    this.office = office;
+  public RecycleBin(LeaderContext context, Purge purge, BooleanSupplier newest) {
+    this.context = context;
     this.purge = purge;
     this.newest = newest;
   }
@@ -86,12 +86,12 @@ public final class RecycleBin {
 
   /** Why nothing is destroyed by age; empty when it is. */
   public Optional<String> held() {
-    return binned().findAny().flatMap(_ -> office.image().retentionClock().held());
+    return binned().findAny().flatMap(_ -> context.image().retentionClock().held());
   }
 
   /** A stay that begins now. */
   Binned begin(Duration retention) {
-    return new Binned(office.now(), observedMillis(), retention);
+    return new Binned(context.now(), observedMillis(), retention);
   }
 
   Optional<InBin> describe(VolumeRecord volume) {
@@ -104,7 +104,7 @@ public final class RecycleBin {
   }
 
   Decision<Boolean> decideConfirm() {
-    RetentionClockRecord clock = office.image().retentionClock();
+    RetentionClockRecord clock = context.image().retentionClock();
     return clock.held().isEmpty()
         ? Decision.reply(true)
         : new Decision<>(
@@ -114,28 +114,28 @@ public final class RecycleBin {
   }
 
   private Stream<VolumeRecord> binned() {
-    return office.image().volumes().values().stream()
+    return context.image().volumes().values().stream()
         .map(Versioned::record)
         .filter(volume -> volume.state() == Volume.State.DELETED);
   }
 
   private long observedMillis() {
-    long recorded = office.image().retentionClock().observedMillis();
+    long recorded = context.image().retentionClock().observedMillis();
     return ticking ? Math.max(recorded, reachedMillis) + sinceLook() : recorded;
   }
 
   private long sinceLook() {
-    long millis = Duration.ofNanos(office.loop().nanoTime() - lastNanos).toMillis();
+    long millis = Duration.ofNanos(context.loop().nanoTime() - lastNanos).toMillis();
     return Math.max(0, Math.min(millis, LONGEST_TICK.toMillis()));
   }
 
   private void look() {
-    lastNanos = office.loop().nanoTime();
-    lastWall = office.now();
+    lastNanos = context.loop().nanoTime();
+    lastWall = context.now();
   }
 
   private void schedule() {
-    RetentionClockRecord clock = office.image().retentionClock();
+    RetentionClockRecord clock = context.image().retentionClock();
     long next =
         binned()
             .flatMap(volume -> volume.binned().stream())
@@ -144,7 +144,7 @@ public final class RecycleBin {
             .min()
             .orElse(TICK.toMillis());
     Duration delay = Duration.ofMillis(Math.clamp(next, SHORTEST_MILLIS, TICK.toMillis()));
-    EventLoop.Timer _ = office.loop().schedule(delay, this::tick);
+    EventLoop.Timer _ = context.loop().schedule(delay, this::tick);
   }
 
   private boolean destroys(RetentionClockRecord clock) {
@@ -152,7 +152,7 @@ public final class RecycleBin {
   }
 
   private void tick() {
-    if (office.gate().ended()) {
+    if (context.gate().ended()) {
       return;
     }
     Optional<String> jump = jump();
@@ -161,8 +161,8 @@ public final class RecycleBin {
     long reached = observedMillis();
     reachedMillis = reached;
     look();
-    office.background(
-        office
+    context.background(
+        context
             .gate()
             .write(() -> decide(reached, jump))
             .whenComplete((over, failure) -> {
@@ -172,7 +172,7 @@ public final class RecycleBin {
                 LOG.info("the time of {} deleted volumes is over", over);
                 purge.resume();
               }
-              ticking = !office.gate().ended() && binned().findAny().isPresent();
+              ticking = !context.gate().ended() && binned().findAny().isPresent();
               if (ticking) {
                 schedule();
               }
@@ -180,8 +180,8 @@ public final class RecycleBin {
   }
 
   private Optional<String> jump() {
-    Duration monotonic = Duration.ofNanos(office.loop().nanoTime() - lastNanos);
-    Duration apart = Duration.between(lastWall, office.now()).minus(monotonic);
+    Duration monotonic = Duration.ofNanos(context.loop().nanoTime() - lastNanos);
+    Duration apart = Duration.between(lastWall, context.now()).minus(monotonic);
     return apart.abs().compareTo(JUMP) <= 0
         ? Optional.empty()
         : Optional.of(
@@ -190,11 +190,11 @@ public final class RecycleBin {
                 + " by "
                 + TimeSpan.toHuman(apart.abs())
                 + ", to "
-                + Moment.toHuman(office.now()));
+                + Moment.toHuman(context.now()));
   }
 
   private Decision<Integer> decide(long reached, Optional<String> jump) {
-    RetentionClockRecord before = office.image().retentionClock();
+    RetentionClockRecord before = context.image().retentionClock();
     RetentionClockRecord now =
         new RetentionClockRecord(
             Math.max(before.observedMillis(), reached), before.held().or(() -> jump));

@@ -15,8 +15,8 @@ import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import io.kurve.core.unit.Moment;
 import io.kurve.mds.leadership.Decision;
-import io.kurve.mds.leadership.Office;
-import io.kurve.mds.leadership.Patience;
+import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.leadership.Timeouts;
 import io.kurve.mds.record.StoredRecord.DrainRecord;
 import io.kurve.mds.record.StoredRecord.Holding;
 import io.kurve.mds.record.StoredRecord.IdKind;
@@ -37,7 +37,7 @@ import java.util.function.Supplier;
 
 /** The life of volumes: create, grow, delete, undelete, purge. */
 public final class Volumes implements VolumeAdmin {
-  private final Office office;
+  private final LeaderContext context;
   private final AttachmentLeases leases;
   private final Fencing fencing;
   private final Purge purge;
@@ -46,14 +46,14 @@ public final class Volumes implements VolumeAdmin {
   private final Supplier<SegmentAllocator> allocators;
 
   public Volumes(
-      Office office,
+      LeaderContext context,
       AttachmentLeases leases,
       Fencing fencing,
       Purge purge,
       RecycleBin bin,
       MetastoreBehind behind,
       Supplier<SegmentAllocator> allocators) {
-    this.office = office;
+    this.context = context;
     this.leases = leases;
     this.fencing = fencing;
     this.purge = purge;
@@ -69,39 +69,39 @@ public final class Volumes implements VolumeAdmin {
 
   CompletionStage<Volume> create(String requestId, NewVolume volume, Optional<Duration> retention) {
     VolumeRules.check(requestId, volume);
-    return office.gate().write(() -> decideCreate(requestId, volume, retention));
+    return context.gate().write(() -> decideCreate(requestId, volume, retention));
   }
 
   @Override
   public CompletionStage<List<VolumeUse>> list() {
-    return office
+    return context
         .gate()
         .read(() ->
-            office.image().volumes().values().stream().map(found -> use(found.record())).toList());
+            context.image().volumes().values().stream().map(found -> use(found.record())).toList());
   }
 
   @Override
   public CompletionStage<VolumeUse> info(String name) {
-    return office.gate().read(() -> use(active(name)));
+    return context.gate().read(() -> use(active(name)));
   }
 
   @Override
   public CompletionStage<Volume> resize(String name, long sizeBytes) {
     VolumeRules.size(name, sizeBytes);
-    return office.gate().write(() -> decideResize(name, sizeBytes));
+    return context.gate().write(() -> decideResize(name, sizeBytes));
   }
 
   @Override
   public CompletionStage<Void> delete(VolumeId id, Optional<Duration> retention) {
     retention.ifPresent(VolumeRules::retention);
-    return office
+    return context
         .gate()
         .write(() ->
             decideDelete(
                 id,
                 retention
-                    .or(() -> office.image().provision(id).retention())
-                    .orElse(office.image().policy().retention())))
+                    .or(() -> context.image().provision(id).retention())
+                    .orElse(context.image().policy().retention())))
         .thenAccept(_ -> {
           bin.resume();
           purge.resume();
@@ -111,38 +111,38 @@ public final class Volumes implements VolumeAdmin {
   @Override
   public CompletionStage<Volume> undelete(VolumeId id, String name) {
     VolumeRules.name(name);
-    return office.gate().write(() -> decideUndelete(id, name));
+    return context.gate().write(() -> decideUndelete(id, name));
   }
 
   @Override
   public CompletionStage<Void> purge(VolumeId id) {
-    return office.gate().write(() -> decidePurge(id)).thenAccept(_ -> purge.resume());
+    return context.gate().write(() -> decidePurge(id)).thenAccept(_ -> purge.resume());
   }
 
   @Override
   public CompletionStage<VolumePolicy> policy() {
-    return office.gate().read(() -> office.image().policy());
+    return context.gate().read(() -> context.image().policy());
   }
 
   @Override
   public CompletionStage<VolumePolicy> changePolicy(PolicyChange change) {
     VolumePolicy _ = VolumeRules.policy(change, VolumePolicy.STANDARD);
-    return office.gate().write(() -> decidePolicy(change));
+    return context.gate().write(() -> decidePolicy(change));
   }
 
   @Override
   public CompletionStage<Void> confirmClock() {
-    return office.gate().write(bin::decideConfirm).thenAccept(_ -> {});
+    return context.gate().write(bin::decideConfirm).thenAccept(_ -> {});
   }
 
   @Override
   public CompletionStage<Void> drain(ChunkserverId disk, boolean drains) {
-    return office
+    return context
         .gate()
         .write(() -> {
           Optional<DrainRecord> there = drainOf(disk);
           return drains
-              ? putUnless(there.isPresent(), new DrainRecord(disk, office.now(), false))
+              ? putUnless(there.isPresent(), new DrainRecord(disk, context.now(), false))
               : new Decision<>(there.stream().<Change>map(Change.Remove::new).toList(), () -> true);
         })
         .thenAccept(_ -> {});
@@ -150,21 +150,21 @@ public final class Volumes implements VolumeAdmin {
 
   /** As {@link io.kurve.core.metadata.Maintenance#removeDisk}. */
   public CompletionStage<Void> removeDisk(ChunkserverId disk) {
-    return office
+    return context
         .gate()
         .write(() ->
             putUnless(
                 drainOf(disk).filter(DrainRecord::forGood).isPresent(),
-                new DrainRecord(disk, office.now(), true)))
+                new DrainRecord(disk, context.now(), true)))
         .thenAccept(_ -> {});
   }
 
   private Optional<DrainRecord> drainOf(ChunkserverId disk) {
-    if (office.image().chunkserver(disk).isEmpty()) {
+    if (context.image().chunkserver(disk).isEmpty()) {
       throw new KurveException(
           ErrorCode.NOT_FOUND, "there is no disk of " + disk, "`kurve disk list` shows them");
     }
-    return Optional.ofNullable(office.image().drains().get(disk));
+    return Optional.ofNullable(context.image().drains().get(disk));
   }
 
   private static Decision<Boolean> putUnless(boolean holds, DrainRecord record) {
@@ -175,15 +175,15 @@ public final class Volumes implements VolumeAdmin {
 
   @Override
   public CompletionStage<Void> fence(AttachmentId attachment) {
-    return office
+    return context
         .gate()
         .read(() -> {
           behind.check(attachment);
           return attachment;
         })
         .thenCompose(id ->
-            Patience.within(
-                office.loop(), office.timings().deadline(), fencing.fence(id), () -> late(id)));
+            Timeouts.within(
+                context.loop(), context.timings().deadline(), fencing.fence(id), () -> late(id)));
   }
 
   private KurveException late(AttachmentId attachment) {
@@ -200,7 +200,7 @@ public final class Volumes implements VolumeAdmin {
    * @throws KurveException NOT_FOUND
    */
   VolumeRecord active(String name) {
-    return office
+    return context
         .image()
         .activeVolume(name)
         .orElseThrow(() -> VolumeRules.notFound("volume " + name));
@@ -210,7 +210,7 @@ public final class Volumes implements VolumeAdmin {
    * @throws KurveException NOT_FOUND, also when it is being deleted
    */
   VolumeRecord active(VolumeId id) {
-    return office
+    return context
         .image()
         .volume(id)
         .filter(volume -> volume.state() == Volume.State.ACTIVE)
@@ -220,21 +220,21 @@ public final class Volumes implements VolumeAdmin {
   private Decision<Volume> decideCreate(
       String requestId, NewVolume wanted, Optional<Duration> retention) {
     Optional<VolumeRecord> same =
-        office.image().volumes().values().stream()
+        context.image().volumes().values().stream()
             .map(Versioned::record)
             .filter(volume -> volume.requestId().equals(requestId))
             .findFirst();
     if (same.isPresent()) {
-      return Decision.reply(office.image().describe(sameOrRefuse(same.get(), wanted)));
+      return Decision.reply(context.image().describe(sameOrRefuse(same.get(), wanted)));
     }
-    if (office.image().activeVolume(wanted.name()).isPresent()) {
+    if (context.image().activeVolume(wanted.name()).isPresent()) {
       throw new KurveException(
           ErrorCode.ALREADY_EXISTS,
           "volume " + wanted.name() + " exists already",
           "choose another name, or delete it first");
     }
-    VolumeSpace.refuseTooMuch(office.image(), wanted.name(), wanted.sizeBytes(), 0);
-    Ids.Taken id = office.ids().take(IdKind.GENERAL, 1);
+    VolumeSpace.refuseTooMuch(context.image(), wanted.name(), wanted.sizeBytes(), 0);
+    Ids.Taken id = context.ids().take(IdKind.GENERAL, 1);
     VolumeRecord record =
         new VolumeRecord(
             new VolumeId(id.first()),
@@ -244,7 +244,7 @@ public final class Volumes implements VolumeAdmin {
             wanted.shared(),
             1,
             Volume.State.ACTIVE,
-            office.now(),
+            context.now(),
             Optional.empty(),
             requestId,
             Optional.empty());
@@ -253,7 +253,7 @@ public final class Volumes implements VolumeAdmin {
     if (retention.isPresent()) {
       changes.add(new Change.Put(ProvisionRecord.first(record.id(), retention)));
     }
-    return new Decision<>(changes, () -> office.image().describe(record));
+    return new Decision<>(changes, () -> context.image().describe(record));
   }
 
   private static VolumeRecord sameOrRefuse(VolumeRecord made, NewVolume wanted) {
@@ -274,7 +274,7 @@ public final class Volumes implements VolumeAdmin {
   private Decision<Volume> decideResize(String name, long sizeBytes) {
     VolumeRecord volume = active(name);
     if (sizeBytes == volume.sizeBytes()) {
-      return Decision.reply(office.image().describe(volume));
+      return Decision.reply(context.image().describe(volume));
     }
     if (sizeBytes < volume.sizeBytes()) {
       throw VolumeRules.invalid(
@@ -286,13 +286,13 @@ public final class Volumes implements VolumeAdmin {
               + new ByteSize(sizeBytes).toExact(),
           "volumes only grow: make a smaller one and copy");
     }
-    VolumeSpace.refuseTooMuch(office.image(), name, sizeBytes, volume.sizeBytes());
+    VolumeSpace.refuseTooMuch(context.image(), name, sizeBytes, volume.sizeBytes());
     List<CopysetId> reached = newlyReached(volume, sizeBytes);
     if (!reached.isEmpty()) {
       allocators.get().promise("growing volume " + name, reached);
     }
     VolumeRecord grown = volume.withSize(sizeBytes);
-    return new Decision<>(List.of(new Change.Put(grown)), () -> office.image().describe(grown));
+    return new Decision<>(List.of(new Change.Put(grown)), () -> context.image().describe(grown));
   }
 
   /** Copysets of the chunks that are mapped already and come to lie before the volume's end. */
@@ -302,7 +302,7 @@ public final class Volumes implements VolumeAdmin {
     List<CopysetId> reached = new ArrayList<>();
     long firstSegment = from / Geometry.CHUNKS_PER_SEGMENT;
     for (SegmentRecord segment :
-        office.image().segmentsOf(volume.id()).tailMap(firstSegment).values()) {
+        context.image().segmentsOf(volume.id()).tailMap(firstSegment).values()) {
       long first = segment.map().index() * Geometry.CHUNKS_PER_SEGMENT;
       for (int i = 0; i < segment.map().copysets().size(); i++) {
         if (first + i >= from && first + i < to) {
@@ -353,14 +353,14 @@ public final class Volumes implements VolumeAdmin {
     VolumeRecord volume = known(id).orElseThrow(() -> gone(id.toString(), "has been destroyed"));
     return switch (volume.state()) {
       case DELETED -> {
-        if (office.image().activeVolume(name).isPresent()) {
+        if (context.image().activeVolume(name).isPresent()) {
           throw new KurveException(
               ErrorCode.ALREADY_EXISTS,
               "another volume has the name " + name + " by now",
               "take this one back under another name, with --as");
         }
         VolumeRecord back = volume.undeleted(name);
-        yield new Decision<>(List.of(new Change.Put(back)), () -> office.image().describe(back));
+        yield new Decision<>(List.of(new Change.Put(back)), () -> context.image().describe(back));
       }
       case DELETING -> throw gone(volume.name() + " (" + id + ")", "is being destroyed");
       case ACTIVE -> {
@@ -370,7 +370,7 @@ public final class Volumes implements VolumeAdmin {
               id + " is not deleted: it is volume " + volume.name(),
               "see `kurve volume info " + volume.name() + "`");
         }
-        yield Decision.reply(office.image().describe(volume));
+        yield Decision.reply(context.image().describe(volume));
       }
     };
   }
@@ -384,15 +384,15 @@ public final class Volumes implements VolumeAdmin {
 
   /** Empty: it was destroyed before, since ids are not given twice. */
   private Optional<VolumeRecord> known(VolumeId id) {
-    Optional<VolumeRecord> found = office.image().volume(id);
-    if (found.isEmpty() && id.value() > office.image().reservedThrough(IdKind.GENERAL)) {
+    Optional<VolumeRecord> found = context.image().volume(id);
+    if (found.isEmpty() && id.value() > context.image().reservedThrough(IdKind.GENERAL)) {
       throw VolumeRules.notFound(id.toString());
     }
     return found;
   }
 
   private void refuseAttached(VolumeRecord volume) {
-    List<Publication> published = office.image().provision(volume.id()).publications();
+    List<Publication> published = context.image().provision(volume.id()).publications();
     if (!published.isEmpty()) {
       throw new KurveException(
           ErrorCode.IN_USE,
@@ -413,7 +413,7 @@ public final class Volumes implements VolumeAdmin {
   }
 
   private Decision<VolumePolicy> decidePolicy(PolicyChange change) {
-    VolumePolicy before = office.image().policy();
+    VolumePolicy before = context.image().policy();
     VolumePolicy wanted = VolumeRules.policy(change, before);
     return wanted.equals(before)
         ? Decision.reply(before)
@@ -421,13 +421,13 @@ public final class Volumes implements VolumeAdmin {
   }
 
   VolumeUse use(VolumeRecord volume) {
-    List<Holding> holdings = office.image().attachments(volume.id()).record().holdings();
+    List<Holding> holdings = context.image().attachments(volume.id()).record().holdings();
     Optional<String> progress =
         volume.state() == Volume.State.DELETING
             ? Optional.of(purge.progress(volume.id()).orElse("waits for its turn"))
             : Optional.empty();
     return new VolumeUse(
-        office.image().describe(volume),
+        context.image().describe(volume),
         holdings.stream().map(holding -> leases.describe(volume, holding)).toList(),
         progress,
         bin.describe(volume));

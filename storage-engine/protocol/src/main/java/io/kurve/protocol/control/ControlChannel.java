@@ -18,7 +18,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.protocol.convert.BadMessage;
-import io.kurve.protocol.handshake.AskerHandshake;
+import io.kurve.protocol.handshake.ClientHandshake;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.v1.SessionGrpc;
 import io.netty.channel.EventLoopGroup;
@@ -154,7 +154,7 @@ final class ControlChannel implements AutoCloseable {
 
   private CompletableFuture<Channel> handshake(Deadline ofCall) {
     Deadline deadline = ofCall.minimum(Deadline.after(HANDSHAKE_SECONDS, TimeUnit.SECONDS));
-    AskerHandshake handshake = new AskerHandshake(self, target, server);
+    ClientHandshake handshake = new ClientHandshake(self, target, server);
     return unary(channel, SessionGrpc.getOpenMethod(), handshake.hello(), deadline)
         .thenCompose(challenge ->
             unary(channel, SessionGrpc.getProveMethod(), handshake.answer(challenge), deadline))

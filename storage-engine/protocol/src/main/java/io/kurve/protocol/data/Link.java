@@ -233,7 +233,7 @@ final class Link {
                     .addFirst(
                         new IdleStateHandler(
                             config.silenceTime().toMillis(), 0, 0, TimeUnit.MILLISECONDS))
-                    .addLast(new AskerHandshakeHandler(made, Link.this, self, target, millis));
+                    .addLast(new ClientHandshakeHandler(made, Link.this, self, target, millis));
               }
             })
         .connect(address)

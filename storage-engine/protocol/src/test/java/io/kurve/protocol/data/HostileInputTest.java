@@ -13,7 +13,7 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.protocol.convert.DataMessages;
 import io.kurve.protocol.frame.Frame;
 import io.kurve.protocol.frame.FrameType;
-import io.kurve.protocol.handshake.AskerHandshake;
+import io.kurve.protocol.handshake.ClientHandshake;
 import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
@@ -57,7 +57,7 @@ class HostileInputTest {
         Frame.of(
             FrameType.HELLO,
             0,
-            new AskerHandshake(plane.client(), Optional.empty(), "raw").hello().toByteArray()));
+            new ClientHandshake(plane.client(), Optional.empty(), "raw").hello().toByteArray()));
   }
 
   private static byte[] readRequest() {
@@ -201,7 +201,7 @@ class HostileInputTest {
   @Test
   void aNewerVersionIsRefusedByName() throws Exception {
     Hello newer =
-        new AskerHandshake(plane.client(), Optional.empty(), "raw")
+        new ClientHandshake(plane.client(), Optional.empty(), "raw")
             .hello().toBuilder().setProtocolVersion(2).build();
     Refused byHello = refusal(RawPeer.encode(Frame.of(FrameType.HELLO, 0, newer.toByteArray())));
     assertThat(byHello.getCode()).isEqualTo("UNSUPPORTED");

@@ -4,7 +4,7 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.protocol.frame.Frame;
 import io.kurve.protocol.frame.FrameConnection;
 import io.kurve.protocol.frame.FrameType;
-import io.kurve.protocol.handshake.AskerHandshake;
+import io.kurve.protocol.handshake.ClientHandshake;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.v1.Challenge;
 import io.netty.buffer.ByteBuf;
@@ -90,7 +90,7 @@ final class RawPeer implements AutoCloseable {
   }
 
   void handshake(Identity self) throws IOException {
-    AskerHandshake handshake = new AskerHandshake(self, Optional.empty(), "raw");
+    ClientHandshake handshake = new ClientHandshake(self, Optional.empty(), "raw");
     send(encode(Frame.of(FrameType.HELLO, 0, handshake.hello().toByteArray())));
     Challenge challenge = Challenge.parseFrom(receive().header());
     send(encode(Frame.of(FrameType.PROOF, 0, handshake.answer(challenge).toByteArray())));

@@ -37,7 +37,7 @@ public interface ReplicatedLogCluster extends AutoCloseable {
 
   /** Lets time pass until the condition holds, at most so long. */
   default boolean becomesTrue(Duration deadline, BooleanSupplier condition) {
-    return Patience.becomesTrue(deadline, condition);
+    return Conditions.becomesTrue(deadline, condition);
   }
 
   /** The time that passes. */

@@ -1,0 +1,22 @@
+package io.kurve.operator.cluster;
+
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.operator.kubernetes.Statuses;
+import io.kurve.protocol.control.ClusterContact;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * What all passes work with.
+ *
+ * @param namespace the operator's, where the pods of all clusters run
+ * @param image for clusters that name none
+ * @param certificates makes the one of an etcd, for these host names
+ */
+public record OperatorContext(
+    KubernetesClient client,
+    String namespace,
+    String image,
+    Function<ClusterContact, Engine> engines,
+    Function<List<String>, EtcdCertificate> certificates,
+    Statuses statuses) {}

@@ -1,0 +1,110 @@
+package io.kurve.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.HostAndPort;
+import io.kurve.operator.api.ClusterSpec;
+import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** One look at one cluster: all that its steps share. */
+record Reconciliation(
+    OperatorContext context,
+    KurveCluster cluster,
+    ClusterId id,
+    Owned owned,
+    Manifests manifests,
+    Engine engine) {
+
+  private static final String HOSTNAME = "kubernetes.io/hostname";
+
+  String name() {
+    return Owned.name(cluster);
+  }
+
+  ClusterSpec spec() {
+    return cluster.getSpec();
+  }
+
+  KubernetesClient client() {
+    return context.client();
+  }
+
+  /** Those that the cluster selects for disks, by name. */
+  List<Node> storageNodes() {
+    Map<String, String> selector =
+        Objects.requireNonNullElse(spec().chunkservers().nodeSelector(), Map.of());
+    return client().nodes().withLabels(selector).list().getItems().stream()
+        .sorted(Comparator.comparing(Owned::name))
+        .toList();
+  }
+
+  Optional<Node> node(@Nullable String name) {
+    return Optional.ofNullable(name).map(known -> client().nodes().withName(known).get());
+  }
+
+  boolean isCordoned(@Nullable String name) {
+    return node(name).map(node -> node.getSpec().getUnschedulable()).orElse(false);
+  }
+
+  /** Ready, and open to that role by its labels and taints. */
+  boolean takesPods(Node node, PodRole role) {
+    return manifests.placing(role).admits(node) && isReady(node);
+  }
+
+  static boolean isReady(Node node) {
+    return node.getStatus().getConditions().stream()
+        .anyMatch(one -> one.getType().equals("Ready") && one.getStatus().equals("True"));
+  }
+
+  /** The agent of each node that has one which is ready. */
+  Map<String, DiskAgent> agents() {
+    Map<String, DiskAgent> agents = new TreeMap<>();
+    for (Pod pod : owned.of(Pod.class, PodRole.DISK_AGENT)) {
+      if (Pods.isReady(pod)) {
+        agents.put(
+            pod.getSpec().getNodeName(),
+            engine.agent(new HostAndPort(pod.getStatus().getPodIP(), Manifests.AGENT_PORT)));
+      }
+    }
+    return agents;
+  }
+
+  /**
+   * Makes the local volume of a pod unless it is there; one that is there never moves. One whose
+   * claim was deleted is opened for the next: the data is what it was.
+   */
+  void ensureLocalVolume(PodRole role, String pod, Supplier<Optional<Node>> node, String path) {
+    Optional<PersistentVolume> there =
+        owned.named(PersistentVolume.class, Manifests.volumeName(pod));
+    if (there.isEmpty()) {
+      node.get()
+          .ifPresent(found ->
+              owned.apply(
+                  PersistentVolume.class, manifests.localVolume(role, pod, hostname(found), path)));
+    } else if ("Released".equals(there.get().getStatus().getPhase())) {
+      there.get().getSpec().getClaimRef().setUid(null);
+      there.get().getSpec().getClaimRef().setResourceVersion(null);
+      client().resource(there.get()).update();
+    }
+  }
+
+  static String hostname(Node node) {
+    return Owned.label(node, HOSTNAME);
+  }
+}

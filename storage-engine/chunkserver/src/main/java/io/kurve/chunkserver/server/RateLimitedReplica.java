@@ -1,0 +1,66 @@
+package io.kurve.chunkserver.server;
+
+import io.kurve.core.data.ReplicaMessages;
+import io.kurve.core.data.ReplicaService;
+import io.kurve.core.id.CopysetKey;
+import io.kurve.core.unit.Geometry;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Another replica, from which blocks for a new replica are fetched at a limited pace. One that is
+ * back, or whose first install was overtaken, fetches what was written meanwhile: under a load of
+ * writes that goes on it would never be whole if it were the slower one.
+ *
+ * @param isNew whether the replica here has never been whole
+ */
+record RateLimitedReplica(
+    ReplicaService replica, InstallRateLimit pace, Predicate<CopysetKey> isNew)
+    implements ReplicaService {
+  @Override
+  public CompletionStage<ReplicaMessages.RepairBlocks> readForRepair(
+      CopysetKey copyset, ReplicaMessages.ReadForRepair request) {
+    return replica.readForRepair(copyset, request);
+  }
+
+  @Override
+  public CompletionStage<ReplicaMessages.CheckpointManifest> checkpoint(CopysetKey copyset) {
+    return replica.checkpoint(copyset);
+  }
+
+  @Override
+  public CompletionStage<ReplicaMessages.ChunkSums> chunkSums(
+      CopysetKey copyset, ReplicaMessages.ChunkSumsQuery query) {
+    return replica.chunkSums(copyset, query);
+  }
+
+  @Override
+  public CompletionStage<ReplicaMessages.BlockDigests> blockDigests(
+      CopysetKey copyset, ReplicaMessages.BlockDigestsQuery query) {
+    return replica.blockDigests(copyset, query);
+  }
+
+  @Override
+  public CompletionStage<ReplicaMessages.Noted> note(
+      CopysetKey copyset, ReplicaMessages.SlowWrite slow) {
+    return replica.note(copyset, slow);
+  }
+
+  @Override
+  public CompletionStage<ReplicaMessages.FetchedBlocks> fetchBlocks(
+      CopysetKey copyset, ReplicaMessages.FetchBlocks request) {
+    Duration wait =
+        isNew.test(copyset)
+            ? pace.take((long) request.blocks().length * Geometry.BLOCK_BYTES)
+            : Duration.ZERO;
+    return wait.isZero()
+        ? replica.fetchBlocks(copyset, request)
+        : CompletableFuture.supplyAsync(
+                () -> replica.fetchBlocks(copyset, request),
+                CompletableFuture.delayedExecutor(wait.toNanos(), TimeUnit.NANOSECONDS))
+            .thenCompose(answer -> answer);
+  }
+}

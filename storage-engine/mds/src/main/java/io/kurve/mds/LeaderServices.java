@@ -1,0 +1,308 @@
+package io.kurve.mds;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.MdsTerm;
+import io.kurve.core.id.ReplicaId;
+import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
+import io.kurve.core.metastore.MetaStore;
+import io.kurve.core.time.EventLoop;
+import io.kurve.mds.health.Inspection;
+import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.leadership.MdsPorts;
+import io.kurve.mds.leadership.Timings;
+import io.kurve.mds.leadership.WriteGate;
+import io.kurve.mds.record.StoredRecord.CopysetRecord;
+import io.kurve.mds.record.StoredRecord.RevisionsRecord;
+import io.kurve.mds.recovery.LostMajorities;
+import io.kurve.mds.recovery.Recovery;
+import io.kurve.mds.repair.Moves;
+import io.kurve.mds.repair.RepairPolicy;
+import io.kurve.mds.repair.StopPermits;
+import io.kurve.mds.state.Image;
+import io.kurve.mds.topology.FailureDetector;
+import io.kurve.mds.topology.Heartbeats;
+import io.kurve.mds.topology.MetastoreBehind;
+import io.kurve.mds.topology.PoolBootstrap;
+import io.kurve.mds.topology.Registry;
+import io.kurve.mds.volume.AttachmentLeases;
+import io.kurve.mds.volume.AttachmentTakeover;
+import io.kurve.mds.volume.Attachments;
+import io.kurve.mds.volume.Fencing;
+import io.kurve.mds.volume.Grants;
+import io.kurve.mds.volume.Publications;
+import io.kurve.mds.volume.Purge;
+import io.kurve.mds.volume.RecycleBin;
+import io.kurve.mds.volume.SegmentAllocator;
+import io.kurve.mds.volume.Volumes;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One term of leadership: all state and services of it, made at election and dropped at its end.
+ */
+final class LeaderServices {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderServices.class);
+  private static final Duration LOOK_FOR_OLDER_COPY = Duration.ofMillis(100);
+
+  /** Meanwhile whoever asks hears why nothing is served. */
+  private static final Duration STEP_ASIDE = Duration.ofSeconds(10);
+
+  private final LeaderContext context;
+  private final FailureDetector detector;
+  private final MetastoreBehind behind;
+  private final AttachmentLeases leases;
+  private final Fencing fencing;
+  private final Purge purge;
+  private final RecycleBin bin;
+  private final PoolBootstrap pool;
+  private final Moves moves;
+  private final Recovery recovery;
+  private final LostMajorities lostMajorities;
+  private final StopPermits permits;
+  private final Services services;
+  private boolean loaded;
+  private boolean lookingForOlderCopy;
+  private @Nullable KurveException ended;
+
+  LeaderServices(
+      MdsPorts ports,
+      Timings timings,
+      RepairPolicy repair,
+      MetaStore.Leadership leadership,
+      RevisionsRecord revisions,
+      Listener listener) {
+    Image image = new Image();
+    WriteGate gate =
+        new WriteGate(
+            ports.loop(),
+            ports.store(),
+            leadership,
+            revisions,
+            image,
+            timings.deadline(),
+            new GateListener(listener));
+    this.context =
+        new LeaderContext(
+            new MdsTerm(revisions.base() + leadership.term()),
+            ports,
+            gate,
+            new LeaderContext.Book(image),
+            timings);
+    this.detector = new FailureDetector(context);
+    this.behind = new MetastoreBehind(context);
+    this.leases = new AttachmentLeases(context);
+    Grants grants = new Grants(context, detector, ports.commands());
+    this.fencing = new Fencing(context, grants, leases);
+    this.purge = new Purge(context, detector, ports.commands(), grants);
+    this.bin = new RecycleBin(context, purge, this::isNewestForMost);
+    this.pool = new PoolBootstrap(context, ports.commands());
+    Volumes volumes = new Volumes(context, leases, fencing, purge, bin, behind, this::allocator);
+    Heartbeats heartbeats = new Heartbeats(context, detector, behind);
+    this.permits = new StopPermits(context, detector);
+    this.moves =
+        new Moves(context, detector, heartbeats, behind, ports.commands(), repair, permits);
+    this.recovery =
+        new Recovery(
+            context,
+            detector,
+            behind,
+            grants,
+            ports.commands(),
+            () -> listener.deposed("the metadata store is recovered: a new term begins"));
+    this.lostMajorities = new LostMajorities(context, detector, ports.commands());
+    Attachments attachments =
+        new Attachments(
+            context,
+            volumes,
+            new AttachmentTakeover(context, volumes, leases, fencing, behind),
+            leases,
+            grants,
+            behind,
+            new Attachments.Ground(this::allocator, detector::placement));
+    this.services =
+        new Services(
+            attachments,
+            volumes,
+            new Registry(context, detector, heartbeats, behind, this::registered),
+            new Inspection(
+                context,
+                detector,
+                behind,
+                pool,
+                new Inspection.Work(moves, permits, leases, fencing, purge, bin, recovery)),
+            recovery,
+            lostMajorities,
+            permits,
+            new Publications(context, volumes),
+            context.term());
+  }
+
+  record Services(
+      Attachments metadata,
+      Volumes volumes,
+      Registry registry,
+      Inspection inspection,
+      Recovery recovery,
+      LostMajorities lostMajorities,
+      StopPermits permits,
+      Publications publications,
+      MdsTerm term) {}
+
+  interface Listener {
+    void deposed(String why);
+
+    void loaded();
+  }
+
+  void begin() {
+    LOG.info("elected in {}: reading the metadata store", context.term());
+    context.gate().load();
+  }
+
+  void end(String why) {
+    end(new KurveException(ErrorCode.NOT_LEADER, why, "ask the leader"));
+  }
+
+  private void end(KurveException why) {
+    if (ended == null) {
+      ended = why;
+      context.gate().end(why);
+    }
+  }
+
+  Services services() {
+    return services;
+  }
+
+  /** Why nothing is answered but the cluster's status. */
+  Optional<KurveException> refusal() {
+    return Optional.ofNullable(ended).or(behind::found);
+  }
+
+  /** Why no volume is served yet. */
+  Optional<KurveException> recovering() {
+    return recovery
+        .waitsFor()
+        .map(waitsFor ->
+            new KurveException(
+                ErrorCode.UNAVAILABLE,
+                "the metadata store is being recovered, and waits for " + waitsFor,
+                "see `kurve cluster status`"));
+  }
+
+  boolean ended() {
+    return ended != null;
+  }
+
+  /**
+   * Whether volumes may be served: chunkservers that have seen more than this MDS must have had
+   * their chance to say so first.
+   */
+  boolean gathered() {
+    return loaded && detector.gathered();
+  }
+
+  /**
+   * Whether the metadata store may be taken for the newest, since nobody who was heard of knows
+   * more.
+   */
+  private boolean isNewest() {
+    return gathered() && behind.found().isEmpty();
+  }
+
+  /** What is destroyed now could not be had back if that came out later. */
+  private boolean isNewestForMost() {
+    return isNewest() && detector.heardOfHalf();
+  }
+
+  /** An older copy may fence who has a volume by now, and destroy what was had back. */
+  private void takeAwayOnceItIsNewest() {
+    lookingForOlderCopy = !isNewest() && behind.found().isEmpty() && !context.gate().ended();
+    if (lookingForOlderCopy) {
+      EventLoop.Timer _ =
+          context.loop().schedule(LOOK_FOR_OLDER_COPY, this::takeAwayOnceItIsNewest);
+    } else if (isNewest()) {
+      fencing.resume();
+      purge.resume();
+      bin.resume();
+    }
+  }
+
+  private void registered() {
+    tellAddresses();
+    pool.kick();
+  }
+
+  private void tellAddresses() {
+    Map<ReplicaId, Addresses> known = new TreeMap<>();
+    context
+        .image()
+        .chunkservers()
+        .values()
+        .forEach(disk -> known.put(disk.replica(), disk.addresses()));
+    context.ports().addresses().accept(known);
+  }
+
+  private SegmentAllocator allocator() {
+    return new SegmentAllocator(context.image(), this::hasQuorum, detector::slotsInUse);
+  }
+
+  private boolean hasQuorum(CopysetRecord copyset) {
+    int members = copyset.membership().voters().size();
+    return copyset.membership().voters().stream().filter(detector::live).count() > members / 2;
+  }
+
+  private final class GateListener implements WriteGate.Listener {
+    private final Listener listener;
+
+    private GateListener(Listener listener) {
+      this.listener = listener;
+    }
+
+    @Override
+    public void loaded() {
+      loaded = true;
+      leases.restart();
+      LOG.info(
+          "serving in {} at revision {}: {} volumes, {} disks",
+          context.term(),
+          context.image().revision(),
+          context.image().volumes().size(),
+          context.image().chunkservers().size());
+      tellAddresses();
+      pool.kick();
+      if (!lookingForOlderCopy) {
+        takeAwayOnceItIsNewest();
+      }
+      moves.resume();
+      recovery.resume();
+      lostMajorities.resume();
+      permits.resume();
+      listener.loaded();
+    }
+
+    @Override
+    public void deposed(String why) {
+      listener.deposed(why);
+    }
+
+    @Override
+    public void unusable(KurveException why) {
+      LOG.error("serving nothing: {}", why.oneLine());
+      end(why);
+      // One of a newer version may understand what this one can't.
+      EventLoop.Timer _ =
+          context
+              .loop()
+              .schedule(
+                  STEP_ASIDE,
+                  () -> listener.deposed("it can't serve, and another may: " + why.text()));
+    }
+  }
+}

@@ -1,0 +1,306 @@
+package io.kurve.mds.topology;
+
+import io.kurve.core.id.ChunkserverId;
+import io.kurve.core.id.CopysetId;
+import io.kurve.core.id.ReplicaId;
+import io.kurve.core.metadata.ChunkserverReport;
+import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
+import io.kurve.core.metadata.ClusterInspection.DiskState;
+import io.kurve.core.metadata.CopysetPlacement;
+import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
+import io.kurve.mds.record.StoredRecord.CopysetRecord;
+import io.kurve.mds.record.StoredRecord.DrainRecord;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * What this leader has heard from whom and when. Kept in memory only: a new leader takes each disk
+ * for online until its time without a heartbeat is up.
+ */
+public final class FailureDetector {
+  private static final int MAX_STRANGERS = 64;
+
+  /** A copy that still runs asks again sooner. */
+  private static final Duration COPY_IS_NAMED = Duration.ofSeconds(20);
+
+  private final LeaderContext context;
+  private final long sinceNanos;
+  private final Map<ChunkserverId, Heard> heard = new TreeMap<>();
+  private final Map<ReplicaId, String> suspects = new LinkedHashMap<>();
+  private final Map<ReplicaId, Copy> copies = new LinkedHashMap<>();
+  private final Map<ChunkserverId, Long> confirmedNanos = new TreeMap<>();
+
+  public FailureDetector(LeaderContext context) {
+    this.context = context;
+    this.sinceNanos = context.loop().nanoTime();
+  }
+
+  private record Heard(long nanos, Instant at, ChunkserverReport report) {}
+
+  private record Copy(long nanos, String why) {}
+
+  void hear(ChunkserverReport report) {
+    heard.put(
+        report.replica().chunkserver(),
+        new Heard(context.loop().nanoTime(), context.now(), report));
+    suspects.remove(report.replica());
+  }
+
+  /** Whether a process of this store was heard of lately. */
+  public boolean beats(ReplicaId replica) {
+    return report(replica.chunkserver())
+        .filter(report -> report.replica().equals(replica))
+        .filter(
+            _ -> silence(replica.chunkserver()).compareTo(context.timings().unstableAfter()) < 0)
+        .isPresent();
+  }
+
+  /** A store that may not take part, named until it is heard of as a member again. */
+  void suspect(ReplicaId replica, String why) {
+    if (suspects.size() < MAX_STRANGERS || suspects.containsKey(replica)) {
+      suspects.put(replica, why);
+    }
+  }
+
+  /** Another process than the confirmed one came with the same store and was refused. */
+  void copy(ReplicaId replica, String why) {
+    if (copies.size() < MAX_STRANGERS || copies.containsKey(replica)) {
+      copies.put(replica, new Copy(context.loop().nanoTime(), why));
+    }
+  }
+
+  /** What is known of a copy of the store that runs beside it. */
+  public Optional<String> copyOf(ReplicaId replica) {
+    return Optional.ofNullable(copies.get(replica))
+        .filter(copy -> context.loop().nanoTime() - copy.nanos() < COPY_IS_NAMED.toNanos())
+        .map(Copy::why);
+  }
+
+  /** It takes part, and opens its replicas before it sends a heartbeat. */
+  void confirmed(ReplicaId replica) {
+    suspects.remove(replica);
+    confirmedNanos.put(replica.chunkserver(), context.loop().nanoTime());
+  }
+
+  /** Whether it has registered lately and not been heard of since. */
+  public boolean isStarting(ChunkserverId id) {
+    Long confirmed = confirmedNanos.get(id);
+    Heard last = heard.get(id);
+    return confirmed != null
+        && (last == null || last.nanos() < confirmed)
+        && !isOffline(Duration.ofNanos(context.loop().nanoTime() - confirmed));
+  }
+
+  public Optional<String> suspicion(ReplicaId replica) {
+    return Optional.ofNullable(suspects.get(replica));
+  }
+
+  /** As the disk reported last. */
+  public int slotsInUse(ChunkserverRecord disk) {
+    return report(disk.id()).map(report -> report.capacity().slotsUsed()).orElse(0);
+  }
+
+  public Optional<ChunkserverReport> report(ChunkserverId id) {
+    return Optional.ofNullable(heard.get(id)).map(Heard::report);
+  }
+
+  public Optional<CopysetReport> report(ReplicaId replica, CopysetId copyset) {
+    return report(replica.chunkserver())
+        .filter(report -> report.replica().equals(replica))
+        .flatMap(report ->
+            report.copysets().stream()
+                .filter(found -> found.copyset().id().equals(copyset))
+                .findFirst());
+  }
+
+  /** Of the last heartbeat, or of the registration if there was none. */
+  public Instant lastHeard(ChunkserverRecord disk) {
+    Heard found = heard.get(disk.id());
+    return found == null ? disk.registered() : found.at();
+  }
+
+  public DiskState state(ChunkserverRecord disk) {
+    if (disk.suspended().isPresent() || suspects.containsKey(disk.replica())) {
+      return DiskState.UNCONFIRMED;
+    }
+    // Also when it is silent: a chunkserver whose disk fails says so and ends.
+    if (report(disk.id()).flatMap(ChunkserverReport::diskFailure).isPresent()) {
+      return DiskState.FAILED;
+    }
+    Duration silence = silence(disk.id());
+    if (isOffline(silence)) {
+      return DiskState.OFFLINE;
+    }
+    return silence.compareTo(context.timings().unstableAfter()) >= 0
+        ? DiskState.UNSTABLE
+        : DiskState.ONLINE;
+  }
+
+  /** It was removed for good, holds nothing that counts, and is away: nobody is to hear of it. */
+  public boolean isForgotten(ChunkserverRecord disk) {
+    DrainRecord drain = context.image().drains().get(disk.id());
+    return drain != null
+        && drain.forGood()
+        && !beats(disk.replica())
+        && context.image().copysets().values().stream()
+            .noneMatch(copyset -> copyset.hasMember(disk.replica()));
+  }
+
+  /** Whether nothing has been heard of it for so long that it counts as gone. */
+  public boolean isOffline(ChunkserverId id) {
+    return isOffline(silence(id));
+  }
+
+  private boolean isOffline(Duration silence) {
+    return silence.compareTo(context.timings().offlineAfter()) >= 0;
+  }
+
+  public Duration silence(ChunkserverId id) {
+    Heard found = heard.get(id);
+    long last = found == null ? sinceNanos : found.nanos();
+    return Duration.ofNanos(context.loop().nanoTime() - last);
+  }
+
+  /** Whether its replicas count: a failed disk's do for as long as it is heard of. */
+  public boolean live(ReplicaId replica) {
+    return context
+        .image()
+        .chunkserver(replica.chunkserver())
+        .filter(disk -> disk.replica().equals(replica))
+        .filter(disk ->
+            switch (state(disk)) {
+              case ONLINE, UNSTABLE -> true;
+              case FAILED -> !isOffline(silence(disk.id()));
+              case OFFLINE, UNCONFIRMED -> false;
+            })
+        .isPresent();
+  }
+
+  /** Whether it has missed no heartbeats: what has may be dead, and offline only later. */
+  private boolean lately(ReplicaId replica) {
+    return live(replica)
+        && silence(replica.chunkserver()).compareTo(context.timings().unstableAfter()) < 0;
+  }
+
+  /** Whether the replica counts and has missed no heartbeats. */
+  public boolean servesLately(ReplicaId replica, CopysetId copyset) {
+    return lately(replica) && serves(replica, copyset);
+  }
+
+  /** Whether it can commit anything, as far as heartbeats tell. */
+  public boolean hasQuorumLately(CopysetRecord copyset) {
+    List<ReplicaId> voters = copyset.membership().voters();
+    return voters.stream().filter(member -> servesLately(member, copyset.copyset().id())).count()
+        > voters.size() / 2;
+  }
+
+  /** Whether it answers its leader and lacks next to nothing, in this start of its store. */
+  public boolean hasCaughtUp(ReplicaId member, CopysetRecord copyset) {
+    CopysetId id = copyset.copyset().id();
+    Optional<ReplicaId> leader = leaderLately(copyset);
+    return servesLately(member, id)
+        && knowsStartOf(member.chunkserver(), member.chunkserver())
+        && leader
+            .filter(found -> knowsStartOf(member.chunkserver(), found.chunkserver()))
+            .flatMap(found -> report(found, id))
+            .filter(report ->
+                leader.filter(member::equals).isPresent() || report.caughtUp().contains(member))
+            .isPresent();
+  }
+
+  /** The leader, unless it has missed heartbeats. */
+  public Optional<ReplicaId> leaderLately(CopysetRecord copyset) {
+    return leader(copyset).filter(this::lately);
+  }
+
+  /** Whether the copyset's replica there counts: not one that can't run on a disk that works. */
+  public boolean serves(ReplicaId replica, CopysetId copyset) {
+    return live(replica) && !isOutOfService(replica, copyset);
+  }
+
+  /** Whether its chunkserver said last that the replica there can't run. */
+  public boolean isOutOfService(ReplicaId replica, CopysetId copyset) {
+    return report(replica.chunkserver())
+        .map(ChunkserverReport::outOfService)
+        .orElse(List.of())
+        .stream()
+        .anyMatch(failed -> failed.copyset().id().equals(copyset));
+  }
+
+  /** Whether volumes can be served, and replicas removed or moved, from what is known. */
+  public boolean gathered() {
+    return !context.image().isRecovering() && heardOfAll();
+  }
+
+  /** Whether every disk has been heard of, or has had its time to be. */
+  public boolean heardOfAll() {
+    return Duration.ofNanos(context.loop().nanoTime() - sinceNanos)
+                .compareTo(context.timings().unstableAfter())
+            >= 0
+        || context.image().chunkservers().values().stream()
+            .allMatch(disk -> disk.suspended().isPresent() || heard.containsKey(disk.id()));
+  }
+
+  public boolean heardOfHalf() {
+    List<ChunkserverRecord> disks =
+        context.image().chunkservers().values().stream()
+            .filter(disk -> disk.suspended().isEmpty())
+            .toList();
+    return 2 * disks.stream().filter(disk -> heard.containsKey(disk.id())).count() >= disks.size();
+  }
+
+  /** Whether what a disk reports can't be about a time before another one's last start. */
+  public boolean knowsStartOf(ChunkserverId started, ChunkserverId reporting) {
+    Long confirmed = confirmedNanos.get(started);
+    Heard last = heard.get(reporting);
+    return confirmed == null
+        || (last != null
+            && last.nanos() - confirmed
+                >= context.timings().heartbeatInterval().multipliedBy(2).toNanos());
+  }
+
+  /**
+   * The member that reported in the highest term that it leads. Who joins may lead before its
+   * change is on record.
+   */
+  public Optional<ReplicaId> leader(CopysetRecord copyset) {
+    return copyset.members().stream()
+        .filter(this::live)
+        .flatMap(member ->
+            report(member, copyset.copyset().id()).stream()
+                .filter(CopysetReport::leading)
+                .map(report -> Map.entry(report.term(), member)))
+        .max(Comparator.comparingLong(Map.Entry::getKey))
+        .map(Map.Entry::getValue);
+  }
+
+  /** Those that can serve: its voters. */
+  public CopysetPlacement placement(CopysetRecord copyset) {
+    return placement(copyset, copyset.membership().voters());
+  }
+
+  /** Those that talk to each other: its learners too. */
+  CopysetPlacement allMembers(CopysetRecord copyset) {
+    return placement(copyset, copyset.members());
+  }
+
+  private CopysetPlacement placement(CopysetRecord copyset, List<ReplicaId> who) {
+    List<CopysetPlacement.Member> members =
+        who.stream()
+            .flatMap(member ->
+                context.image().chunkserver(member.chunkserver()).stream()
+                    .map(disk -> new CopysetPlacement.Member(member, disk.addresses().data())))
+            .toList();
+    Optional<ReplicaId> leader =
+        leader(copyset)
+            .filter(found -> members.stream().anyMatch(member -> member.replica().equals(found)));
+    return new CopysetPlacement(copyset.copyset(), members, leader);
+  }
+}
