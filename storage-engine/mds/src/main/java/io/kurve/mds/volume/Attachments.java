@@ -37,7 +37,7 @@ import java.util.function.Supplier;
 public final class Attachments implements MetadataService {
   private final LeaderContext context;
   private final Volumes volumes;
-  private final AttachmentTakeover takeover;
+  private final AttachmentTakeover takeovers;
   private final AttachmentLeases leases;
   private final Grants grants;
   private final MetastoreBehind behind;
@@ -53,14 +53,14 @@ public final class Attachments implements MetadataService {
   public Attachments(
       LeaderContext context,
       Volumes volumes,
-      AttachmentTakeover takeover,
+      AttachmentTakeover takeovers,
       AttachmentLeases leases,
       Grants grants,
       MetastoreBehind behind,
       Ground ground) {
     this.context = context;
     this.volumes = volumes;
-    this.takeover = takeover;
+    this.takeovers = takeovers;
     this.leases = leases;
     this.grants = grants;
     this.behind = behind;
@@ -70,7 +70,7 @@ public final class Attachments implements MetadataService {
   @Override
   public CompletionStage<Opened> open(
       String volumeName, String host, String requestId, AccessMode mode, TakeOver takeOver) {
-    return takeover.open(volumeName, new AttachmentTakeover.Asked(host, requestId, mode, takeOver));
+    return takeovers.open(volumeName, new AttachmentTakeover.Asked(host, requestId, mode, takeOver));
   }
 
   @Override
