@@ -15,14 +15,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What the documents say of classes and tests is compared with the sources. */
+/** Compares the classes and tests that SAFETY.md and the ADRs name with the sources. */
 final class SafetyTableTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
-  private static final Pattern ROW =
-      Pattern.compile("\\| (?<rule>\\d+) [^|]*\\|(?<what>[^|]*)\\|(?<how>[^|]*)\\|(?<by>[^|]*)\\|");
+  /** A rule's section: its heading, what it says, and its last paragraph, which lists the tests. */
+  private static final Pattern RULE =
+      Pattern.compile(
+          "(?ms)^### Rule (?<number>\\d+):.*?^\\*\\*Tests:\\*\\*(?<tests>.*?)(?=^#|\\z)");
 
-  /** {@code Class.rule02…}, with a number behind it if there is more than one. */
+  /** {@code Class.rule02…}, followed by a count if there is more than one such test. */
   private static final Pattern SHOWN =
       Pattern.compile(
           "`(?<type>[A-Z]\\w+)\\.(?<prefix>rule\\w+)…`(?: \\((?<count>\\d+)(?=[,:)]))?");
@@ -39,13 +41,13 @@ final class SafetyTableTest {
   @Test
   void eachTestThatTheRulesNameIsThereAndCounted() throws IOException {
     List<String> wrong = new ArrayList<>();
-    for (MatchResult row : rows()) {
-      for (MatchResult shown : SHOWN.matcher(row.group("by")).results().toList()) {
+    for (MatchResult rule : rules()) {
+      for (MatchResult shown : SHOWN.matcher(rule.group("tests")).results().toList()) {
         String prefix = shown.group("prefix");
         long there = ruleTests(shown.group("type")).filter(name -> name.startsWith(prefix)).count();
         long said = shown.group("count") == null ? 1 : Long.parseLong(shown.group("count"));
         if (there != said) {
-          wrong.add("rule %s: %s has %d".formatted(row.group("rule"), shown.group(), there));
+          wrong.add("rule %s: %s has %d".formatted(rule.group("number"), shown.group(), there));
         }
       }
     }
@@ -53,15 +55,14 @@ final class SafetyTableTest {
   }
 
   @Test
-  void eachTestOfARuleIsInItsRow() throws IOException {
+  void eachTestOfARuleIsListed() throws IOException {
     List<String> missing = new ArrayList<>();
-    String table = Files.readString(ROOT.resolve("docs/SAFETY.md"));
+    List<MatchResult> listed =
+        rules().stream().flatMap(rule -> SHOWN.matcher(rule.group("tests")).results()).toList();
     for (String type : SOURCES.keySet()) {
       ruleTests(type)
           .filter(name ->
-              SHOWN
-                  .matcher(table)
-                  .results()
+              listed.stream()
                   .noneMatch(shown ->
                       shown.group("type").equals(type) && name.startsWith(shown.group("prefix"))))
           .forEach(name -> missing.add(type + "." + name));
@@ -69,29 +70,25 @@ final class SafetyTableTest {
     assertThat(missing).isEmpty();
   }
 
-  /** Else ./check would not show it. */
+  /** Otherwise ./check would not test the rule. */
   @Test
   void eachRuleIsShownByMoreThanTestsThatTakeLong() throws IOException {
-    for (MatchResult row : rows()) {
+    for (MatchResult rule : rules()) {
       assertThat(
               SHOWN
-                  .matcher(row.group("by"))
+                  .matcher(rule.group("tests"))
                   .results()
                   .map(shown -> shown.group("type"))
                   .filter(type -> !SOURCES.getOrDefault(type, "").contains("@LongTest")))
-          .as("rule " + row.group("rule"))
-          .hasSizeGreaterThan(row.group("rule").equals("10") ? -1 : 0);
+          .as("rule " + rule.group("number"))
+          .hasSizeGreaterThan(rule.group("number").equals("10") ? -1 : 0);
     }
   }
 
   @Test
   void whatTheRulesNameIsThere() throws IOException {
-    for (MatchResult row : rows()) {
-      assertThat(
-              Stream.of(row.group("how"), row.group("by"))
-                  .flatMap(text -> missing(NAMED, text).stream()))
-          .as("rule " + row.group("rule"))
-          .isEmpty();
+    for (MatchResult rule : rules()) {
+      assertThat(missing(NAMED, rule.group())).as("rule " + rule.group("number")).isEmpty();
     }
   }
 
@@ -118,11 +115,11 @@ final class SafetyTableTest {
     }
   }
 
-  private static List<MatchResult> rows() throws IOException {
-    List<MatchResult> rows =
-        ROW.matcher(Files.readString(ROOT.resolve("docs/SAFETY.md"))).results().toList();
-    assertThat(rows).hasSize(35);
-    return rows;
+  private static List<MatchResult> rules() throws IOException {
+    List<MatchResult> rules =
+        RULE.matcher(Files.readString(ROOT.resolve("docs/SAFETY.md"))).results().toList();
+    assertThat(rules).hasSize(35);
+    return rules;
   }
 
   private Stream<String> ruleTests(String type) {
@@ -132,7 +129,7 @@ final class SafetyTableTest {
         .map(found -> found.group("name"));
   }
 
-  /** Types of no source file, nor inside of one, and members of which a type's file has no word. */
+  /** The named types that no source declares, and the named members that their type lacks. */
   private List<String> missing(Pattern named, String text) {
     List<String> missing = new ArrayList<>();
     for (MatchResult name : named.matcher(text).results().toList()) {
@@ -159,12 +156,12 @@ final class SafetyTableTest {
         .orElse("");
   }
 
-  /** By the name of the type; two of one name count as one. */
+  /** Source text by type name; types that share a name are concatenated. */
   private static Map<String, String> sources() {
     Map<String, String> sources = new TreeMap<>();
-    try (Stream<Path> rooms = Files.list(ROOT.resolve("storage-engine"))) {
+    try (Stream<Path> modules = Files.list(ROOT.resolve("storage-engine"))) {
       for (Path file :
-          Stream.concat(rooms, Stream.of("csi-driver", "operator", "dist").map(ROOT::resolve))
+          Stream.concat(modules, Stream.of("csi-driver", "operator", "dist").map(ROOT::resolve))
               .flatMap(SafetyTableTest::java)
               .toList()) {
         String name = file.getFileName().toString();
@@ -179,8 +176,8 @@ final class SafetyTableTest {
     return sources;
   }
 
-  private static Stream<Path> java(Path room) {
-    Path folder = room.resolve("src");
+  private static Stream<Path> java(Path module) {
+    Path folder = module.resolve("src");
     if (Files.notExists(folder)) {
       return Stream.empty();
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Bugs are planted by long tests only; whoever changes what they need hears of it at once. */
 final class PlantedLinesTest {
-  private static final Pattern ROW = Pattern.compile("(?m)^\\| (\\d+) ");
+  private static final Pattern RULE = Pattern.compile("(?m)^### Rule (\\d+):");
 
   private static final Map<Integer, String> WHY_NO_BUG =
       Map.of(10, "it reserves fields for snapshots, which are not built");
@@ -43,9 +43,9 @@ final class PlantedLinesTest {
   void eachRuleHasABugOrAReasonWhyNot() throws IOException {
     List<Integer> planted = Stream.of(RuleBug.values()).map(RuleBug::rule).toList();
     assertThat(
-            ROW.matcher(Files.readString(Path.of("..", "docs", "SAFETY.md")))
+            RULE.matcher(Files.readString(Path.of("..", "docs", "SAFETY.md")))
                 .results()
-                .map(row -> Integer.valueOf(row.group(1)))
+                .map(heading -> Integer.valueOf(heading.group(1)))
                 .filter(rule -> !planted.contains(rule)))
         .as("rules without a RuleBug; the reasons known: %s", WHY_NO_BUG)
         .containsExactlyInAnyOrderElementsOf(WHY_NO_BUG.keySet());
