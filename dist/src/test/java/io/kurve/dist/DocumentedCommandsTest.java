@@ -23,7 +23,6 @@ import org.junit.jupiter.api.Test;
  * tests run it.
  */
 final class DocumentedCommandsTest {
-  private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Path PROCESS_TESTS = Path.of("src/test/java/io/kurve/dist/process");
   private static final Set<String> SERVERS =
       Set.of("mds", "chunkserver", "volume-host", "keeper", "disk-agent", "csi", "operator");
@@ -31,47 +30,40 @@ final class DocumentedCommandsTest {
   /** Only looks like one. */
   private static final Pattern NO_COMMAND = Pattern.compile("[^a-z].*|.* proof 1");
 
-  private static final Pattern FENCED = Pattern.compile("(?ms)^```[a-z]*\\n(.*?)^```");
   private static final Pattern INLINE = Pattern.compile("`(?:\\./)?kurve ([^`]+)`");
-  private static final Pattern KURVE = Pattern.compile("(?:\\./)?kurve ([a-z].*)");
+
+  /** At the start of a shell command, in a loop's condition, or handed to a pod or a keeper. */
+  private static final Pattern KURVE =
+      Pattern.compile("(?:until |sh -c \")?(?:\\./)?kurve ([a-z].*)");
+
+  private static final Pattern SEPARATOR = Pattern.compile("&&|;| -- ");
   private static final Pattern OPTION = Pattern.compile("--[a-z][a-z-]*");
 
-  private static List<Path> documents() throws IOException {
-    try (Stream<Path> docs = Files.list(ROOT.resolve("docs"))) {
-      return Stream.concat(Stream.of("README.md", "CONTRIBUTING.md").map(ROOT::resolve), docs)
-          .filter(file -> file.toString().endsWith(".md"))
-          .sorted()
-          .toList();
-    }
+  /** Decision records are left out: they also name commands that were considered and not built. */
+  private static List<Page> manual() throws IOException {
+    return Page.all().stream().filter(page -> !page.file().getParent().endsWith("adr")).toList();
   }
 
-  /** Lines that go on in the next one are joined, comments are cut off. */
-  private static List<String> fencedCommands(String document) {
-    List<String> commands = new ArrayList<>();
-    Matcher block = FENCED.matcher(document);
-    while (block.find()) {
-      String joined = block.group(1).replaceAll("\\n {4,}", " ");
-      for (String line : joined.split("\n")) {
-        for (String command : line.replaceAll("\\s+#.*", "").split("&&")) {
-          commands.add(command.strip());
-        }
-      }
-    }
-    return commands;
+  /** Joins continuation lines, cuts off comments, and splits each line into its commands. */
+  private static List<String> fencedCommands(Page page) {
+    return page.codeBlocks().stream()
+        .flatMap(block -> block.replaceAll("(\\\\\\n *|\\n {4,})", " ").lines())
+        .flatMap(line -> SEPARATOR.splitAsStream(line.replaceAll("\\s+#.*", "")))
+        .map(String::strip)
+        .toList();
   }
 
   /** What comes after "kurve", in fences and between the lines. */
   private static Set<String> kurveCommands() throws IOException {
     Set<String> commands = new TreeSet<>();
-    for (Path file : documents()) {
-      String document = Files.readString(file);
-      for (String command : fencedCommands(document)) {
+    for (Page page : manual()) {
+      for (String command : fencedCommands(page)) {
         Matcher kurve = KURVE.matcher(command);
         if (kurve.matches()) {
           commands.add(kurve.group(1));
         }
       }
-      Matcher inline = INLINE.matcher(document);
+      Matcher inline = INLINE.matcher(page.prose());
       while (inline.find()) {
         commands.add(inline.group(1).replace('\n', ' '));
       }
@@ -86,6 +78,14 @@ final class DocumentedCommandsTest {
         .contains("playground", "cluster status", "store check PATH")
         .anyMatch(command -> command.startsWith("bench machine"))
         .anyMatch(command -> command.startsWith("mds --data-dir"));
+  }
+
+  @Test
+  void thoseInTheStepsOfHowTosAreFound() throws IOException {
+    assertThat(kurveCommands())
+        .contains("volume create data --size 1GiB", "playground logs chunkserver-2")
+        .anyMatch(command -> command.startsWith("metadata export /tmp/copy"))
+        .anyMatch(command -> command.matches("volume-host .* --host HOST +--run-dir .*"));
   }
 
   @Test
@@ -142,9 +142,9 @@ final class DocumentedCommandsTest {
     return out.toString(StandardCharsets.UTF_8);
   }
 
-  /** The words that choose the command: those before options, names and paths. */
+  /** The words that choose the command: at most two, before any option, name or path. */
   private static List<String> path(List<String> words) {
-    return words.stream().takeWhile(word -> word.matches("[a-z][a-z-]*")).toList();
+    return words.stream().takeWhile(word -> word.matches("[a-z][a-z-]*")).limit(2).toList();
   }
 
   @Test
@@ -159,8 +159,8 @@ final class DocumentedCommandsTest {
             .isTrue();
       }
     }
-    for (Path file : documents()) {
-      for (String command : fencedCommands(Files.readString(file))) {
+    for (Page page : manual()) {
+      for (String command : fencedCommands(page)) {
         String program = command.split(" ", 2)[0];
         if (program.matches("mkfs\\.\\S+|mount|umount|fio|resize2fs|xfs_growfs")) {
           assertThat(tests.contains("\"" + program + "\""))
