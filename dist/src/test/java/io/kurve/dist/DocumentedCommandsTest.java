@@ -41,7 +41,8 @@ final class DocumentedCommandsTest {
 
   /** Decision records are left out: they also name commands that were considered and not built. */
   private static List<Page> manual() throws IOException {
-    return Page.all().stream().filter(page -> !page.file().getParent().endsWith("adr")).toList();
+    Path decisions = Page.ROOT.resolve("docs/adr");
+    return Page.all().stream().filter(page -> !page.file().startsWith(decisions)).toList();
   }
 
   /** Joins continuation lines, cuts off comments, and splits each line into its commands. */
