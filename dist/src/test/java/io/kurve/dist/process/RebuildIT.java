@@ -93,7 +93,7 @@ final class RebuildIT {
           "its replicas begin to move",
           () ->
               playground.json("cluster", "status").get("reasons").findValuesAsText("text").stream()
-                  .anyMatch(text -> text.matches(".*, [1-9][0-9]* of them now.*")));
+                  .anyMatch(text -> text.matches(".*; [1-9][0-9]* are in progress.*")));
       playground.kill9("mds-1");
       playground.upAgain();
       Deadline.await(

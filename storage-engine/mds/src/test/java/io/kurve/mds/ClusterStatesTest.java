@@ -257,7 +257,7 @@ class ClusterStatesTest {
     assertThat(pool.object()).isEqualTo("pool");
     assertThat(pool.text()).contains("100 %", "7.9 GiB of 7.9 GiB");
     assertThat(pool.cure()).contains("delete", "purge", "add disks");
-    assertThat(status().reasons().getFirst().text()).contains("disk-1", "512 chunks", "8 that");
+    assertThat(status().reasons().getFirst().text()).contains("disk-1", "512 chunks", "except 8");
   }
 
   @Test
@@ -338,7 +338,7 @@ class ClusterStatesTest {
     cluster.run(Duration.ofSeconds(10));
     cluster.startMds();
     cluster.run(Duration.ofSeconds(1));
-    assertThat(status().reasons().getFirst().text()).contains("has just begun to lead");
+    assertThat(status().reasons().getFirst().text()).contains("has just become the leader");
   }
 
   @Test
@@ -400,8 +400,8 @@ class ClusterStatesTest {
 
   @Test
   void volumesAreRefusedForWhatTheyCantBe() {
-    assertThat(refused(new NewVolume("v", 0, 4096, false))).contains("have 0 B");
-    assertThat(refused(new NewVolume("v", -1, 4096, false))).contains("have -1 B");
+    assertThat(refused(new NewVolume("v", 0, 4096, false))).contains("a size of 0 B");
+    assertThat(refused(new NewVolume("v", -1, 4096, false))).contains("a size of -1 B");
     assertThat(refused(new NewVolume("v", GIB + 1, 4096, false))).contains("1073741825");
     assertThat(refused(new NewVolume("v", GIB, 1024, false))).contains("1024");
     assertThat(refused(new NewVolume("V!", GIB, 4096, false))).contains("V!");
@@ -439,7 +439,7 @@ class ClusterStatesTest {
             cluster
                 .refusal(cluster.mds.volumes().delete(opened.volume().id(), Optional.empty()))
                 .text())
-        .contains("host h has it since 2026-11-01T");
+        .contains("host h has held it since 2026-11-01T");
     assertThat(cluster.await(cluster.mds.metadata().volume(opened.volume().id())).name())
         .isEqualTo("v");
     assertThat(cluster.await(cluster.mds.metadata().placements(List.of()))).isEmpty();

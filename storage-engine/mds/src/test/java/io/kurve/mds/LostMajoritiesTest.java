@@ -62,7 +62,8 @@ class LostMajoritiesTest {
     assertThat(losses.copysets())
         .hasSize(4)
         .allSatisfy(line ->
-            assertThat(line).contains("goes on with what disk-1 has", "given up: disk-2, disk-3"));
+            assertThat(line)
+                .contains("continues from the replica on disk-1", "abandoned: disk-2, disk-3"));
     cluster.run(Duration.ofSeconds(3));
     assertThat(codes()).as("nothing was done").contains("COPYSET_NO_QUORUM");
 
@@ -172,7 +173,7 @@ class LostMajoritiesTest {
     assertThat(small.await(small.mds.recovery().recoverCopysets(Set.of(), true)).copysets())
         .singleElement()
         .asString()
-        .contains("goes on with what disk-3 has");
+        .contains("continues from the replica on disk-3");
   }
 
   /** The group has let disk 1 go and written without it; nobody could tell the MDS. */
@@ -194,7 +195,8 @@ class LostMajoritiesTest {
         .hasSize(1)
         .allSatisfy(line ->
             assertThat(line)
-                .contains("goes on with what disk-4 has", "given up: disk-1, disk-2, disk-3"));
+                .contains(
+                    "continues from the replica on disk-4", "abandoned: disk-1, disk-2, disk-3"));
     small.until(() -> copyset.key.generation().value() == 2);
     assertThat(copyset.membership.voters()).containsExactly(joined.replica());
     small.until(() -> !copyset.replicas.contains(small.disk(1).replica()));
@@ -262,7 +264,7 @@ class LostMajoritiesTest {
     cluster.stop(cluster.disk(3));
     cluster.run(Duration.ofSeconds(12));
     cluster.await(cluster.register(cluster.disk(3)));
-    assertThatThrownBy(() -> recover(Set.of(), true)).hasMessageContaining("disk-3 comes back");
+    assertThatThrownBy(() -> recover(Set.of(), true)).hasMessageContaining("disk-3 is coming back");
     cluster.run(Duration.ofSeconds(12));
     assertThat(recover(Set.of(), true).copysets()).as("it died again").hasSize(4);
   }

@@ -262,7 +262,7 @@ class MovesTest {
         .filteredOn(reason -> reason.code().equals("NO_DISK_TO_MOVE_TO"))
         .singleElement()
         .matches(reason ->
-            reason.text().contains("8 of 8 copysets can't be rebuilt: no other disk that works"));
+            reason.text().contains("8 of 8 copysets can't be rebuilt: no other healthy disk"));
     assertThat(codes(three)).doesNotContain("REPLICAS_MOVING");
     three.addDisk(4, "server-4");
     three.run(Duration.ofSeconds(8));
@@ -326,7 +326,7 @@ class MovesTest {
     assertThat(reasons)
         .filteredOn(reason -> reason.code().equals("REPLICAS_MOVING"))
         .singleElement()
-        .matches(reason -> reason.text().contains("are to be rebuilt on other disks"));
+        .matches(reason -> reason.text().contains("need to be rebuilt on other disks"));
     assertThat(reasons).extracting(Reason::code).doesNotContain("COPYSET_DEGRADED");
     cluster.until(() -> !isMember(failed));
     cluster.until(() -> records(RetiredRecord.class).isEmpty());
@@ -342,8 +342,8 @@ class MovesTest {
     drain(cluster, first, false);
     drain(cluster, cluster.disk(2).id.orElseThrow(), true);
     assertThat(progress()).endsWith("; 0 are done");
-    cluster.until(() -> progress().contains("the rest takes"));
-    assertThat(progress()).containsPattern("; 1 are done, the rest takes about [1-5]?[0-9] s");
+    cluster.until(() -> progress().contains("the rest will take"));
+    assertThat(progress()).containsPattern(", 1 are done; the rest will take about [1-5]?[0-9] s");
   }
 
   private String progress() {

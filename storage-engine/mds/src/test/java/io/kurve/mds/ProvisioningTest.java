@@ -198,7 +198,7 @@ class ProvisioningTest {
   void whoIsInTheWayIsNamed() {
     cluster.await(publish("a", TOGETHER));
     assertThat(cluster.refusal(publish("b", TOGETHER)).text())
-        .contains("published to a", "not made to be shared");
+        .contains("published to a", "not created as a shared volume");
     assertThat(refusal(publish("a", ALONE))).isEqualTo(ErrorCode.ALREADY_EXISTS);
     assertThat(refusal(cluster.mds.volumes().delete(volume.id(), Optional.empty())))
         .isEqualTo(ErrorCode.IN_USE);

@@ -76,7 +76,8 @@ class RecoveryTest {
       }
       cluster.run(Duration.ofMillis(500));
     }
-    throw new AssertionError("it waits for " + cluster.await(cluster.mds.inspection().status()));
+    throw new AssertionError(
+        "the recovery is waiting for " + cluster.await(cluster.mds.inspection().status()));
   }
 
   /** By a fourth one, which gets all that it had. */

@@ -150,7 +150,7 @@ class RecycleBinTest {
         cluster.refusal(
             cluster.mds.volumes().create("r", new NewVolume("w", 4 * GIB, 4096, false)));
     assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE);
-    assertThat(refusal.text()).contains("5 GiB of that are deleted");
+    assertThat(refusal.text()).contains("5 GiB of it is in the recycle bin");
     assertThat(refusal.cure()).contains("purge");
     cluster.await(cluster.mds.volumes().purge(volume.id()));
     cluster.create("w", 4 * GIB);

@@ -44,7 +44,8 @@ class StopPermitsTest {
   void rule35OneServerAtATimeUntilItIsBackAndHasCaughtUp() {
     assertPermitted(1);
     assertPermitted(1);
-    assertRefused(2, StopRefusal.ANOTHER_SERVER, "server-1 may be stopped since 2026-11-01");
+    assertRefused(
+        2, StopRefusal.ANOTHER_SERVER, "server-1 has held the stop permit since 2026-11-01");
     cluster.stop(cluster.disk(1));
     cluster.run(Duration.ofSeconds(20));
     assertPermitted(1);
@@ -101,7 +102,7 @@ class StopPermitsTest {
     cluster.disk(3).lags = true;
     cluster.run(Duration.ofSeconds(2));
     assertRefused(
-        2, StopRefusal.NO_MAJORITY, "these are away or not as far: disk-3 on server-3 (cs-");
+        2, StopRefusal.NO_MAJORITY, "these disks are down or lagging: disk-3 on server-3 (cs-");
     // Those that are behind can be stopped: nobody needs them.
     assertPermitted(3);
   }
@@ -121,7 +122,7 @@ class StopPermitsTest {
   void aPermitForNoTimeIsRefused() {
     assertThat(
             cluster.refusal(cluster.mds.maintenance().permitStop("server-1", Duration.ZERO)).text())
-        .contains("ends at once");
+        .contains("expires immediately");
   }
 
   @Test
@@ -161,7 +162,7 @@ class StopPermitsTest {
     assertThat(cluster.await(cluster.mds.inspection().status()).reasons())
         .filteredOn(reason -> reason.code().equals("DISK_OFFLINE"))
         .satisfiesExactly(
-            first -> assertThat(first.text()).contains("server-1 may be stopped since"),
+            first -> assertThat(first.text()).contains("server-1 has held the stop permit since"),
             second -> assertThat(second.text()).endsWith(" s ago"));
   }
 

@@ -76,7 +76,7 @@ public final class CopyImport {
                 .ifPresent(key -> {
                   throw refused(
                       "the metadata store is not empty: it has the key " + key,
-                      "import into an empty one; nothing was changed");
+                      "import into an empty metadata store; nothing was changed");
                 }));
   }
 
@@ -160,13 +160,14 @@ public final class CopyImport {
               case Outcome.Applied applied -> applied.revision();
               case Outcome.Rejected _ ->
                   throw refused(
-                      "somebody else writes into the metadata store",
-                      "see that no MDS and no other import works on it, then import again");
+                      "another process is writing to the metadata store",
+                      "make sure that no MDS and no other import is using the metadata store, then import again");
               case Outcome.Unknown unknown ->
                   throw new KurveException(
                       ErrorCode.UNKNOWN_OUTCOME,
-                      "the metadata store did not say what became of the import: " + unknown.why(),
-                      "import again: it begins anew, or says that the cluster is there");
+                      "the metadata store did not report the outcome of the import: "
+                          + unknown.why(),
+                      "import again: the import either starts over or reports that the cluster already exists");
             });
   }
 
@@ -179,7 +180,7 @@ public final class CopyImport {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
           "the metadata store does not answer: " + failure.getMessage(),
-          "see that it runs, then import again");
+          "make sure that the metadata store is running, then import again");
     });
   }
 

@@ -61,7 +61,7 @@ final class Diagnosis {
             ReasonCode.POOL_INCOMPLETE,
             "pool",
             "no volume can be written yet: " + waits,
-            "start the chunkservers that are missing"));
+            "start the missing chunkservers"));
     image.chunkservers().values().stream()
         .filter(disk -> !detector.isForgotten(disk))
         .forEach(this::disk);
@@ -74,7 +74,11 @@ final class Diagnosis {
         add(
             ReasonCode.FENCE_HELD_UP,
             attachment.toString(),
-            attachment + of(attachment) + " can't be fenced before " + copyset + " commits it",
+            attachment
+                + of(attachment)
+                + " can't be fenced before "
+                + copyset
+                + " commits the fence",
             "bring the copyset's disks back"));
     purges.forEach((volume, progress) ->
         add(
@@ -86,8 +90,8 @@ final class Diagnosis {
         add(
             ReasonCode.CLOCK_JUMPED,
             "recycle bin",
-            "deleted volumes are kept also when their time is over: " + jump,
-            "set the clock of the MDS's machine right, then say so with `kurve cluster"
+            "deleted volumes are kept beyond their retention period: " + jump,
+            "correct the clock on the MDS's machine, then confirm it with `kurve cluster"
                 + " confirm-clock`"));
     return reasons;
   }
@@ -97,14 +101,14 @@ final class Diagnosis {
     add(
         ReasonCode.HOST_SILENT,
         host.name(),
-        "host %s has %s attached and was last heard of %d s ago"
+        "host %s has %s attached and was last seen %d s ago"
             .formatted(
                 host.name(),
                 volumes.size() == 1
                     ? volumes.getFirst()
                     : volumes.size() + " volumes (" + volumes.getFirst() + ", ...)",
                 host.silence().toSeconds()),
-        "see whether it runs and reaches the MDS; if it is gone, attach what it has elsewhere:"
+        "check that the host is running and can reach the MDS; if the host is gone, attach its volumes elsewhere:"
             + " `kurve volume attach NAME`");
   }
 
@@ -118,7 +122,7 @@ final class Diagnosis {
               ReasonCode.DISK_UNSTABLE,
               object,
               silence(disk),
-              "wait some seconds; if it stays, " + cureProcess);
+              "wait a few seconds; if this persists, " + cureProcess);
       case OFFLINE -> add(ReasonCode.DISK_OFFLINE, object, silence(disk), cureProcess);
       case FAILED ->
           add(
@@ -129,20 +133,19 @@ final class Diagnosis {
                   + detector
                       .report(disk.id())
                       .flatMap(ChunkserverReport::diskFailure)
-                      .orElse("it did not say how")
-                  + "; last heard of "
+                      .orElse("no cause was reported")
+                  + "; last seen "
                   + seconds(disk)
                   + " s ago",
-              "look at the disk and its cable (dmesg, smartctl); if its chunkserver ended, start it"
-                  + " again; if it comes again, replace the disk");
+              "check the disk and its cable (dmesg, smartctl); if its chunkserver has exited, restart it; if the failure recurs, replace the disk");
       case UNCONFIRMED ->
           add(
               ReasonCode.STORE_UNCONFIRMED,
               object,
               disk.suspended()
                   .or(() -> detector.suspicion(disk.replica()))
-                  .orElse(object + " may not take part"),
-              "give back the disk's current contents, or format it: it joins as a new, empty one");
+                  .orElse(object + " may not join the cluster"),
+              "restore the disk's latest contents, or format the disk: it joins as a new, empty disk");
     }
     detector
         .copyOf(disk.replica())
@@ -151,20 +154,21 @@ final class Diagnosis {
                 ReasonCode.STORE_UNCONFIRMED,
                 object,
                 object + ": " + why,
-                "stop the copy's chunkserver and take the copied disk away"));
+                "stop the copy's chunkserver and remove the copied disk"));
     reports(disk);
     room(disk);
   }
 
   /** Who is called because of it learns whether somebody works on that server. */
   private String silence(ChunkserverRecord disk) {
-    return "%s was last heard of %d s ago%s"
+    return "%s was last seen %d s ago%s"
         .formatted(
             Names.of(disk),
             seconds(disk),
             permits
                 .describe(disk)
-                .map(permit -> "; " + permit + "; meanwhile nothing is rebuilt elsewhere")
+                .map(
+                    permit -> "; " + permit + "; until then its replicas are not rebuilt elsewhere")
                 .orElse(""));
   }
 
@@ -181,7 +185,7 @@ final class Diagnosis {
           ReasonCode.REPLICA_INSTALLING,
           object,
           object + " is rebuilding " + installing + " replicas from their leaders",
-          "wait: it goes on by itself");
+          "wait: no action is needed");
     }
     outOfService(disk, object);
     long damaged = copysets.stream().mapToLong(CopysetReport::damagedBlocks).sum();
@@ -191,8 +195,7 @@ final class Diagnosis {
           object,
           "%s: %d %s not repaired yet"
               .formatted(object, damaged, damaged == 1 ? "damaged block is" : "damaged blocks are"),
-          "wait for the repair; what stays is damaged on every replica: reads of it end with EIO,"
-              + " and writing it anew mends it. If it comes again, replace the disk");
+          "wait for the repair; a block that remains is damaged on every replica: reads of it fail with EIO until it is overwritten. If damage recurs, replace the disk");
     }
     long lagging =
         image.copysets().values().stream()
@@ -206,8 +209,8 @@ final class Diagnosis {
           object,
           beats
               ? object + " is catching up in " + howMany
-              : object + " is away and lacks writes of " + howMany,
-          beats ? "wait: it goes on by itself" : "start its chunkserver, or see its log");
+              : object + " is down and has missed writes in " + howMany,
+          beats ? "wait: no action is needed" : "start its chunkserver, or see its log");
     }
   }
 
@@ -218,13 +221,12 @@ final class Diagnosis {
         ReasonCode.REPLICA_FAILED,
         object,
         all.stream().filter(one -> !one.needsMove()).toList(),
-        "see its chunkserver's log, then restart it; if it comes again, replace the disk");
+        "see its chunkserver's log, then restart the chunkserver; if the failure recurs, replace the disk");
     outOfService(
         ReasonCode.REPLICA_NEEDS_MOVE,
         object,
         all.stream().filter(OutOfService::needsMove).toList(),
-        "wait: they move to disks with room; if there is none (NO_DISK_TO_MOVE_TO), add one, or"
-            + " delete volumes and restart its chunkserver: then they go on where they stopped");
+        "wait: the replicas move to disks with free space; if there is none (NO_DISK_TO_MOVE_TO), add a disk, or delete volumes and restart this disk's chunkserver so that the replicas resume");
   }
 
   private void outOfService(
@@ -233,7 +235,7 @@ final class Diagnosis {
       add(
           code,
           object,
-          "%s: %d replicas are out of service, of %s: %s"
+          "%s: %d replicas are out of service (%s): %s"
               .formatted(
                   object,
                   replicas.size(),
@@ -257,18 +259,17 @@ final class Diagnosis {
           ReasonCode.DISK_TOO_SMALL,
           Names.of(disk),
           Names.of(disk)
-              + " has room for "
+              + " has space for "
               + disk.slots()
               + " chunks of 16 MiB, of which "
               + PoolCapacity.reserve(disk.slots())
-              + " are kept back: nothing can be written to it",
-          "put a disk of 512MiB or more in its place: `kurve disk replace OLD NEW`");
+              + " are held as spare: nothing can be written to it",
+          "replace it with a disk of 512MiB or more: `kurve disk replace OLD NEW`");
     } else if (allocator.left(disk) == 0) {
       add(
           ReasonCode.DISK_FULL,
           Names.of(disk),
-          ("%s is full: all of its %d chunks of 16 MiB are in use or promised to volumes, but for"
-                  + " %d that are kept back; what is mapped can be written to")
+          ("%s is full: all of its %d chunks of 16 MiB are in use or reserved for volumes, except %d held as spare; segments that are already mapped remain writable")
               .formatted(Names.of(disk), disk.slots(), PoolCapacity.reserve(disk.slots())),
           MAKE_ROOM);
     }
@@ -292,11 +293,11 @@ final class Diagnosis {
             reached,
             "pool",
             percent
-                + " % of what the pool holds are in use or promised to volumes ("
+                + " % of the pool's capacity is in use or reserved for volumes ("
                 + new ByteSize(used).toHuman()
                 + " of "
                 + new ByteSize(capacity).toHuman()
-                + (used == capacity ? "): what is not mapped yet can't be written" : ")"),
+                + (used == capacity ? "): segments that are not mapped yet can't be written" : ")"),
             MAKE_ROOM));
   }
 
@@ -304,22 +305,22 @@ final class Diagnosis {
     aggregate(
         ReasonCode.COPYSET_NO_QUORUM,
         copyset -> !detector.hasQuorumLately(copyset),
-        "have no majority of their disks: their volumes wait, nothing is lost",
-        "start the chunkservers that are away");
+        "have no majority of their disks: I/O to their volumes is stalled; no data is lost",
+        "start the chunkservers that are down");
     aggregate(
         ReasonCode.COPYSET_NO_LEADER,
         copyset -> detector.hasQuorumLately(copyset) && detector.leaderLately(copyset).isEmpty(),
         detector.heardOfAll()
-            ? "have no leader at the moment: their volumes wait"
-            : "have named no leader yet to this MDS, which has just begun to lead; their I/O may well go on",
-        "wait some seconds; if it stays, see the chunkservers' logs");
+            ? "have no leader at the moment: I/O to their volumes is stalled"
+            : "have not reported a leader yet to this MDS, which has just become the leader; their I/O may be unaffected",
+        "wait a few seconds; if this persists, see the chunkservers' logs");
     aggregate(
         ReasonCode.COPYSET_DEGRADED,
         copyset ->
             detector.hasQuorumLately(copyset)
                 && lately(copyset) < copyset.membership().voters().size(),
-        "miss a replica: reads and writes go on",
-        "start the chunkservers that are away");
+        "are missing a replica: reads and writes continue",
+        "start the chunkservers that are down");
   }
 
   private void sharedServers() {
@@ -341,10 +342,10 @@ final class Diagnosis {
     add(
         ReasonCode.REPLICAS_SHARE_SERVER,
         Names.of(found.stream().map(copyset -> copyset.copyset().id()).toList()),
-        "%d of %d copysets would lose several replicas with one server: %s"
+        "%d of %d copysets would lose several replicas if one server failed: %s"
             .formatted(found.size(), image.copysets().size(), disks),
-        "wait: they move apart; if they can't (NO_DISK_TO_MOVE_TO), add a disk on another server,"
-            + " or put the disk back where it was; if it has not moved, correct its chunkserver's"
+        "wait: the replicas move to separate servers; if they can't (NO_DISK_TO_MOVE_TO), add a disk on another server,"
+            + " or put the disk back where it was; if the disk has not moved, correct its chunkserver's"
             + " --failure-domain");
   }
 
@@ -357,7 +358,7 @@ final class Diagnosis {
                 ReasonCode.REPLICAS_MOVING,
                 "pool",
                 text,
-                "wait: it goes on by itself where copysets have their majority"));
+                "wait: rebuilding continues automatically for copysets that have a majority"));
     Map<CopysetId, String> stuck = outlook.stuck();
     if (!stuck.isEmpty()) {
       add(
@@ -365,7 +366,7 @@ final class Diagnosis {
           Names.of(List.copyOf(stuck.keySet())),
           "%d of %d copysets can't be rebuilt: %s"
               .formatted(stuck.size(), image.copysets().size(), stuck.values().iterator().next()),
-          "add a disk on a server that holds none of their replicas, or bring the old one back");
+          "add a disk on a server that holds none of their replicas, or bring the old disk back");
     }
   }
 
@@ -398,7 +399,7 @@ final class Diagnosis {
             .collect(Collectors.toCollection(TreeSet::new));
     return away.isEmpty()
         ? ""
-        : "; away: "
+        : "; down: "
             + away.stream()
                 .map(id -> image.chunkserver(id).map(Names::of).orElse(id.toString()))
                 .collect(Collectors.joining(", "));

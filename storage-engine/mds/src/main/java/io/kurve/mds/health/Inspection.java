@@ -116,8 +116,9 @@ public final class Inspection {
         new Reason(
             ReasonCode.METASTORE_RECOVERING.name(),
             "metadata store",
-            "it is made whole from what the copysets hold; it waits for " + waitsFor,
-            "wait: it goes on by itself; start the chunkservers that are away"));
+            "the metadata store is being rebuilt from the copysets; the recovery is waiting for "
+                + waitsFor,
+            "wait: the recovery continues automatically; start the chunkservers that are down"));
   }
 
   private List<DiskInfo> disksNow() {

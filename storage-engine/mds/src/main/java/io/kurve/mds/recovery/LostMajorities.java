@@ -115,7 +115,7 @@ public final class LostMajorities {
                   .whenComplete((_, failure) -> {
                     boolean _ = told.remove(id);
                     if (failure != null) {
-                      LOG.warn("{} does not go on yet: {}", id, failure.toString());
+                      LOG.warn("recovery of {} can't continue yet: {}", id, failure.toString());
                     }
                   }));
         });
@@ -142,8 +142,8 @@ public final class LostMajorities {
     if (!detector.heardOfAll()) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
-          "not all chunkservers have been heard of yet",
-          "try again in some seconds");
+          "not all chunkservers have reported to this MDS yet",
+          "try again in a few seconds");
     }
     Collection<CopysetRecord> all = context.image().copysets().values();
     wanted.stream()
@@ -151,7 +151,9 @@ public final class LostMajorities {
         .findFirst()
         .ifPresent(id -> {
           throw new KurveException(
-              ErrorCode.NOT_FOUND, id + " does not exist", "`kurve cluster status` names them");
+              ErrorCode.NOT_FOUND,
+              id + " does not exist",
+              "`kurve cluster status` names the affected copysets");
         });
     return all.stream()
         .filter(copyset -> wanted.isEmpty() || wanted.contains(copyset.copyset().id()))
@@ -220,13 +222,13 @@ public final class LostMajorities {
                 ErrorCode.REFUSED,
                 "none of the disks of "
                     + copyset.copyset().id()
-                    + " has a whole replica and is there",
-                "start the chunkserver of one of them"));
+                    + " is online with a complete replica",
+                "start the chunkserver of one of those disks"));
   }
 
   private String describe(CopysetRecord copyset) {
     ReplicaId best = best(copyset);
-    return "%s goes on with what %s has; given up: %s"
+    return "%s continues from the replica on %s; abandoned: %s"
         .formatted(copyset.copyset().id(), name(best), names(others(copyset, best)));
   }
 
@@ -298,11 +300,11 @@ public final class LostMajorities {
           ErrorCode.UNAVAILABLE,
           name(replica)
               + (detector.isStarting(id)
-                  ? " comes back: it has just registered"
-                  : " may come back: it has been silent for "
+                  ? " is coming back: it has just registered"
+                  : " may come back: it has been unresponsive for only "
                       + detector.silence(id).toSeconds()
-                      + " s only"),
-          "try again in some seconds");
+                      + " s"),
+          "try again in a few seconds");
     }
   }
 
@@ -320,10 +322,9 @@ public final class LostMajorities {
     if (newer) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          "the replica of %s on %s is out of service, and has what the one on %s lacks"
+          "the replica of %s on %s is out of service, but has writes that the replica on %s lacks"
               .formatted(id, name(other), name(best)),
-          "make room there, or restart its chunkserver, and it goes on; if it can't, stop that"
-              + " chunkserver for good, then try again");
+          "free space on that disk or restart its chunkserver, so that the replica resumes; if it can't resume, stop that chunkserver permanently, then try again");
     }
   }
 
@@ -331,7 +332,7 @@ public final class LostMajorities {
     ReplicaId best = best(copyset);
     CopysetKey old = copyset.copyset();
     CopysetKey next = new CopysetKey(old.id(), new CopysetGeneration(old.generation().value() + 1));
-    LOG.warn("{} goes on with {} alone, as {}", old, best, next);
+    LOG.warn("{} continues with {} as its only replica, as {}", old, best, next);
     List<Change> changes = new ArrayList<>();
     changes.add(
         new Change.Put(

@@ -92,7 +92,7 @@ public final class Recovery {
   private final Grants grants;
   private final ChunkserverCommands commands;
   private final Runnable newTerm;
-  private String waitsFor = "its chunkservers";
+  private String waitsFor = "the chunkservers";
   private boolean underWay;
 
   /**
@@ -178,14 +178,17 @@ public final class Recovery {
     if (!silent.isEmpty()) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          names(silent) + " may have seen more than all others, and was not heard of",
-          "start its chunkserver, or say that it is lost for good with --lost");
+          names(silent)
+              + " has not reported to this MDS and may have newer state than all other disks",
+          "start its chunkserver, or declare the disk permanently lost with --lost");
     }
     List<ChunkserverRecord> given = disks().filter(disk -> lost.contains(disk.id())).toList();
     List<ChunkserverRecord> alive = given.stream().filter(d -> behind.heardOf(d.id())).toList();
     if (!alive.isEmpty()) {
       throw new KurveException(
-          ErrorCode.REFUSED, names(alive) + " is not lost: it was heard of", "leave it away");
+          ErrorCode.REFUSED,
+          names(alive) + " is not lost: it has reported to this MDS",
+          "omit that disk from --lost");
     }
     return new Decision<>(raise(given), () -> true);
   }
@@ -193,8 +196,8 @@ public final class Recovery {
   private static KurveException notHeardYet() {
     return new KurveException(
         ErrorCode.UNAVAILABLE,
-        "not all chunkservers have been heard of yet",
-        "try again in some seconds");
+        "not all chunkservers have reported to this MDS yet",
+        "try again in a few seconds");
   }
 
   private Stream<ChunkserverRecord> disks() {
@@ -213,7 +216,7 @@ public final class Recovery {
     long reached = Math.max(seen.term().value(), seen.metastoreRevision());
     long ids = seen.highestId() + MORE_IDS;
     RetentionClockRecord clock = context.image().retentionClock();
-    LOG.warn("recovering: all counters go on above {}", seen);
+    LOG.warn("recovering the metadata store: raising all counters above {}", seen);
     List<Change> changes = new ArrayList<>();
     changes.add(new Change.Put(RevisionsRecord.above(reached)));
     changes.add(new Change.Put(new IdCounterRecord(IdKind.GENERAL, ids)));
@@ -265,7 +268,7 @@ public final class Recovery {
       throw new KurveException(ErrorCode.UNAVAILABLE, names(silent), "");
     } else if (missing > 0) {
       throw new KurveException(
-          ErrorCode.UNAVAILABLE, missing + " disks that it does not know of", "");
+          ErrorCode.UNAVAILABLE, missing + " disks that are not in the metadata store", "");
     }
   }
 

@@ -44,11 +44,11 @@ record Majorities(Image image, FailureDetector detector) {
       return Optional.empty();
     }
     return Optional.of(
-        "without %s %d of %d copysets (%s) would have no majority that has caught up"
+        "without %s, %d of %d copysets (%s) would have no up-to-date majority"
                 .formatted(server, copysets.size(), image.copysets().size(), Names.of(copysets))
             + (missing.isEmpty()
                 ? ""
-                : "; these are away or not as far: " + String.join(", ", missing)));
+                : "; these disks are down or lagging: " + String.join(", ", missing)));
   }
 
   private boolean needs(String server, List<ReplicaId> voters, CopysetRecord copyset) {

@@ -117,7 +117,9 @@ final class MovePlanner {
                 copyset,
                 first.orElse(disk.replica()),
                 disk.replica(),
-                first.map(member -> leaving.getOrDefault(member, "")).orElse("it lacks replicas")));
+                first
+                    .map(member -> leaving.getOrDefault(member, ""))
+                    .orElse("the copyset has too few replicas")));
         free.merge(disk.id(), -image.promisedChunks(copyset.copyset().id()), Long::sum);
         takingIn.add(disk.id());
       }
@@ -166,7 +168,8 @@ final class MovePlanner {
           if (mayGo(copyset, Optional.of(from.replica()), to)
               && free.getOrDefault(to.id(), 0L) >= image.promisedChunks(copyset.copyset().id())) {
             return Optional.of(
-                new Proposal(copyset, from.replica(), to.replica(), to.diskName() + " has fewer"));
+                new Proposal(
+                    copyset, from.replica(), to.replica(), to.diskName() + " has fewer replicas"));
           }
         }
       }
@@ -186,7 +189,7 @@ final class MovePlanner {
     if (leaving.isEmpty()) {
       // Only then: it needs one more server, and must not hold up one that needs only a disk.
       first(copyset, image.sharingAServer(copyset))
-          .ifPresent(member -> leaving.put(member, "another replica lies on its server"));
+          .ifPresent(member -> leaving.put(member, "another replica is on the same server"));
     }
     return leaving;
   }
@@ -255,12 +258,12 @@ final class MovePlanner {
   private Optional<String> noTarget(CopysetRecord copyset, Optional<ReplicaId> leaving) {
     List<ChunkserverRecord> disks = elsewhere(copyset, leaving);
     if (disks.isEmpty()) {
-      return Optional.of("no other disk that works lies on a server of its own");
+      return Optional.of("no other healthy disk is on a server without a replica of the copyset");
     }
     long needed = image.promisedChunks(copyset.copyset().id());
     boolean room = disks.stream().anyMatch(disk -> free.getOrDefault(disk.id(), 0L) >= needed);
     return room
         ? Optional.empty()
-        : Optional.of("no other disk has room for its " + needed + " chunks");
+        : Optional.of("no other disk has space for the copyset's " + needed + " chunks");
   }
 }

@@ -187,7 +187,7 @@ public final class Moves {
       firstBeganNanos = context.loop().nanoTime();
     }
     LOG.info(
-        "{}: its replica moves from {} to {}: {}",
+        "{}: moving a replica from {} to {}: {}",
         copyset.copyset(),
         proposal.leaving(),
         proposal.joining(),
@@ -245,7 +245,7 @@ public final class Moves {
               "{}: the move of its replica to {} is {}",
               move.copyset(),
               move.joining(),
-              done ? "done" : "taken back");
+              done ? "done" : "rolled back");
           return written;
         });
   }
@@ -503,20 +503,20 @@ public final class Moves {
       return Optional.empty();
     }
     String text =
-        "%d replicas are to be rebuilt on other disks, %d of them now; %d are done"
+        "%d replicas need to be rebuilt on other disks; %d are in progress, %d are done"
             .formatted(
                 Math.max(left, context.image().moves().size()),
                 context.image().moves().size(),
                 ended);
     if (ended > 0) {
       long each = (context.loop().nanoTime() - firstBeganNanos) / ended;
-      text += ", the rest takes about " + Duration.ofNanos(each * left).toSeconds() + " s";
+      text += "; the rest will take about " + Duration.ofNanos(each * left).toSeconds() + " s";
     }
     return Optional.of(
         text
             + lastFailures.entrySet().stream()
                 .findFirst()
-                .map(entry -> "; " + entry.getKey() + " tries again: " + entry.getValue())
+                .map(entry -> "; " + entry.getKey() + " is retrying: " + entry.getValue())
                 .orElse(""));
   }
 
@@ -542,13 +542,16 @@ public final class Moves {
       boolean silent =
           detector.silence(disk.id()).compareTo(policy.grace()) >= 0 && !permits.mayBeStopped(disk);
       Optional<String> drained =
-          isDrained(disk) ? Optional.of(disk.diskName() + " is to be emptied") : Optional.empty();
+          isDrained(disk) ? Optional.of(disk.diskName() + " is being drained") : Optional.empty();
       return switch (state) {
         case ONLINE, UNSTABLE -> drained;
         case OFFLINE, UNCONFIRMED ->
             silent
                 ? Optional.of(
-                    disk.diskName() + " is gone for more than " + policy.grace().toSeconds() + " s")
+                    disk.diskName()
+                        + " has been down for more than "
+                        + policy.grace().toSeconds()
+                        + " s")
                 : drained;
         case FAILED -> Optional.of(disk.diskName() + " failed");
       };

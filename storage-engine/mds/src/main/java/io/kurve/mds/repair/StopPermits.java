@@ -112,8 +112,8 @@ public final class StopPermits {
           ErrorCode.INVALID_ARGUMENT,
           "a permit to stop "
               + server
-              + " that ends at once would keep nobody from stopping another",
-          "ask for as long as the server will be away");
+              + " that expires immediately would not prevent another server from being stopped",
+          "request the permit for as long as the server will be down");
     }
     List<ChunkserverRecord> disks = disks(server);
     Optional<StopPermitRecord> held = held();
@@ -146,7 +146,7 @@ public final class StopPermits {
     if (disks.isEmpty()) {
       throw new KurveException(
           ErrorCode.NOT_FOUND,
-          "no disk is on a server " + server,
+          "there is no disk on server " + server,
           "`kurve disk list` shows the servers");
     }
     return disks;
@@ -200,7 +200,7 @@ public final class StopPermits {
   }
 
   private String describe(StopPermitRecord permit) {
-    return "%s may be stopped since %s and has the permit for %s more, or until it has been started again and lacks nothing"
+    return "%s has held the stop permit since %s; the permit ends in %s, or when the server has restarted and caught up"
         .formatted(permit.server(), Moment.toHuman(permit.since()), TimeSpan.toHuman(left(permit)));
   }
 

@@ -141,12 +141,12 @@ public final class Heartbeats {
                 new KurveException(
                     ErrorCode.NOT_FOUND,
                     replica + " is not registered",
-                    "the chunkserver registers anew at its next start"));
+                    "the chunkserver registers again at its next start"));
     record
         .suspended()
         .ifPresent(why -> {
           throw new KurveException(
-              ErrorCode.REFUSED, why, "format the disk: it joins as a new, empty one");
+              ErrorCode.REFUSED, why, "format the disk: it joins as a new, empty disk");
         });
     if (!isConfirmed(report.start(), record.start())) {
       throw new KurveException(
@@ -158,7 +158,7 @@ public final class Heartbeats {
               + record.start()
               + " at "
               + record.addresses().data(),
-          "one of them is a copy or a process of before: stop it");
+          "one of the two chunkservers is an old process or runs on a copy of the disk; stop that one");
     }
     boolean mustWriteFirst =
         context

@@ -31,7 +31,7 @@ public final class LeaderCall {
   private final Command command;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
   private int attempts;
-  private String lastFailure = "it was not asked yet";
+  private String lastFailure = "no request was sent yet";
   private boolean dropped;
 
   private LeaderCall(
@@ -80,7 +80,7 @@ public final class LeaderCall {
     }
     Optional<CopysetRecord> record = Optional.ofNullable(context.image().copysets().get(copyset));
     if (record.isEmpty()) {
-      failed("it is unknown");
+      failed("the copyset is unknown");
       return;
     }
     CompletableFuture<Void> answer = new CompletableFuture<>();

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class MetastoreBehind {
   public static final String CURE =
-      "the metadata store is an older copy: put the newest copy back, or go on from this one with"
+      "the metadata store is an older copy: restore the newest copy, or continue from this copy with"
           + " `kurve recover`; no data has been touched";
   private static final Logger LOG = LoggerFactory.getLogger(MetastoreBehind.class);
 
@@ -61,7 +61,7 @@ public final class MetastoreBehind {
                 seen.highestAttachment().value(),
                 reserved(IdKind.ATTACHMENT)))
         .ifPresent(why -> {
-          LOG.error("serving nothing: {}", why.oneLine());
+          LOG.error("refusing to serve: {}", why.oneLine());
           found = why;
           throw why;
         });

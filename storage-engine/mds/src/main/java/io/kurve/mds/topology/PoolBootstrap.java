@@ -156,7 +156,7 @@ public final class PoolBootstrap {
               .whenComplete((_, failure) -> {
                 if (failure != null) {
                   LOG.info(
-                      "{} hears of {} with its next heartbeat: {}",
+                      "{} will learn of {} with its next heartbeat; the direct request failed: {}",
                       member,
                       copyset.copyset(),
                       failure.toString());

@@ -82,7 +82,8 @@ public final class Registry implements ChunkserverRegistry {
               registered.run();
             }
             case Registration.Unconfirmed unconfirmed -> {
-              LOG.warn("store {} may not take part: {}", newcomer.store(), unconfirmed.why());
+              LOG.warn(
+                  "store {} may not join the cluster: {}", newcomer.store(), unconfirmed.why());
               newcomer
                   .id()
                   .map(id -> new ReplicaId(id, newcomer.store()))
@@ -126,7 +127,7 @@ public final class Registry implements ChunkserverRegistry {
               who
                   + " has been part of a cluster as "
                   + newcomer.id().map(ChunkserverId::toString).orElse("a member of copysets")
-                  + ", which this one does not know"));
+                  + ", which this cluster does not know"));
     }
     Ids.Taken id = context.ids().take(IdKind.GENERAL, 1);
     ChunkserverRecord record = record(newcomer, new ChunkserverId(id.first()), Optional.empty());
@@ -161,7 +162,7 @@ public final class Registry implements ChunkserverRegistry {
     if (runsBeside(newcomer, known)) {
       return Decision.reply(
           new Registration.Unconfirmed(
-              "%s runs already in %s at %s: the one at %s is its copy"
+              "%s is already running in %s at %s: the chunkserver at %s runs on a copy of its disk"
                   .formatted(
                       known.id(),
                       known.start().generation(),
@@ -171,14 +172,14 @@ public final class Registry implements ChunkserverRegistry {
     if (newcomer.start().generation().compareTo(known.start().generation()) < 0) {
       return Decision.reply(
           new Registration.Unconfirmed(
-              "%s comes from %s in %s after it was seen at %s in %s: this is a message of before,"
+              "%s registers from %s in %s after it was seen at %s in %s: this is a delayed message"
                       .formatted(
                           known.id(),
                           newcomer.addresses().data(),
                           newcomer.start().generation(),
                           known.addresses().data(),
                           known.start().generation())
-                  + " or a copy of it"));
+                  + " or a copy of the disk"));
     }
     Optional<String> lost = lostMemory(newcomer, known);
     if (lost.isPresent()) {
@@ -187,7 +188,7 @@ public final class Registry implements ChunkserverRegistry {
         // The store itself runs: what comes is a copy, or the store asks again in a moment.
         return Decision.reply(
             new Registration.Unconfirmed(
-                "%s; it comes from %s, and one runs at %s"
+                "%s; the registration comes from %s, while the chunkserver is running at %s"
                     .formatted(why, newcomer.addresses().data(), known.addresses().data())));
       }
       return new Decision<>(

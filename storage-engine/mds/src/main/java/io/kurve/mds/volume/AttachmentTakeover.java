@@ -68,7 +68,7 @@ public final class AttachmentTakeover {
   record Asked(String host, String requestId, AccessMode mode, TakeOver takeOver) {}
 
   CompletionStage<Opened> open(String volumeName, Asked asked) {
-    VolumeRules.label("a host's name", asked.host());
+    VolumeRules.label("a host name", asked.host());
     VolumeRules.label("a request id", asked.requestId());
     return context
         .gate()
@@ -84,7 +84,8 @@ public final class AttachmentTakeover {
     VolumeRecord volume = volumes.active(volumeName);
     if (asked.mode() == AccessMode.SHARED && !volume.shared()) {
       throw VolumeRules.invalid(
-          "volume " + volumeName + " is not shared", "open it exclusively, or make a shared one");
+          "volume " + volumeName + " is not shared",
+          "open it exclusively, or create a shared volume");
     }
     AttachmentsRecord record = context.image().attachments(volume.id()).record();
     Optional<Holding> own =
@@ -131,10 +132,7 @@ public final class AttachmentTakeover {
     if (provision.epoch() > 0 && provision.publicationOf(host).isEmpty()) {
       throw new KurveException(
           ErrorCode.ATTACHED_ELSEWHERE,
-          "volume "
-              + volume.name()
-              + " is Kubernetes' to hand out, and is not published to "
-              + host,
+          "volume " + volume.name() + " is managed by Kubernetes and is not published to " + host,
           "use it through its PersistentVolume");
     }
   }
@@ -155,9 +153,9 @@ public final class AttachmentTakeover {
             + volume.name()
             + " is attached: "
             + Volumes.holder(leases.describe(volume, holding)),
-        "detach it there; if that host is dead or cut off, attach again when its lease is over ("
+        "detach it there; if that host is dead or cut off, attach again when its lease has expired ("
             + context.timings().attachmentLease().toSeconds()
-            + " s after it was last heard of), or at once with `kurve volume attach "
+            + " s after its last renewal), or immediately with `kurve volume attach "
             + volume.name()
             + " --host "
             + asking
@@ -238,8 +236,8 @@ public final class AttachmentTakeover {
             + " is being taken over, but "
             + before.getFirst()
             + " is not fenced yet: "
-            + fencing.holdUp(before.getFirst()).orElse("its record")
-            + " holds it up",
-        "it goes on by itself when the copyset has a quorum; attach again to wait for it");
+            + fencing.holdUp(before.getFirst()).orElse("the metadata store update")
+            + " is blocking the fence",
+        "the takeover continues automatically when the copyset has a quorum; attach again to wait for it");
   }
 }

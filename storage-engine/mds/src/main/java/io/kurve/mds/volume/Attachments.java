@@ -86,8 +86,8 @@ public final class Attachments implements MetadataService {
               fenced.add(id);
             } else if (!holding.get().host().equals(host)) {
               throw VolumeRules.invalid(
-                  id + " is of host " + holding.get().host() + ", not " + host,
-                  "renew under the name that it was opened with");
+                  id + " belongs to host " + holding.get().host() + ", not " + host,
+                  "renew with the host name that opened the attachment");
             } else {
               leases.renew(id);
             }
@@ -105,8 +105,8 @@ public final class Attachments implements MetadataService {
           if (holding.isPresent() && !holding.get().host().equals(host)) {
             throw new KurveException(
                 ErrorCode.NOT_FOUND,
-                attachment + " is of host " + holding.get().host() + ", not " + host,
-                "nothing: this host has nothing to give up");
+                attachment + " belongs to host " + holding.get().host() + ", not " + host,
+                "no action is needed: this host does not hold the attachment");
           }
           if (holding.isPresent()) {
             leases.atRest(attachment);
@@ -209,7 +209,9 @@ public final class Attachments implements MetadataService {
     CopysetRecord copyset = context.image().copysets().get(id);
     if (copyset == null) {
       throw new KurveException(
-          ErrorCode.NOT_FOUND, id + " does not exist", "ask for copysets that a segment names");
+          ErrorCode.NOT_FOUND,
+          id + " does not exist",
+          "request only copysets that a segment refers to");
     }
     return ground.placement().apply(copyset);
   }
@@ -239,6 +241,6 @@ public final class Attachments implements MetadataService {
     return new KurveException(
         ErrorCode.FENCED,
         attachment + " does not hold the volume any more",
-        "attach the volume anew: its old device answers only errors");
+        "attach the volume again; the old device returns only errors");
   }
 }

@@ -96,8 +96,8 @@ public final class Grants {
               volume
                   + " waits for "
                   + holdUp(volume, copysets).orElse("its copysets")
-                  + " to admit it",
-              "it goes on by itself when the copyset has a quorum; see `kurve cluster status`");
+                  + " to grant access",
+              "this continues automatically when the copyset has a quorum; see `kurve cluster status`");
         });
   }
 

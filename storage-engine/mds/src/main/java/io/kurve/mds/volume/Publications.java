@@ -81,7 +81,7 @@ public final class Publications implements Provisioning {
   @Override
   public CompletionStage<Publication> publish(
       VolumeId volume, long epoch, String host, Access access, int hostLimit) {
-    VolumeRules.label("a host's name", host);
+    VolumeRules.label("a host name", host);
     return context
         .gate()
         .write(() -> decidePublish(volumes.active(volume), epoch, host, access, hostLimit));
@@ -102,8 +102,8 @@ public final class Publications implements Provisioning {
   @Override
   public CompletionStage<Void> recordFileSystem(
       VolumeId volume, AttachmentId attachment, Volume.Formatted fileSystem, boolean whole) {
-    VolumeRules.label("a file system's type", fileSystem.fileSystem());
-    VolumeRules.label("a file system's UUID", fileSystem.uuid());
+    VolumeRules.label("a file system type", fileSystem.fileSystem());
+    VolumeRules.label("a file system UUID", fileSystem.uuid());
     return context
         .gate()
         .write(() -> decideFileSystem(volumes.active(volume), attachment, fileSystem, whole))
@@ -119,7 +119,7 @@ public final class Publications implements Provisioning {
         throw new KurveException(
             ErrorCode.ALREADY_EXISTS,
             "volume " + volume.name() + " is published to " + host + " with another access mode",
-            "end what uses it there first");
+            "stop the workload that uses the volume on that node first");
       }
       return Decision.reply(own.get());
     }
@@ -128,9 +128,9 @@ public final class Publications implements Provisioning {
     if (context.image().publicationsOf(host) >= hostLimit) {
       throw new KurveException(
           ErrorCode.NO_SPACE,
-          "volume %s can't be published to %s, which has its %d volumes"
+          "volume %s can't be published to %s, which has reached its limit of %d volumes"
               .formatted(volume.name(), host, hostLimit),
-          "use another node, or raise the limit of volumes a node");
+          "use another node, or raise the limit of volumes per node");
     }
     Publication publication = new Publication(record.epoch() + 1, host, access);
     List<Publication> all = new ArrayList<>(record.publications());
@@ -148,9 +148,9 @@ public final class Publications implements Provisioning {
                     volume.name(),
                     other.host(),
                     access.manyHosts() && !volume.shared()
-                        ? ", and was not made to be shared"
+                        ? " and was not created as a shared volume"
                         : ""),
-            "end what uses it there; if that node is dead, taint it out-of-service");
+            "stop the workload that uses the volume on that node; if the node is dead, taint it out-of-service");
       }
     }
     // The open of a shared volume waits for no fence: who had it must be gone before anybody comes.
@@ -197,7 +197,7 @@ public final class Publications implements Provisioning {
           ErrorCode.REFUSED,
           "volume %s was published or unpublished meanwhile (epoch %d, not %d)"
               .formatted(volume.name(), record.epoch(), epoch),
-          "ask again if it is still wanted");
+          "retry if the change is still needed");
     }
   }
 
@@ -213,9 +213,9 @@ public final class Publications implements Provisioning {
         && (!known.get().equals(fileSystem) || (!whole && !record.fileSystemBegun()))) {
       throw new KurveException(
           ErrorCode.ALREADY_EXISTS,
-          "volume %s has had its file system, %s %s"
+          "volume %s has already been formatted (%s %s)"
               .formatted(volume.name(), known.get().fileSystem(), known.get().uuid()),
-          "no other is ever made on it: use a new volume");
+          "a volume is never formatted twice; use a new volume");
     }
     return new Decision<>(
         List.of(

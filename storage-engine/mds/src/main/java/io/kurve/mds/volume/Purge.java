@@ -104,7 +104,7 @@ public final class Purge {
         .findFirst()
         .map(call ->
             calls.size()
-                + " copysets have yet to free it, the first is "
+                + " copysets have not freed its chunks yet; the first is "
                 + call.copyset()
                 + " ("
                 + call.lastFailure()
@@ -176,7 +176,7 @@ public final class Purge {
             .write(() -> removeSome(volume))
             .whenComplete((more, failure) -> {
               if (failure != null) {
-                LOG.warn("the records of deleted {} stay for now: {}", volume, text(failure));
+                LOG.warn("can't remove the records of deleted {} yet: {}", volume, text(failure));
                 running.remove(volume);
               } else if (more) {
                 removeRecords(volume);

@@ -156,7 +156,7 @@ public final class RecycleBin {
       return;
     }
     Optional<String> jump = jump();
-    jump.ifPresent(text -> LOG.warn("deleted volumes are kept for now: {}", text));
+    jump.ifPresent(text -> LOG.warn("automatic purging of deleted volumes is paused: {}", text));
     // Read before the transaction, so that one that is decided anew counts this tick once.
     long reached = observedMillis();
     reachedMillis = reached;
@@ -167,9 +167,9 @@ public final class RecycleBin {
             .write(() -> decide(reached, jump))
             .whenComplete((over, failure) -> {
               if (failure != null) {
-                LOG.warn("deleted volumes are kept a little longer: {}", failure.getMessage());
+                LOG.warn("purging of expired volumes is delayed: {}", failure.getMessage());
               } else if (over > 0) {
-                LOG.info("the time of {} deleted volumes is over", over);
+                LOG.info("the retention period of {} deleted volumes has expired", over);
                 purge.resume();
               }
               ticking = !context.gate().ended() && binned().findAny().isPresent();

@@ -200,7 +200,7 @@ public final class SegmentAllocator {
             + new ByteSize((long) needed * Geometry.CHUNK_BYTES)
             + " on each of its disks; "
             + new ByteSize((long) had * Geometry.CHUNK_BYTES)
-            + " are free and not promised",
+            + " are free and not reserved",
         "delete volumes, purge deleted ones, or add disks");
   }
 }

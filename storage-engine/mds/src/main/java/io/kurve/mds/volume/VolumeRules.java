@@ -24,20 +24,20 @@ final class VolumeRules {
     size(volume.name(), volume.sizeBytes());
     if (volume.logicalBlockBytes() != 512 && volume.logicalBlockBytes() != 4096) {
       throw invalid(
-          "a logical block of " + volume.logicalBlockBytes() + " bytes is not possible",
+          "a logical block size of " + volume.logicalBlockBytes() + " bytes is not supported",
           "use 512 or 4096");
     }
     if (volume.shared() && volume.logicalBlockBytes() != 4096) {
       throw invalid(
           "a shared volume can't have logical blocks of " + volume.logicalBlockBytes() + " bytes",
-          "use 4096: hosts would overwrite each other's halves of a block");
+          "use 4096: with smaller blocks, hosts would overwrite each other's parts of a 4 KiB block");
     }
   }
 
   static void name(String name) {
     if (!NAME.matcher(name).matches()) {
       throw invalid(
-          "'" + shorten(name) + "' can't be a volume's name",
+          "'" + shorten(name) + "' is not a valid volume name",
           "use 1 to 63 lower-case letters, digits, '-', '.' or '_', a letter or digit at both ends");
     }
   }
@@ -46,7 +46,7 @@ final class VolumeRules {
     try {
       VolumePolicy.checkRetention(retention);
     } catch (IllegalArgumentException wrong) {
-      throw invalid(String.valueOf(wrong.getMessage()), "such as 24h");
+      throw invalid(String.valueOf(wrong.getMessage()), "use a duration such as 24h");
     }
   }
 
@@ -63,7 +63,7 @@ final class VolumeRules {
       throw invalid(
           "volume "
               + name
-              + " can't have "
+              + " can't have a size of "
               + (sizeBytes < 0 ? sizeBytes + " B" : new ByteSize(sizeBytes).toExact()),
           "use a multiple of 16MiB, from 16MiB to 256TiB");
     }
@@ -72,8 +72,8 @@ final class VolumeRules {
   static void label(String what, String value) {
     if (value.isBlank() || value.length() > MAX_LABEL) {
       throw invalid(
-          what + " must not be empty nor longer than " + MAX_LABEL + " characters",
-          "choose another");
+          what + " must not be empty or longer than " + MAX_LABEL + " characters",
+          "use another value");
     }
   }
 

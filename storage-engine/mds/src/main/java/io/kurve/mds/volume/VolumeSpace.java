@@ -58,7 +58,9 @@ final class VolumeSpace {
             .orElseThrow(() ->
                 new KurveException(
                     ErrorCode.UNAVAILABLE,
-                    "there is no room for volume " + name + " yet: the pool waits for its disks",
+                    "there is no space for volume "
+                        + name
+                        + " yet: the pool is waiting for its disks to register",
                     "see `kurve cluster status`"));
     long others = committedBytes(image) - beforeBytes;
     long limit = image.policy().limitBytes(capacity.bytes());
@@ -68,7 +70,7 @@ final class VolumeSpace {
           "volume %s of %s is larger than the pool, which holds %s"
               .formatted(name, new ByteSize(sizeBytes).toExact(), capacity.toExact()),
           capacity.bytes() == 0
-              ? "its disks are too small: see `kurve cluster status`"
+              ? "the pool's disks are too small: see `kurve cluster status`"
               : cure(Math.min(capacity.bytes(), limit - others), beforeBytes));
     }
     if (sizeBytes > limit - others) {
@@ -84,19 +86,18 @@ final class VolumeSpace {
     int percent = image.policy().overcommitPercent();
     long limit = image.policy().limitBytes(capacity.bytes());
     long binned = binnedBytes(image);
-    return "volume %s of %s does not fit: all volumes together would have %s%s, and the pool holds %s%s"
+    return "volume %s of %s does not fit: all volumes would total %s%s, and the pool holds %s%s"
         .formatted(
             name,
             new ByteSize(sizeBytes).toExact(),
             new ByteSize(others + sizeBytes).toExact(),
             binned == 0
                 ? ""
-                : " (%s of that are deleted and can be had back)"
-                    .formatted(new ByteSize(binned).toExact()),
+                : " (%s of it is in the recycle bin)".formatted(new ByteSize(binned).toExact()),
             capacity.toExact(),
             percent == 100
                 ? ""
-                : ", of which they may have %s %% (%s)"
+                : "; the overcommit limit is %s %% (%s)"
                     .formatted(percent, new ByteSize(limit).toExact()));
   }
 

@@ -162,7 +162,9 @@ public final class Volumes implements VolumeAdmin {
   private Optional<DrainRecord> drainOf(ChunkserverId disk) {
     if (context.image().chunkserver(disk).isEmpty()) {
       throw new KurveException(
-          ErrorCode.NOT_FOUND, "there is no disk of " + disk, "`kurve disk list` shows them");
+          ErrorCode.NOT_FOUND,
+          "there is no disk with the id " + disk,
+          "list the disks with `kurve disk list`");
     }
     return Optional.ofNullable(context.image().drains().get(disk));
   }
@@ -190,10 +192,10 @@ public final class Volumes implements VolumeAdmin {
     return new KurveException(
         ErrorCode.UNAVAILABLE,
         attachment
-            + " is refused at the MDS but not fenced yet: "
-            + fencing.holdUp(attachment).orElse("its record")
-            + " holds it up",
-        "it goes on by itself when the copyset has a quorum; ask again to wait for it");
+            + " is revoked at the MDS but not fenced yet: "
+            + fencing.holdUp(attachment).orElse("the metadata store update")
+            + " is blocking the fence",
+        "fencing continues automatically when the copyset has a quorum; repeat the request to wait for it");
   }
 
   /**
@@ -265,7 +267,9 @@ public final class Volumes implements VolumeAdmin {
     if (!same) {
       throw new KurveException(
           ErrorCode.ALREADY_EXISTS,
-          "the same request made volume " + made.name() + " otherwise before",
+          "the same request id already created volume "
+              + made.name()
+              + " with different parameters",
           "use a new request id for another volume");
     }
     return made;
@@ -284,7 +288,7 @@ public final class Volumes implements VolumeAdmin {
               + new ByteSize(volume.sizeBytes()).toExact()
               + " and can't shrink to "
               + new ByteSize(sizeBytes).toExact(),
-          "volumes only grow: make a smaller one and copy");
+          "volumes can only grow; create a smaller volume and copy the data");
     }
     VolumeSpace.refuseTooMuch(context.image(), name, sizeBytes, volume.sizeBytes());
     List<CopysetId> reached = newlyReached(volume, sizeBytes);
@@ -356,8 +360,8 @@ public final class Volumes implements VolumeAdmin {
         if (context.image().activeVolume(name).isPresent()) {
           throw new KurveException(
               ErrorCode.ALREADY_EXISTS,
-              "another volume has the name " + name + " by now",
-              "take this one back under another name, with --as");
+              "another volume now has the name " + name,
+              "restore this volume under another name with --as");
         }
         VolumeRecord back = volume.undeleted(name);
         yield new Decision<>(List.of(new Change.Put(back)), () -> context.image().describe(back));
@@ -378,8 +382,8 @@ public final class Volumes implements VolumeAdmin {
   private static KurveException gone(String volume, String how) {
     return new KurveException(
         ErrorCode.NOT_FOUND,
-        "volume " + volume + " " + how + ": it can't be had back",
-        "see what can with `kurve volume list --deleted`");
+        "volume " + volume + " " + how + ": it can't be restored",
+        "list the restorable volumes with `kurve volume list --deleted`");
   }
 
   /** Empty: it was destroyed before, since ids are not given twice. */
@@ -397,7 +401,7 @@ public final class Volumes implements VolumeAdmin {
       throw new KurveException(
           ErrorCode.IN_USE,
           "volume " + volume.name() + " is published to " + published.getFirst().host(),
-          "end what uses it there first");
+          "stop the workload that uses the volume on that node first");
     }
     List<Attachment> attached = use(volume).attachments();
     if (!attached.isEmpty()) {
@@ -424,7 +428,7 @@ public final class Volumes implements VolumeAdmin {
     List<Holding> holdings = context.image().attachments(volume.id()).record().holdings();
     Optional<String> progress =
         volume.state() == Volume.State.DELETING
-            ? Optional.of(purge.progress(volume.id()).orElse("waits for its turn"))
+            ? Optional.of(purge.progress(volume.id()).orElse("waiting in the purge queue"))
             : Optional.empty();
     return new VolumeUse(
         context.image().describe(volume),
@@ -437,13 +441,13 @@ public final class Volumes implements VolumeAdmin {
   static String holder(Attachment attachment) {
     return "host "
         + attachment.host()
-        + " has it since "
+        + " has held it since "
         + Moment.toHuman(attachment.since())
         + " ("
         + attachment.id()
         + switch (attachment.state()) {
           case OPEN -> ")";
-          case LEASE_EXPIRED -> ", silent since its lease ran out)";
+          case LEASE_EXPIRED -> ", lease expired)";
           case FENCING, FENCED -> ", being fenced)";
         };
   }
@@ -452,10 +456,10 @@ public final class Volumes implements VolumeAdmin {
   static String release(Attachment attachment) {
     String force = "`kurve volume detach " + attachment.volumeName() + " --force`";
     return switch (attachment.state()) {
-      case OPEN -> "detach it there; if that host is dead, take it away from it with " + force;
-      case LEASE_EXPIRED -> "take it away from that host with " + force;
+      case OPEN -> "detach it there; if that host is dead, force the detach with " + force;
+      case LEASE_EXPIRED -> "force the detach with " + force;
       case FENCING, FENCED ->
-          "wait: it goes by itself as soon as every copyset has a quorum, see `kurve cluster"
+          "wait: the attachment is removed as soon as every copyset has a quorum; see `kurve cluster"
               + " status`";
     };
   }

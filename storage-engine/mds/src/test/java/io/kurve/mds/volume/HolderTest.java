@@ -25,14 +25,14 @@ final class HolderTest {
   @Test
   void whoAndSinceWhenToTheSecond() {
     assertThat(Volumes.holder(in(Attachment.State.OPEN)))
-        .startsWith("host host-2 has it since 2026-11-24T04:20:40Z (");
+        .startsWith("host host-2 has held it since 2026-11-24T04:20:40Z (");
   }
 
   @ParameterizedTest
   @CsvSource({
-    "OPEN, 'detach it there; if that host is dead, take it away from it with `kurve volume detach v --force`'",
-    "LEASE_EXPIRED, take it away from that host with `kurve volume detach v --force`",
-    "FENCING, 'wait: it goes by itself as soon as every copyset has a quorum, see `kurve cluster status`'",
+    "OPEN, 'detach it there; if that host is dead, force the detach with `kurve volume detach v --force`'",
+    "LEASE_EXPIRED, force the detach with `kurve volume detach v --force`",
+    "FENCING, 'wait: the attachment is removed as soon as every copyset has a quorum; see `kurve cluster status`'",
   })
   void theCureIsOneThatWorks(Attachment.State state, String cure) {
     assertThat(Volumes.release(in(state))).isEqualTo(cure);
