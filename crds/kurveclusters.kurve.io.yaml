@@ -52,20 +52,20 @@ spec:
           spec:
             properties:
               chunkservers:
-                description: "Which disks hold the data; each gets a chunkserver."
+                description: "The disks that hold the data. Each disk gets one chunkserver."
                 properties:
                   devices:
-                    description: "An empty disk that one of these matches is formatted."
+                    description: "Selectors for the disks to use. An empty disk that\
+                      \ matches any selector is formatted."
                     items:
                       properties:
                         byId:
-                          description: "A name in /dev/disk/by-id; * stands for any\
-                            \ text."
+                          description: "A name in /dev/disk/by-id; * matches any text."
                           pattern: "^[^/]+$"
                           type: "string"
                         filter:
-                          description: "All that fit; an empty one takes every empty\
-                            \ disk. Never a loop device."
+                          description: "Selects all disks that match. An empty filter\
+                            \ selects every empty disk. Loop devices never match."
                           properties:
                             maxSize:
                               pattern: "^[1-9][0-9]{0,5}(Mi|Gi|Ti)$"
@@ -74,7 +74,7 @@ spec:
                               pattern: "^[1-9][0-9]{0,5}(Mi|Gi|Ti)$"
                               type: "string"
                             model:
-                              description: "* stands for any text."
+                              description: "The disk model; * matches any text."
                               type: "string"
                           type: "object"
                         serial:
@@ -97,24 +97,26 @@ spec:
                   nodeSelector:
                     additionalProperties:
                       type: "string"
-                    description: "Nodes whose disks are looked at; all if none is\
-                      \ given."
+                    description: "The nodes whose disks are discovered. Defaults to\
+                      \ all nodes."
                     type: "object"
                   nonRoot:
                     default: false
-                    description: "For container runtimes that hand devices over to\
-                      \ a pod's user."
+                    description: "Runs chunkservers as a non-root user. Needs a container\
+                      \ runtime that gives the pod's user ownership of its devices."
                     type: "boolean"
                 required:
                 - "devices"
                 type: "object"
               confirmWipe:
-                description: "The cluster's name, to allow Wipe."
+                description: "Set to the cluster's name to confirm deletionPolicy\
+                  \ Wipe."
                 type: "string"
               deletionPolicy:
                 default: "Retain"
-                description: "Retain leaves disks, metadata and key: the same cluster\
-                  \ applied again finds them."
+                description: "What happens when this object is deleted. Retain keeps\
+                  \ the disks, the metadata and the key, so applying the same cluster\
+                  \ again restores it. Wipe destroys all data."
                 enum:
                 - "Retain"
                 - "Wipe"
@@ -128,31 +130,35 @@ spec:
                     default: 3
                     type: "integer"
                     x-kubernetes-validations:
-                    - message: "etcd has 1 or 3 members"
+                    - message: "etcd must have 1 or 3 members"
                       rule: "self == 1 || self == 3"
                   storageClassName:
-                    description: "Of its claims, never one of Kurve; without one,\
-                      \ a folder on each of some nodes."
+                    description: "The StorageClass for etcd's claims; it must not\
+                      \ be a Kurve class. If unset, each member uses a local directory\
+                      \ on its node."
                     type: "string"
                 type: "object"
                 x-kubernetes-validations:
-                - message: "etcd can't be changed once the cluster is made"
+                - message: "etcd can't be changed after the cluster is created"
                   rule: "self == oldSelf"
               failureDomainLabel:
                 default: "kubernetes.io/hostname"
-                description: "Replicas lie on nodes that differ in this label."
+                description: "The node label that defines failure domains. Replicas\
+                  \ of the same data are placed on nodes with different values."
                 type: "string"
                 x-kubernetes-validations:
-                - message: "the failure domain can't be changed once the cluster is\
-                    \ made"
+                - message: "the failure domain can't be changed after the cluster\
+                    \ is created"
                   rule: "self == oldSelf"
               image:
-                description: "Of all its pods; the operator's own if none is named."
+                description: "The image for all pods of the cluster. Defaults to the\
+                  \ operator's image."
                 type: "string"
               mds:
                 default:
                   replicas: 3
-                description: "The metadata servers; one of them leads."
+                description: "The metadata servers (MDS). One is the leader; the others\
+                  \ are standbys."
                 properties:
                   replicas:
                     default: 3
@@ -165,12 +171,13 @@ spec:
                   replicas: 3
                   copysets: 16
                   deviceClass: "Any"
-                description: "With fewer than 3 replicas I/O waits whenever a disk\
-                  \ is away."
+                description: "The storage pool. With fewer than 3 replicas, I/O stalls\
+                  \ whenever a disk is down."
                 properties:
                   copysets:
                     default: 16
-                    description: "Raft groups; at least as many as there will be disks."
+                    description: "The number of Raft groups. Use at least as many\
+                      \ as the cluster will have disks."
                     maximum: 4096.0
                     minimum: 1.0
                     type: "integer"
@@ -188,11 +195,11 @@ spec:
                     type: "integer"
                 type: "object"
                 x-kubernetes-validations:
-                - message: "the pool can't be changed once the cluster is made"
+                - message: "the pool can't be changed after the cluster is created"
                   rule: "self == oldSelf"
               roles:
                 description: "Resources, placement and patches for the pods of each\
-                  \ kind."
+                  \ role."
                 properties:
                   chunkserver:
                     properties:
@@ -222,8 +229,9 @@ spec:
                             type: "array"
                         type: "object"
                       podTemplatePatch:
-                        description: "Part of a pod template. Lists of named things\
-                          \ are merged by name; the container is called kurve."
+                        description: "A partial pod template that is merged into the\
+                          \ role's pods. Lists of named items are merged by name;\
+                          \ the container is named kurve."
                         type: "object"
                         x-kubernetes-preserve-unknown-fields: true
                       resources:
@@ -281,8 +289,9 @@ spec:
                             type: "array"
                         type: "object"
                       podTemplatePatch:
-                        description: "Part of a pod template. Lists of named things\
-                          \ are merged by name; the container is called kurve."
+                        description: "A partial pod template that is merged into the\
+                          \ role's pods. Lists of named items are merged by name;\
+                          \ the container is named kurve."
                         type: "object"
                         x-kubernetes-preserve-unknown-fields: true
                       resources:
@@ -340,8 +349,9 @@ spec:
                             type: "array"
                         type: "object"
                       podTemplatePatch:
-                        description: "Part of a pod template. Lists of named things\
-                          \ are merged by name; the container is called kurve."
+                        description: "A partial pod template that is merged into the\
+                          \ role's pods. Lists of named items are merged by name;\
+                          \ the container is named kurve."
                         type: "object"
                         x-kubernetes-preserve-unknown-fields: true
                       resources:
@@ -399,8 +409,9 @@ spec:
                             type: "array"
                         type: "object"
                       podTemplatePatch:
-                        description: "Part of a pod template. Lists of named things\
-                          \ are merged by name; the container is called kurve."
+                        description: "A partial pod template that is merged into the\
+                          \ role's pods. Lists of named items are merged by name;\
+                          \ the container is named kurve."
                         type: "object"
                         x-kubernetes-preserve-unknown-fields: true
                       resources:
@@ -458,8 +469,9 @@ spec:
                             type: "array"
                         type: "object"
                       podTemplatePatch:
-                        description: "Part of a pod template. Lists of named things\
-                          \ are merged by name; the container is called kurve."
+                        description: "A partial pod template that is merged into the\
+                          \ role's pods. Lists of named items are merged by name;\
+                          \ the container is named kurve."
                         type: "object"
                         x-kubernetes-preserve-unknown-fields: true
                       resources:
@@ -517,8 +529,9 @@ spec:
                             type: "array"
                         type: "object"
                       podTemplatePatch:
-                        description: "Part of a pod template. Lists of named things\
-                          \ are merged by name; the container is called kurve."
+                        description: "A partial pod template that is merged into the\
+                          \ role's pods. Lists of named items are merged by name;\
+                          \ the container is named kurve."
                         type: "object"
                         x-kubernetes-preserve-unknown-fields: true
                       resources:
@@ -555,11 +568,11 @@ spec:
           status:
             properties:
               capacity:
-                description: "What the pool holds, after replication."
+                description: "The usable capacity of the pool, after replication."
                 type: "string"
               clusterId:
-                description: "Given once; it is in the metadata store and on every\
-                  \ disk too."
+                description: "The cluster's id. It is assigned once and is also recorded\
+                  \ in the metadata store and on every disk."
                 type: "string"
               conditions:
                 items:
@@ -567,7 +580,7 @@ spec:
                     lastTransitionTime:
                       type: "string"
                     message:
-                      description: "What is the matter, and the next step."
+                      description: "The cause and, if action is needed, the remedy."
                       type: "string"
                     observedGeneration:
                       type: "integer"
@@ -632,10 +645,10 @@ spec:
                 x-kubernetes-list-map-keys:
                 - "type"
               free:
-                description: "The largest volume that can be made."
+                description: "The size of the largest volume that can be created."
                 type: "string"
               message:
-                description: "What is wrong, or what is being done."
+                description: "The current problem, or the operation in progress."
                 type: "string"
               phase:
                 enum:
@@ -647,12 +660,12 @@ spec:
                 - "Updating"
                 type: "string"
               problems:
-                description: "All that the MDS finds wrong, each with its cure."
+                description: "All problems that the MDS reports, each with its remedy."
                 items:
                   type: "string"
                 type: "array"
               stopping:
-                description: "The failure domain for which the operator has asked\
+                description: "The failure domain for which the operator has requested\
                   \ a stop permit."
                 type: "string"
               used:
@@ -662,16 +675,16 @@ spec:
                   items:
                     type: "string"
                   type: "array"
-                description: "The images that run, by role."
+                description: "The running images, by role."
                 type: "object"
             type: "object"
         type: "object"
         x-kubernetes-validations:
-        - message: "the name begins those of pods and services: at most 24 lower-case\
-            \ letters, digits and dashes, a letter first"
+        - message: "the name is the prefix of pod and service names: use at most 24\
+            \ lower-case letters, digits and dashes, starting with a letter"
           rule: "self.metadata.name.matches('^[a-z]([-a-z0-9]{0,22}[a-z0-9])?$')"
         - message: "deletionPolicy Wipe destroys all data: confirm it with confirmWipe,\
-            \ which names this cluster"
+            \ set to this cluster's name"
           rule: "self.spec.deletionPolicy != 'Wipe' || (has(self.spec.confirmWipe)\
             \ && self.spec.confirmWipe == self.metadata.name)"
         required:

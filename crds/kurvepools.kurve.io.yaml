@@ -71,15 +71,15 @@ spec:
                 properties:
                   overcommitPercent:
                     default: 100
-                    description: "What the sizes of all volumes may come to, of what\
-                      \ the pool holds."
+                    description: "The limit on the total size of all volumes, as a\
+                      \ percentage of the pool's capacity."
                     maximum: 10000.0
                     minimum: 10.0
                     type: "integer"
                   retention:
                     default: "24h"
-                    description: "How long a deleted volume can be had back, unless\
-                      \ its StorageClass says."
+                    description: "How long a deleted volume can be restored, unless\
+                      \ its StorageClass sets another retention."
                     pattern: "^(0|[0-9]{1,4}(s|m|h)|[0-9]{1,3}d)$"
                     type: "string"
                 type: "object"
@@ -87,7 +87,7 @@ spec:
             - "cluster"
             type: "object"
             x-kubernetes-validations:
-            - message: "of a pool only volumeDefaults can be changed"
+            - message: "only volumeDefaults can be changed in a pool"
               rule: "self.cluster == oldSelf.cluster && self.replicas == oldSelf.replicas\
                 \ && self.failureDomainLabel == oldSelf.failureDomainLabel && self.deviceClass\
                 \ == oldSelf.deviceClass"
@@ -101,7 +101,7 @@ spec:
                     lastTransitionTime:
                       type: "string"
                     message:
-                      description: "What is the matter, and the next step."
+                      description: "The cause and, if action is needed, the remedy."
                       type: "string"
                     observedGeneration:
                       type: "integer"

@@ -57,27 +57,29 @@ spec:
             properties:
               deletionPolicy:
                 default: "Retain"
-                description: "Delete puts it into the recycle bin when this object\
-                  \ is deleted."
+                description: "What happens to the volume when this object is deleted.\
+                  \ Retain keeps the volume; Delete moves it to the recycle bin."
                 enum:
                 - "Delete"
                 - "Retain"
                 type: "string"
               pool:
-                description: "A KurvePool; each is called as its cluster is."
+                description: "The name of a KurvePool. Each pool has the name of its\
+                  \ cluster."
                 type: "string"
                 x-kubernetes-validations:
-                - message: "a volume stays in its pool"
+                - message: "a volume's pool can't be changed"
                   rule: "self == oldSelf"
               shared:
                 default: false
-                description: "Several nodes can have it at once."
+                description: "Whether several nodes can attach the volume at the same\
+                  \ time."
                 type: "boolean"
                 x-kubernetes-validations:
-                - message: "a volume is shared or not from its making on"
+                - message: "shared can't be changed after the volume is created"
                   rule: "self == oldSelf"
               size:
-                description: "Rounded up to 16Mi."
+                description: "The volume's size, rounded up to a multiple of 16Mi."
                 maxLength: 16
                 pattern: "^[1-9][0-9]{0,8}(Mi|Gi|Ti)$"
                 type: "string"
@@ -95,7 +97,7 @@ spec:
                     lastTransitionTime:
                       type: "string"
                     message:
-                      description: "What is the matter, and the next step."
+                      description: "The cause and, if action is needed, the remedy."
                       type: "string"
                     observedGeneration:
                       type: "integer"
@@ -160,21 +162,23 @@ spec:
                 x-kubernetes-list-map-keys:
                 - "type"
               handle:
-                description: "The volumeHandle of a PersistentVolume for it."
+                description: "The volumeHandle to use in a PersistentVolume for this\
+                  \ volume."
                 type: "string"
               size:
                 maxLength: 32
                 type: "string"
               used:
-                description: "In segments of 1 GiB that have been written to."
+                description: "The used space, counted in 1 GiB segments that have\
+                  \ been written to."
                 type: "string"
             type: "object"
         type: "object"
         x-kubernetes-validations:
-        - message: "a volume's name has at most 63 characters"
+        - message: "a volume's name must have at most 63 characters"
           rule: "size(self.metadata.name) <= 63"
-        - message: "a volume only grows; a size that was refused can be taken back\
-            \ to status.size"
+        - message: "a volume can only grow; a size that was refused can be reset to\
+            \ status.size"
           rule: "!quantity(self.spec.size).isLessThan(quantity(oldSelf.spec.size))\
             \ || has(oldSelf.status) && oldSelf.status.conditions.exists(one, one.reason\
             \ == 'Refused') && !(has(oldSelf.status.size) && quantity(self.spec.size).isLessThan(quantity(oldSelf.status.size)))"

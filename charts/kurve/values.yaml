@@ -1,4 +1,4 @@
-# Of the operator, the CSI driver, and every cluster that names no other.
+# The image of the operator, the CSI driver, and every cluster that does not set spec.image.
 image: kurve:0.1.0
 
 operator:
@@ -8,7 +8,7 @@ operator:
 
 csi:
   kubeletDir: /var/lib/kubelet
-  # The scheduler puts no more on a node, and the MDS publishes no more to one.
+  # The maximum number of volumes per node. Both the scheduler and the MDS enforce it.
   volumesPerNode: 50
   controller:
     replicas: 2
@@ -16,28 +16,28 @@ csi:
       requests: {cpu: 50m, memory: 150Mi}
   node:
     resources:
-      # After a reboot all volumes wait for its start, and it gets the node's cores by this share.
+      # After a reboot, all volumes wait for the plug-in to start. This request sets its CPU share.
       requests: {cpu: 100m, memory: 120Mi}
-  # The Kubernetes project's own side-cars.
+  # The Kubernetes project's own sidecars.
   sidecars:
-    # Put before each of them: the project's registry, or your mirror of it.
+    # The prefix of each sidecar image: the Kubernetes project's registry, or your mirror of it.
     registry: ""
     provisioner: sig-storage/csi-provisioner:v6.3.0
     attacher: sig-storage/csi-attacher:v4.13.0
     resizer: sig-storage/csi-resizer:v2.3.0
 
-# kurve-ext4, kurve-xfs and kurve-block.
+# The StorageClasses kurve-ext4, kurve-xfs and kurve-block.
 storageClasses:
   create: true
-  # The name of the one that claims without a class get.
+  # The StorageClass to mark as the default, for claims that name no class. Empty marks none.
   default: ""
   reclaimPolicy: Delete
-  # Claims of kurve-block may be ReadWriteMany; their applications must take turns by themselves.
+  # Allows ReadWriteMany claims of kurve-block. Their applications must coordinate their own writes.
   allowSharedBlock: false
-  # cluster, retention, mkfsOptions: see docs/KUBERNETES.md.
+  # StorageClass parameters (cluster, retention, mkfsOptions): see docs/KUBERNETES.md.
   parameters: {}
 
-# A KurveCluster with this spec, if there is one. It stays when the chart is uninstalled.
+# If spec is not empty, the chart creates a KurveCluster. Uninstalling the chart keeps that cluster.
 cluster:
   name: kurve
   spec: {}

@@ -56,11 +56,12 @@ spec:
           spec:
             properties:
               confirmWipe:
-                description: "The identity again: what is on the disk may be destroyed.\
-                  \ Used once, and removed."
+                description: "Set to the disk's identity to allow destroying its contents.\
+                  \ The operator uses the confirmation once and then removes it."
                 type: "string"
               identity:
-                description: "Its serial, else its WWN, else its name in /dev/disk/by-id."
+                description: "The disk's serial number; if it has none, its WWN; otherwise\
+                  \ its name in /dev/disk/by-id."
                 type: "string"
               node:
                 type: "string"
@@ -69,7 +70,8 @@ spec:
             - "node"
             type: "object"
             x-kubernetes-validations:
-            - message: "a KurveDisk stays that of one disk on one node"
+            - message: "node and identity can't be changed: a KurveDisk describes\
+                \ one disk on one node"
               rule: "self.node == oldSelf.node && self.identity == oldSelf.identity"
             - message: "confirmWipe must repeat the identity of this disk"
               rule: "!has(self.confirmWipe) || self.confirmWipe == self.identity"
@@ -84,17 +86,18 @@ spec:
                   failureDomain:
                     type: "string"
                   formatted:
-                    description: "The order is carried out, and is never given again."
+                    description: "Whether the disk has been formatted. It is never\
+                      \ formatted again for this claim."
                     type: "boolean"
                   link:
-                    description: "Its name in /dev/disk/by-id."
+                    description: "The disk's name in /dev/disk/by-id."
                     type: "string"
                   overwrite:
-                    description: "Somebody has confirmed the wipe."
+                    description: "Whether overwriting the disk's contents was confirmed."
                     type: "boolean"
                   storeId:
-                    description: "The store that it is to be; its chunkserver opens\
-                      \ no other."
+                    description: "The id of the store assigned to this disk. The chunkserver\
+                      \ refuses any other store."
                     type: "string"
                 type: "object"
               conditions:
@@ -103,7 +106,7 @@ spec:
                     lastTransitionTime:
                       type: "string"
                     message:
-                      description: "What is the matter, and the next step."
+                      description: "The cause and, if action is needed, the remedy."
                       type: "string"
                     observedGeneration:
                       type: "integer"
@@ -172,7 +175,7 @@ spec:
                   model:
                     type: "string"
                   path:
-                    description: "Today; it may change."
+                    description: "The current device path, which may change."
                     type: "string"
                   size:
                     type: "string"

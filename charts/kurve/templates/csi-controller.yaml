@@ -9,7 +9,7 @@ spec:
 ---
 {{ include "kurve.account" (dict "name" "kurve-csi-controller" "namespace" .Release.Namespace) }}
 ---
-# All of it is for the side-cars: the driver itself never calls Kubernetes.
+# All these permissions are for the sidecars: the driver itself never calls Kubernetes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {name: kurve-csi-controller}

@@ -13,7 +13,7 @@ spec:
       enableServiceLinks: false
       priorityClassName: system-node-critical
       tolerations: [{operator: Exists}]
-      # So long a check or growth of a file system may go on.
+      # Gives a running file system check or resize time to finish.
       terminationGracePeriodSeconds: 600
       containers:
         - name: kurve
@@ -41,7 +41,7 @@ spec:
           securityContext: {privileged: true, runAsUser: 0, runAsGroup: 0}
           volumeMounts:
             - {name: kubelet, mountPath: {{ $kubelet }}, mountPropagation: Bidirectional}
-            # A private copy of a volume's mount would keep it from ending.
+            # A private copy of a volume's mount would keep the volume from being detached.
             - {name: state, mountPath: /var/lib/kurve, mountPropagation: HostToContainer}
             - {name: devices, mountPath: /dev}
             - {name: clusters, mountPath: /etc/kurve/clusters, readOnly: true}

@@ -13,7 +13,7 @@ volumeBindingMode: Immediate
 allowVolumeExpansion: true
 reclaimPolicy: {{ $.Values.storageClasses.reclaimPolicy }}
 parameters:
-  # Of kurve-block for a claim that does not say volumeMode Block.
+  # kurve-block uses this file system when a claim does not set volumeMode Block.
   csi.storage.k8s.io/fstype: {{ eq $kind "xfs" | ternary "xfs" "ext4" }}
   {{- if and (eq $kind "block") $.Values.storageClasses.allowSharedBlock }}
   allowSharedBlock: "true"

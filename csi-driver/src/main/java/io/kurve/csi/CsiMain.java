@@ -122,7 +122,7 @@ public final class CsiMain {
                         .findFirst()
                         .map(gone -> gone + " is gone"),
                 notReady));
-    LOG.info("{} {} serves on {}", Driver.NAME, Release.VERSION, sockets.getFirst());
+    LOG.info("{} {} is listening on {}", Driver.NAME, Release.VERSION, sockets.getFirst());
   }
 
   private static void repair(NodeService service) throws IOException, InterruptedException {
@@ -132,6 +132,7 @@ public final class CsiMain {
       }
       Thread.sleep(REPAIR_PAUSE.plusMillis(ThreadLocalRandom.current().nextInt(1000)));
     }
-    LOG.warn("what is left of some volumes stays until they are staged or unstaged");
+    LOG.warn(
+        "some volumes could not be checked at startup; their leftovers stay until they are staged or unstaged");
   }
 }

@@ -88,7 +88,7 @@ public final class OperatorMain {
                     operator.getRuntimeInfo().allEventSourcesAreHealthy()
                         ? Optional.empty()
                         : Optional.of(
-                            "it can't watch "
+                            "the operator can't watch "
                                 + operator.getRuntimeInfo().unhealthyEventSources().keySet())));
     new CountDownLatch(1).await();
   }

@@ -37,7 +37,8 @@ public final class Calls {
       refusal = new CsiException(Status.Code.INTERNAL, e.toString(), "see dmesg on the node");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      refusal = new CsiException(Status.Code.UNAVAILABLE, "the driver stops", "ask again");
+      refusal =
+          new CsiException(Status.Code.UNAVAILABLE, "the driver is stopping", "retry the call");
     }
     LOG.info("{}: {}", refusal.code(), refusal.getMessage());
     out.onError(refusal.code().toStatus().withDescription(refusal.getMessage()).asException());
@@ -52,8 +53,8 @@ public final class Calls {
     if (Context.current().isCancelled() || (deadline != null && deadline.isExpired())) {
       throw new CsiException(
           Status.Code.DEADLINE_EXCEEDED,
-          "nobody waits for this call on volume " + volume,
-          "ask again");
+          "the caller has given up on this call for volume " + volume,
+          "retry the call");
     }
   }
 

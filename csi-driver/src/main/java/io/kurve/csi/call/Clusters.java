@@ -20,8 +20,8 @@ public interface Clusters {
         .orElseThrow(() ->
             new CsiException(
                 Status.Code.UNAVAILABLE,
-                "volume " + handle + " is of a cluster that the driver does not know",
-                "see `kubectl get kurveclusters -o wide`; a new one is known within a minute"));
+                "volume " + handle + " belongs to a cluster that the driver does not know",
+                "see `kubectl get kurveclusters -o wide`; the driver learns of a new cluster within a minute"));
   }
 
   /**
@@ -34,7 +34,7 @@ public interface Clusters {
       throw new CsiException(
           Status.Code.UNAVAILABLE,
           "there is no KurveCluster" + name.map(text -> " " + text).orElse(""),
-          "apply one; a new one is known within a minute");
+          "apply one; the driver learns of a new cluster within a minute");
     }
     if (meant.size() > 1) {
       throw new CsiException(

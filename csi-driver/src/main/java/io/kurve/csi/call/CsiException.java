@@ -44,7 +44,9 @@ public final class CsiException extends RuntimeException {
   public static void require(boolean present, String field) {
     if (!present) {
       throw new CsiException(
-          Status.Code.INVALID_ARGUMENT, "the request has no " + field, "give one");
+          Status.Code.INVALID_ARGUMENT,
+          "the request has no " + field,
+          "set that field in the request");
     }
   }
 

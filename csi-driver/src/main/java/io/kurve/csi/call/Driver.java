@@ -48,7 +48,7 @@ public final class Driver {
         .orElseThrow(() ->
             new CsiException(
                 Status.Code.NOT_FOUND,
-                "no volume of Kurve has the handle " + text,
+                "no Kurve volume has the handle " + text,
                 "`kubectl get kurvevolumes -o wide` shows the handles"));
   }
 }

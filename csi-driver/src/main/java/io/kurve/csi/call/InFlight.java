@@ -30,13 +30,14 @@ public final class InFlight {
 
   private synchronized void enter(String volume) {
     if (closed) {
-      throw new CsiException(Status.Code.UNAVAILABLE, "the driver stops", "ask the next one");
+      throw new CsiException(
+          Status.Code.UNAVAILABLE, "the driver is stopping", "retry when the driver has restarted");
     }
     if (!volumes.add(volume)) {
       throw new CsiException(
           Status.Code.ABORTED,
-          "another call for volume " + volume + " is under way",
-          "ask again when it has ended");
+          "another call for volume " + volume + " is in progress",
+          "retry when that call has finished");
     }
   }
 

@@ -36,12 +36,13 @@ public record Parameters(
     for (String name : new TreeSet<>(given.keySet())) {
       // With a slash they are Kubernetes' own.
       if (!KNOWN.contains(name) && !name.contains("/")) {
-        throw invalid("there is no parameter " + name, "there are " + String.join(", ", KNOWN));
+        throw invalid(
+            "there is no parameter " + name, "the parameters are " + String.join(", ", KNOWN));
       }
     }
     String shared = given.getOrDefault(ALLOW_SHARED_BLOCK, "false");
     if (!List.of("true", "false").contains(shared)) {
-      throw invalid(ALLOW_SHARED_BLOCK + " is '" + shared + "'", "say \"true\" or \"false\"");
+      throw invalid(ALLOW_SHARED_BLOCK + " is '" + shared + "'", "use \"true\" or \"false\"");
     }
     return new Parameters(
         Optional.ofNullable(given.get(CLUSTER)),
@@ -56,7 +57,7 @@ public record Parameters(
       VolumePolicy.checkRetention(retention);
       return retention;
     } catch (IllegalArgumentException e) {
-      throw invalid(RETENTION + ": " + e.getMessage(), "say 24h, 30m or 0");
+      throw invalid(RETENTION + ": " + e.getMessage(), "use a duration such as 24h or 30m, or 0");
     }
   }
 
@@ -77,8 +78,10 @@ public record Parameters(
   public void allow(Use use) {
     if (use.manyWriters() && !allowSharedBlock) {
       throw invalid(
-          "ReadWriteMany is not allowed: nodes that don't know of each other overwrite each other",
-          "if the application takes turns by itself, set " + ALLOW_SHARED_BLOCK + ": \"true\"");
+          "ReadWriteMany is not allowed: uncoordinated nodes would overwrite each other's data",
+          "if the application coordinates its own writes, set "
+              + ALLOW_SHARED_BLOCK
+              + ": \"true\"");
     }
   }
 

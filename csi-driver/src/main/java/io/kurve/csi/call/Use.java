@@ -39,19 +39,19 @@ public record Use(boolean block, String fileSystem, List<String> mountOptions, M
             capability.getSharing().getMode());
     if (!List.of("", EXT4, XFS).contains(use.fileSystem)) {
       throw new CsiException(
-          unserved, "there is no file system " + use.fileSystem + " on Kurve", "use ext4 or xfs");
+          unserved, "the file system " + use.fileSystem + " is not supported", "use ext4 or xfs");
     }
     return switch (use.mode) {
       case MODE_UNKNOWN, UNRECOGNIZED, MULTI_NODE_SINGLE_WRITER ->
           throw new CsiException(
               unserved,
-              "the access mode " + use.mode + " is not served",
+              "the access mode " + use.mode + " is not supported",
               "use ReadWriteOnce, ReadWriteOncePod, ReadOnlyMany or ReadWriteMany");
       case MULTI_NODE_MULTI_WRITER -> {
         if (!use.block) {
           throw new CsiException(
               unserved,
-              "ext4 and xfs are destroyed when several nodes write to them (ReadWriteMany)",
+              "ext4 and xfs are corrupted when several nodes write to them (ReadWriteMany)",
               "use ReadWriteOnce, or volumeMode Block");
         }
         yield use;

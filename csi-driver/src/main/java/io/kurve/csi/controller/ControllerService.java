@@ -167,7 +167,10 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
                 orAborted(
                     cluster.provisioning().unpublish(volume.volume().id(), volume.epoch(), host),
                     Set.of(ErrorCode.REFUSED, ErrorCode.UNAVAILABLE));
-                LOG.info("volume {} is taken from {}", volume.volume().name(), host.orElse("all"));
+                LOG.info(
+                    "volume {} is unpublished from {}",
+                    volume.volume().name(),
+                    host.orElse("all nodes"));
               });
         });
   }
@@ -190,7 +193,9 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
         Use use = Use.of(capability);
         Parameters.of(request.getVolumeContextMap()).allow(use);
         if (use.manyNodes() && !volume.shared()) {
-          return verdict.setText("volume " + volume.name() + " was not made to be shared").build();
+          return verdict
+              .setText("volume " + volume.name() + " was not created as a shared volume")
+              .build();
         }
         String has = volume.formatted().map(Volume.Formatted::fileSystem).orElse(use.fileSystem());
         if (!use.fileSystem().isEmpty() && !use.fileSystem().equals(has)) {
@@ -216,9 +221,11 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
   private Page page(PageWanted request) throws IOException {
     if (!request.getToken().isEmpty() && VolumeHandle.parse(request.getToken()).isEmpty()) {
       throw new CsiException(
-          Status.Code.ABORTED, "'" + request.getToken() + "' is no token of a list", "begin anew");
+          Status.Code.ABORTED,
+          "'" + request.getToken() + "' is not a valid list token",
+          "restart the listing without a token");
     }
-    CsiException.require(request.getMostEntries() >= 0, "number of entries that is possible");
+    CsiException.require(request.getMostEntries() >= 0, "valid max_entries");
     NavigableMap<String, VolumeEntry> all = new TreeMap<>();
     for (Cluster cluster : clusters.all()) {
       for (Provisioned volume : Stages.await(cluster.provisioning().allProvisioned())) {
@@ -350,7 +357,7 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
   private static CsiException noNode(String id) {
     return new CsiException(
         Status.Code.NOT_FOUND,
-        "no plug-in of Kurve is node " + id,
-        "`kubectl get csinodes -o yaml` shows their ids");
+        "no Kurve node plug-in has the id " + id,
+        "`kubectl get csinodes -o yaml` shows the node ids");
   }
 }

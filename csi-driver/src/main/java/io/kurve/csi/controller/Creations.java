@@ -64,7 +64,7 @@ final class Creations {
         || !made.retention().equals(parameters.retention())) {
       throw new CsiException(
           Status.Code.ALREADY_EXISTS,
-          "volume %s exists, with %s and other parameters or another size"
+          "volume %s already exists (%s) with other parameters or another size"
               .formatted(volume.name(), new ByteSize(volume.sizeBytes())),
           "use another name");
     }
@@ -84,15 +84,15 @@ final class Creations {
     if (request.hasSource() || request.getModifiableCount() > 0) {
       throw new CsiException(
           Status.Code.INVALID_ARGUMENT,
-          "volume " + name + ": snapshots, clones and attribute classes are not built yet",
-          "leave dataSource and volumeAttributesClassName out");
+          "volume " + name + ": snapshots, clones and attribute classes are not supported yet",
+          "omit dataSource and volumeAttributesClassName");
     }
     List<Topology> required = request.getPlacement().getRequiredList();
     if (!required.isEmpty() && required.stream().noneMatch(Driver::reaches)) {
       throw new CsiException(
           Status.Code.RESOURCE_EXHAUSTED,
-          "volume " + name + " is wanted on nodes that have no plug-in of Kurve",
-          "leave allowedTopologies out of the StorageClass");
+          "volume " + name + " is requested on nodes that have no Kurve node plug-in",
+          "remove allowedTopologies from the StorageClass");
     }
   }
 
@@ -125,7 +125,7 @@ final class Creations {
     }
     throw new CsiException(
         Status.Code.RESOURCE_EXHAUSTED,
-        MOST_PREDECESSORS + " deleted volumes are called " + wanted.name(),
+        MOST_PREDECESSORS + " deleted volumes are named " + wanted.name(),
         "purge them, or use another name");
   }
 
@@ -152,7 +152,7 @@ final class Creations {
       throw new CsiException(
           Status.Code.INVALID_ARGUMENT,
           "a volume's name has more than " + LONGEST_NAME + " bytes",
-          "use a shorter one");
+          "use a shorter name");
     }
     if (PLAIN.matcher(asked).matches()) {
       return asked;

@@ -27,7 +27,7 @@ final class Sizes {
       throw new CsiException(
           Status.Code.INVALID_ARGUMENT,
           "volume " + volume + " can't have a negative size",
-          "give one");
+          "request a positive size");
     }
     long granule = Geometry.VOLUME_GRANULE_BYTES;
     long most =
@@ -41,9 +41,9 @@ final class Sizes {
     if (granules > most / granule) {
       throw new CsiException(
           Status.Code.OUT_OF_RANGE,
-          "volume %s can't have from %s to %s"
+          "volume %s has no valid size between %s and %s"
               .formatted(volume, new ByteSize(asked), new ByteSize(most)),
-          "a size is a multiple of 16Mi, up to 256Ti, and at least 304Mi for xfs");
+          "the size must be a multiple of 16Mi, up to 256Ti, and at least 304Mi for xfs");
     }
     return granules * granule;
   }

@@ -69,13 +69,13 @@ record FileSystems(Programs programs, Mounts mounts) {
       requireWanted(name, recorded.get(), wish);
       if (found.filter(there -> there.fileSystem().equals(type)).isEmpty()) {
         throw refused(
-            "volume %s has had %s (UUID %s), but %s is found on it; it is never formatted again"
+            "volume %s was formatted with %s (UUID %s), but %s is found on it; a volume is never formatted twice"
                 .formatted(
                     name,
                     type,
                     recorded.get().uuid(),
                     found.map(Volume.Formatted::fileSystem).orElse("no file system")),
-            "see whether the cluster is healthy; then repair it through a PersistentVolume in Block mode");
+            "check that the cluster is healthy, then repair the file system through a PersistentVolume in Block mode");
       }
       return type;
     }
@@ -90,7 +90,7 @@ record FileSystems(Programs programs, Mounts mounts) {
       throw refused(
           "volume "
               + name
-              + " has been written to, and holds neither ext4 nor xfs; it is not formatted",
+              + " has been written to but holds neither ext4 nor xfs, so the driver will not format it",
           "use it in Block mode, or use a new volume");
     }
     Volume.Formatted fresh =
@@ -103,7 +103,7 @@ record FileSystems(Programs programs, Mounts mounts) {
     if (!wish.wanted().isEmpty() && !wish.wanted().equals(has.fileSystem())) {
       throw refused(
           "volume %s has %s, not %s".formatted(volume, has.fileSystem(), wish.wanted()),
-          "say fsType " + has.fileSystem() + " in its PersistentVolume");
+          "set fsType " + has.fileSystem() + " in its PersistentVolume");
     }
   }
 
@@ -112,8 +112,8 @@ record FileSystems(Programs programs, Mounts mounts) {
       throws IOException, InterruptedException {
     if (wish.readOnly()) {
       throw refused(
-          "volume " + volume + " is to be read only, and has no file system yet",
-          "fill it through a PersistentVolume that may write first");
+          "volume " + volume + " is requested read-only but has no file system yet",
+          "populate it through a writable PersistentVolume first");
     }
     // Also when it is on record: the MDS refuses if it has become whole since it was read.
     journal.record(fileSystem, false);
@@ -142,7 +142,11 @@ record FileSystems(Programs programs, Mounts mounts) {
     programs.run(command).orThrow();
     programs.run("sync", "-d", device.path().toString()).orThrow();
     journal.record(fileSystem, true);
-    LOG.info("volume {} has got {}, UUID {}", volume, fileSystem.fileSystem(), fileSystem.uuid());
+    LOG.info(
+        "volume {} is formatted with {}, UUID {}",
+        volume,
+        fileSystem.fileSystem(),
+        fileSystem.uuid());
     return fileSystem.fileSystem();
   }
 
@@ -169,7 +173,7 @@ record FileSystems(Programs programs, Mounts mounts) {
         for (long at = edge; at < edge + EDGE_BYTES; at += piece.limit()) {
           piece.clear().limit((int) Math.min(PIECE_BYTES, edge + EDGE_BYTES - at));
           if (channel.read(piece, at) < 0) {
-            throw new EOFException(device.path() + " ends before its size");
+            throw new EOFException(device.path() + " is shorter than its reported size");
           }
           if (!piece.flip().equals(zeros.limit(piece.limit()))) {
             return false;
@@ -213,7 +217,7 @@ record FileSystems(Programs programs, Mounts mounts) {
     Programs.Result result = programs.run("e2fsck", how, device.path().toString());
     if (result.exit() >= LEAST_FAILURE) {
       throw refused(
-          "the file system on " + device.path() + " is not mounted: " + result,
+          "the file system on " + device.path() + " was not mounted: " + result,
           "run e2fsck on it, through a PersistentVolume in Block mode");
     }
   }

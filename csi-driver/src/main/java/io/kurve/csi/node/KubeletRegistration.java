@@ -48,7 +48,7 @@ public final class KubeletRegistration extends RegistrationGrpc.RegistrationImpl
     notRegistered =
         reception.getAccepted()
             ? Optional.empty()
-            : Optional.of("the kubelet refuses: " + reception.getWhyNot());
+            : Optional.of("the kubelet refused the registration: " + reception.getWhyNot());
     LOG.info("{}", notRegistered.orElse("the kubelet has registered this plug-in"));
     Calls.answer(out, Unsaid::getDefaultInstance);
   }

@@ -89,7 +89,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
       try {
         alone(handle, () -> staging.repair(handle));
       } catch (CsiException | KurveException | IOException e) {
-        LOG.info("volume {} is not looked at yet: {}", handle, e.getMessage());
+        LOG.info("volume {} can't be checked yet: {}", handle, e.getMessage());
         all = false;
       }
     }
@@ -104,7 +104,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
           alone(handle, () -> staging.repair(handle));
         }
       } catch (CsiException | KurveException | IOException e) {
-        LOG.info("volume {} is looked at again later: {}", handle, e.getMessage());
+        LOG.info("volume {} will be checked again later: {}", handle, e.getMessage());
       }
     }
   }
@@ -177,8 +177,8 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
                 Status.Code.FAILED_PRECONDITION,
                 "volume "
                     + Driver.handle(request.getHandle())
-                    + " is to be published without a staging path",
-                "stage it first, and name that path");
+                    + " can't be published without a staging path",
+                "stage the volume first, and pass its staging path");
           }
           Staging.Wanted wanted =
               wanted(
@@ -204,7 +204,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
         if (there.get().readOnly() != (readOnly || staged)) {
           throw new CsiException(
               Status.Code.ALREADY_EXISTS,
-              "volume %s is at %s, but %s"
+              "volume %s is already published at %s, but %s"
                   .formatted(wanted.handle(), target, readOnly ? "writable" : "read only"),
               "unpublish it first");
         }
@@ -223,8 +223,9 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
       if (!wanted.use().manyPods() && !others.isEmpty()) {
         throw new CsiException(
             Status.Code.FAILED_PRECONDITION,
-            "volume %s is for one pod, and is at %s".formatted(wanted.handle(), others.getFirst()),
-            "end that pod first");
+            "volume %s is limited to one pod and is already published at %s"
+                .formatted(wanted.handle(), others.getFirst()),
+            "stop that pod first");
       }
       mounts.bind(wanted.use().block() ? device.path() : wanted.staging(), target, readOnly);
     }
@@ -253,7 +254,9 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     if (mounts.at(target).filter(mount -> !Mounts.isNode(mount) && !mount.readOnly()).isPresent()) {
       Programs.Result result = programs.run("sync", "-f", target.toString());
       if (result.exit() != 0) {
-        LOG.warn("what its pod had not synced may be lost: {}", result);
+        LOG.warn(
+            "syncing before the unpublish failed; the pod's unsynced writes may be lost: {}",
+            result);
       }
     }
   }
@@ -292,7 +295,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
           .setText(
               "the device of volume "
                   + note.volumeName()
-                  + " is dead — delete the pod, so that it is staged anew");
+                  + " is dead — delete the pod, so that the volume is staged again");
       statistics.addUsageBuilder().setUnit(Statistics.Unit.BYTES);
       return statistics.build();
     }

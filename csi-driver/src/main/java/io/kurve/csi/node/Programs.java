@@ -33,7 +33,8 @@ interface Programs {
 
     @Override
     public String toString() {
-      return "%s ended with %d: %s".formatted(command.getFirst(), exit, output.replace('\n', ' '));
+      return "%s exited with status %d: %s"
+          .formatted(command.getFirst(), exit, output.replace('\n', ' '));
     }
   }
 
@@ -55,7 +56,7 @@ interface Programs {
       if (!process.waitFor(LONGEST)) {
         process.destroyForcibly();
         throw new IOException(
-            command.getFirst() + " did not end within " + LONGEST.toHours() + " h");
+            command.getFirst() + " did not finish within " + LONGEST.toHours() + " h");
       }
       try (InputStream in = Files.newInputStream(printed)) {
         in.skipNBytes(Math.max(0, Files.size(printed) - 1000));

@@ -52,7 +52,7 @@ record StagedNotes(Path folder) {
     if (lines.size() != 4 || !lines.getFirst().equals(HEAD)) {
       throw new CsiException(
           Status.Code.INTERNAL,
-          file(handle) + " is damaged, or of a newer version",
+          file(handle) + " is damaged or was written by a newer version",
           "run the version that wrote it, or remove it while no pod of this node uses the volume");
     }
     return Optional.of(

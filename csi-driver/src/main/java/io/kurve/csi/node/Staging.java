@@ -144,7 +144,7 @@ final class Staging {
                 Status.Code.FAILED_PRECONDITION,
                 "volume %s is not published to %s (publication %s)"
                     .formatted(volume.volume().name(), host, wanted.publication()),
-                "if this stays, delete the pod, so that its VolumeAttachment is made anew"));
+                "if this persists, delete the pod so that its VolumeAttachment is recreated"));
   }
 
   private AttachedDevice attach(Cluster cluster, Provisioned volume, Note note)
@@ -160,9 +160,9 @@ final class Staging {
         && isUsed(before.get())) {
       throw new CsiException(
           Status.Code.ALREADY_EXISTS,
-          "volume %s is staged at %s in another way"
+          "volume %s is already staged at %s with different options"
               .formatted(note.volumeName(), before.get().staging()),
-          "end what uses it on this node first");
+          "stop the workload that uses the volume on this node first");
     }
     if (!before.equals(Optional.of(note))) {
       notes.write(note);
@@ -183,8 +183,8 @@ final class Staging {
     if (!fresh.volume().equals(note.handle().volume())) {
       throw new CsiException(
           Status.Code.ABORTED,
-          "another volume has the name " + note.volumeName() + " by now",
-          "ask again");
+          "another volume now has the name " + note.volumeName(),
+          "retry the call");
     }
     return fresh;
   }
@@ -211,7 +211,7 @@ final class Staging {
       throw new CsiException(
           Status.Code.ALREADY_EXISTS,
           "volume %s is staged as %s".formatted(wanted.handle(), mount.get().type()),
-          "say that fsType in its PersistentVolume");
+          "set that fsType in its PersistentVolume");
     }
     return true;
   }
@@ -293,7 +293,7 @@ final class Staging {
       return;
     }
     LOG.warn(
-        "volume {} is left over at {}, {}: it is unstaged",
+        "volume {} is left over at {}, {}; unstaging it",
         note.volumeName(),
         note.staging(),
         device.isPresent() ? "attached and not mounted" : "without a device");
@@ -332,7 +332,7 @@ final class Staging {
             Status.Code.FAILED_PRECONDITION,
             "volume %s has grown, but node %s does not let ext4 grow while it is mounted (no CAP_SYS_RESOURCE)"
                 .formatted(note.volumeName(), host),
-            "it grows when it is staged next: stop all its pods, and start them again");
+            "the file system grows when the volume is next staged: stop all its pods, then start them again");
       }
       return attached.sizeBytes();
     }

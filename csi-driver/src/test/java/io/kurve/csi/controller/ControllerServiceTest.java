@@ -230,7 +230,7 @@ class ControllerServiceTest {
     assertThat(create(request -> request.getSizeBuilder().setLeastBytes(Long.MAX_VALUE)))
         .startsWith("OUT_OF_RANGE");
     assertThat(create(request -> request.setSource(Empty.getDefaultInstance())))
-        .contains("not built yet");
+        .contains("not supported yet");
     refuse("provision", ErrorCode.NO_SPACE);
     assertThat(create()).startsWith("RESOURCE_EXHAUSTED").containsPattern("has 3(.0)? ?GiB free");
     assertThat(volumes).isEmpty();

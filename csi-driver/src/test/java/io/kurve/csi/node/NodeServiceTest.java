@@ -196,7 +196,7 @@ class NodeServiceTest {
     LoopVolume.run(
         "dd", "if=/dev/zero", "of=" + volume.bytes(), "bs=1M", "count=1", "conv=notrunc");
 
-    is(Status.Code.FAILED_PRECONDITION, "never formatted again", stage());
+    is(Status.Code.FAILED_PRECONDITION, "never formatted twice", stage());
     assertThat(programs).containsOnlyOnce("mkfs.ext4");
   }
 
@@ -226,7 +226,7 @@ class NodeServiceTest {
     ok(unstage());
     capability = asFileSystem;
 
-    is(Status.Code.FAILED_PRECONDITION, "never formatted again", stage());
+    is(Status.Code.FAILED_PRECONDITION, "never formatted twice", stage());
     assertThat(programs).containsOnlyOnce("mkfs.ext4");
   }
 
@@ -332,7 +332,7 @@ class NodeServiceTest {
             .build();
     is(
         Status.Code.FAILED_PRECONDITION,
-        "stage it first",
+        "stage the volume first",
         call(out -> node.nodePublishVolume(unstaged, out)));
     capability = capability("btrfs", Mode.SINGLE_NODE_WRITER);
     is(Status.Code.FAILED_PRECONDITION, "use ext4 or xfs", stage());
@@ -382,7 +382,7 @@ class NodeServiceTest {
     assertThatThrownBy(() -> Files.writeString(folder.resolve("pod/file"), "no"))
         .hasMessageContaining("Read-only");
     capability = capability("ext4", Mode.SINGLE_NODE_SINGLE_WRITER);
-    is(Status.Code.FAILED_PRECONDITION, "for one pod", publish("second", false));
+    is(Status.Code.FAILED_PRECONDITION, "limited to one pod", publish("second", false));
 
     ok(call(out -> node.nodeUnpublishVolume(at("pod"), out)));
     assertThat(folder.resolve("pod")).doesNotExist();

@@ -19,47 +19,55 @@ import org.jspecify.annotations.Nullable;
 /** What is wanted of a {@link KurveCluster}. The API server fills the defaults in. */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ClusterSpec(
-    @JsonPropertyDescription("Of all its pods; the operator's own if none is named.")
+    @JsonPropertyDescription(
+            "The image for all pods of the cluster. Defaults to the operator's image.")
         @Nullable String image,
     @JsonPropertyDescription("The metadata store, which the operator runs.")
         @Default("{\"members\":3}")
         @ValidationRule(
             value = Forms.UNCHANGED,
-            message = "etcd can't be changed once the cluster is made")
+            message = "etcd can't be changed after the cluster is created")
         Etcd etcd,
-    @JsonPropertyDescription("The metadata servers; one of them leads.")
+    @JsonPropertyDescription(
+            "The metadata servers (MDS). One is the leader; the others are standbys.")
         @Default("{\"replicas\":3}")
         Mds mds,
-    @JsonPropertyDescription("Which disks hold the data; each gets a chunkserver.") @Required
+    @JsonPropertyDescription("The disks that hold the data. Each disk gets one chunkserver.")
+        @Required
         Chunkservers chunkservers,
-    @JsonPropertyDescription("Replicas lie on nodes that differ in this label.")
+    @JsonPropertyDescription(
+            "The node label that defines failure domains. Replicas of the same data are placed on nodes with different values.")
         @Default("kubernetes.io/hostname")
         @ValidationRule(
             value = Forms.UNCHANGED,
-            message = "the failure domain can't be changed once the cluster is made")
+            message = "the failure domain can't be changed after the cluster is created")
         String failureDomainLabel,
-    @JsonPropertyDescription("With fewer than 3 replicas I/O waits whenever a disk is away.")
+    @JsonPropertyDescription(
+            "The storage pool. With fewer than 3 replicas, I/O stalls whenever a disk is down.")
         @Default("{\"replicas\":3,\"copysets\":16,\"deviceClass\":\"Any\"}")
         @ValidationRule(
             value = Forms.UNCHANGED,
-            message = "the pool can't be changed once the cluster is made")
+            message = "the pool can't be changed after the cluster is created")
         Pool pool,
-    @JsonPropertyDescription("Resources, placement and patches for the pods of each kind.")
+    @JsonPropertyDescription("Resources, placement and patches for the pods of each role.")
         @Nullable Roles roles,
     @JsonPropertyDescription(
-            "Retain leaves disks, metadata and key: the same cluster applied again finds them.")
+            "What happens when this object is deleted. Retain keeps the disks, the metadata and the key, so applying the same cluster again restores it. Wipe destroys all data.")
         @Default("Retain")
         DeletionPolicy deletionPolicy,
-    @JsonPropertyDescription("The cluster's name, to allow Wipe.") @Nullable String confirmWipe) {
+    @JsonPropertyDescription("Set to the cluster's name to confirm deletionPolicy Wipe.")
+        @Nullable String confirmWipe) {
 
   /** The metadata store that the operator runs. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Etcd(
       @Default("3")
-          @ValidationRule(value = "self == 1 || self == 3", message = "etcd has 1 or 3 members")
+          @ValidationRule(
+              value = "self == 1 || self == 3",
+              message = "etcd must have 1 or 3 members")
           int members,
       @JsonPropertyDescription(
-              "Of its claims, never one of Kurve; without one, a folder on each of some nodes.")
+              "The StorageClass for etcd's claims; it must not be a Kurve class. If unset, each member uses a local directory on its node.")
           @Nullable String storageClassName) {}
 
   /** One of them leads. */
@@ -68,13 +76,15 @@ public record ClusterSpec(
   /** Where data lies. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Chunkservers(
-      @JsonPropertyDescription("Nodes whose disks are looked at; all if none is given.")
+      @JsonPropertyDescription("The nodes whose disks are discovered. Defaults to all nodes.")
           @Nullable Map<String, String> nodeSelector,
-      @JsonPropertyDescription("An empty disk that one of these matches is formatted.")
+      @JsonPropertyDescription(
+              "Selectors for the disks to use. An empty disk that matches any selector is formatted.")
           @Required
           @Size(min = 1, max = 1000)
           List<DeviceSelector> devices,
-      @JsonPropertyDescription("For container runtimes that hand devices over to a pod's user.")
+      @JsonPropertyDescription(
+              "Runs chunkservers as a non-root user. Needs a container runtime that gives the pod's user ownership of its devices.")
           @Default("false")
           boolean nonRoot) {}
 
@@ -87,24 +97,24 @@ public record ClusterSpec(
   public record DeviceSelector(
       @Size(min = 1, max = 255) @Nullable String serial,
       @Size(min = 1, max = 255) @Nullable String wwn,
-      @JsonPropertyDescription("A name in /dev/disk/by-id; * stands for any text.")
-          @Pattern("^[^/]+$")
+      @JsonPropertyDescription("A name in /dev/disk/by-id; * matches any text.") @Pattern("^[^/]+$")
           @Nullable String byId,
       @JsonPropertyDescription(
-              "All that fit; an empty one takes every empty disk. Never a loop device.")
+              "Selects all disks that match. An empty filter selects every empty disk. Loop devices never match.")
           @Nullable Filter filter) {}
 
   /** What is not said does not count. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Filter(
-      @JsonPropertyDescription("* stands for any text.") @Nullable String model,
+      @JsonPropertyDescription("The disk model; * matches any text.") @Nullable String model,
       @Pattern(Forms.SIZE) @Nullable String minSize,
       @Pattern(Forms.SIZE) @Nullable String maxSize) {}
 
   /** The pool that the cluster is born with. */
   public record Pool(
       @Default("3") @Min(1) @Max(7) int replicas,
-      @JsonPropertyDescription("Raft groups; at least as many as there will be disks.")
+      @JsonPropertyDescription(
+              "The number of Raft groups. Use at least as many as the cluster will have disks.")
           @Default("16")
           @Min(1)
           @Max(4096)
@@ -140,7 +150,7 @@ public record ClusterSpec(
       @Nullable ResourceRequirements resources,
       @Nullable Placement placement,
       @JsonPropertyDescription(
-              "Part of a pod template. Lists of named things are merged by name; the container is called kurve.")
+              "A partial pod template that is merged into the role's pods. Lists of named items are merged by name; the container is named kurve.")
           @Nullable ObjectNode podTemplatePatch) {}
 
   /** As in a pod's spec. */

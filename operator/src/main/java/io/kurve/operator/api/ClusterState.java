@@ -10,16 +10,20 @@ import org.jspecify.annotations.Nullable;
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ClusterState(
     Phase phase,
-    @JsonPropertyDescription("What is wrong, or what is being done.") String message,
-    @JsonPropertyDescription("Given once; it is in the metadata store and on every disk too.")
+    @JsonPropertyDescription("The current problem, or the operation in progress.") String message,
+    @JsonPropertyDescription(
+            "The cluster's id. It is assigned once and is also recorded in the metadata store and on every disk.")
         @Nullable String clusterId,
-    @JsonPropertyDescription("What the pool holds, after replication.") @Nullable String capacity,
+    @JsonPropertyDescription("The usable capacity of the pool, after replication.")
+        @Nullable String capacity,
     @Nullable String used,
-    @JsonPropertyDescription("The largest volume that can be made.") @Nullable String free,
-    @JsonPropertyDescription("The images that run, by role.") Map<String, List<String>> versions,
-    @JsonPropertyDescription("All that the MDS finds wrong, each with its cure.")
+    @JsonPropertyDescription("The size of the largest volume that can be created.")
+        @Nullable String free,
+    @JsonPropertyDescription("The running images, by role.") Map<String, List<String>> versions,
+    @JsonPropertyDescription("All problems that the MDS reports, each with its remedy.")
         List<String> problems,
-    @JsonPropertyDescription("The failure domain for which the operator has asked a stop permit.")
+    @JsonPropertyDescription(
+            "The failure domain for which the operator has requested a stop permit.")
         @Nullable String stopping,
     List<Condition> conditions) {
 

@@ -8,7 +8,7 @@ public record Condition(
     @Required String type,
     @Required @io.fabric8.generator.annotation.Pattern("^(True|False|Unknown)$") String status,
     @Required Reason reason,
-    @JsonPropertyDescription("What is the matter, and the next step.") String message,
+    @JsonPropertyDescription("The cause and, if action is needed, the remedy.") String message,
     long observedGeneration,
     String lastTransitionTime) {
 

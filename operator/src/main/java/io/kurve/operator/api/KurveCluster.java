@@ -26,12 +26,12 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @ValidationRule(
     value = "self.metadata.name.matches('^[a-z]([-a-z0-9]{0,22}[a-z0-9])?$')",
     message =
-        "the name begins those of pods and services: at most 24 lower-case letters, digits and dashes, a letter first")
+        "the name is the prefix of pod and service names: use at most 24 lower-case letters, digits and dashes, starting with a letter")
 @ValidationRule(
     value =
         "self.spec.deletionPolicy != 'Wipe' || (has(self.spec.confirmWipe) && self.spec.confirmWipe == self.metadata.name)",
     message =
-        "deletionPolicy Wipe destroys all data: confirm it with confirmWipe, which names this cluster")
+        "deletionPolicy Wipe destroys all data: confirm it with confirmWipe, set to this cluster's name")
 public final class KurveCluster extends CustomResource<ClusterSpec, ClusterState> {
   private static final long serialVersionUID = 1;
 }

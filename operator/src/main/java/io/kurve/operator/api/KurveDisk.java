@@ -34,17 +34,18 @@ public final class KurveDisk extends CustomResource<KurveDisk.Spec, KurveDisk.St
   @JsonInclude(JsonInclude.Include.NON_NULL)
   @ValidationRule(
       value = "self.node == oldSelf.node && self.identity == oldSelf.identity",
-      message = "a KurveDisk stays that of one disk on one node")
+      message = "node and identity can't be changed: a KurveDisk describes one disk on one node")
   @ValidationRule(
       value = "!has(self.confirmWipe) || self.confirmWipe == self.identity",
       message = "confirmWipe must repeat the identity of this disk")
   public record Spec(
       @Required String node,
-      @JsonPropertyDescription("Its serial, else its WWN, else its name in /dev/disk/by-id.")
+      @JsonPropertyDescription(
+              "The disk's serial number; if it has none, its WWN; otherwise its name in /dev/disk/by-id.")
           @Required
           String identity,
       @JsonPropertyDescription(
-              "The identity again: what is on the disk may be destroyed. Used once, and removed.")
+              "Set to the disk's identity to allow destroying its contents. The operator uses the confirmation once and then removes it.")
           @Nullable String confirmWipe) {}
 
   /** What is known of it. */
@@ -54,18 +55,23 @@ public final class KurveDisk extends CustomResource<KurveDisk.Spec, KurveDisk.St
 
   /** As it was seen last. */
   public record Facts(
-      String size, String model, @JsonPropertyDescription("Today; it may change.") String path) {}
+      String size,
+      String model,
+      @JsonPropertyDescription("The current device path, which may change.") String path) {}
 
   /** A cluster's right to it, and the one order to format it. */
   public record Claim(
       String cluster,
       String clusterId,
-      @JsonPropertyDescription("The store that it is to be; its chunkserver opens no other.")
+      @JsonPropertyDescription(
+              "The id of the store assigned to this disk. The chunkserver refuses any other store.")
           String storeId,
       String failureDomain,
-      @JsonPropertyDescription("Its name in /dev/disk/by-id.") String link,
-      @JsonPropertyDescription("Somebody has confirmed the wipe.") boolean overwrite,
-      @JsonPropertyDescription("The order is carried out, and is never given again.")
+      @JsonPropertyDescription("The disk's name in /dev/disk/by-id.") String link,
+      @JsonPropertyDescription("Whether overwriting the disk's contents was confirmed.")
+          boolean overwrite,
+      @JsonPropertyDescription(
+              "Whether the disk has been formatted. It is never formatted again for this claim.")
           boolean formatted) {
 
     public Claim done() {

@@ -40,7 +40,7 @@ public final class KurvePool extends CustomResource<KurvePool.Spec, KurvePool.St
       value =
           "self.cluster == oldSelf.cluster && self.replicas == oldSelf.replicas"
               + " && self.failureDomainLabel == oldSelf.failureDomainLabel && self.deviceClass == oldSelf.deviceClass",
-      message = "of a pool only volumeDefaults can be changed")
+      message = "only volumeDefaults can be changed in a pool")
   public record Spec(
       @Required String cluster,
       @Default("3") @Min(1) @Max(7) int replicas,
@@ -52,11 +52,12 @@ public final class KurvePool extends CustomResource<KurvePool.Spec, KurvePool.St
   /** For all its volumes. */
   public record VolumeDefaults(
       @JsonPropertyDescription(
-              "How long a deleted volume can be had back, unless its StorageClass says.")
+              "How long a deleted volume can be restored, unless its StorageClass sets another retention.")
           @Default("24h")
           @Pattern(Forms.DURATION)
           String retention,
-      @JsonPropertyDescription("What the sizes of all volumes may come to, of what the pool holds.")
+      @JsonPropertyDescription(
+              "The limit on the total size of all volumes, as a percentage of the pool's capacity.")
           @Default("100")
           @Min(10)
           @Max(10_000)

@@ -31,13 +31,13 @@ import org.jspecify.annotations.Nullable;
 @AdditionalPrinterColumn(name = "Message", jsonPath = Condition.OF_READY + ".message", priority = 1)
 @ValidationRule(
     value = "size(self.metadata.name) <= 63",
-    message = "a volume's name has at most 63 characters")
+    message = "a volume's name must have at most 63 characters")
 @ValidationRule(
     value =
         "!quantity(self.spec.size).isLessThan(quantity(oldSelf.spec.size))"
             + " || has(oldSelf.status) && oldSelf.status.conditions.exists(one, one.reason == 'Refused')"
             + " && !(has(oldSelf.status.size) && quantity(self.spec.size).isLessThan(quantity(oldSelf.status.size)))",
-    message = "a volume only grows; a size that was refused can be taken back to status.size")
+    message = "a volume can only grow; a size that was refused can be reset to status.size")
 public final class KurveVolume extends CustomResource<KurveVolume.Spec, KurveVolume.Status> {
 
   private static final long serialVersionUID = 1;
@@ -47,22 +47,23 @@ public final class KurveVolume extends CustomResource<KurveVolume.Spec, KurveVol
 
   /** What is wanted. */
   public record Spec(
-      @JsonPropertyDescription("A KurvePool; each is called as its cluster is.")
+      @JsonPropertyDescription("The name of a KurvePool. Each pool has the name of its cluster.")
           @Required
-          @ValidationRule(value = Forms.UNCHANGED, message = "a volume stays in its pool")
+          @ValidationRule(value = Forms.UNCHANGED, message = "a volume's pool can't be changed")
           String pool,
-      @JsonPropertyDescription("Rounded up to 16Mi.")
+      @JsonPropertyDescription("The volume's size, rounded up to a multiple of 16Mi.")
           @Required
           @Pattern("^[1-9][0-9]{0,8}(Mi|Gi|Ti)$")
           @Size(max = 16)
           String size,
-      @JsonPropertyDescription("Several nodes can have it at once.")
+      @JsonPropertyDescription("Whether several nodes can attach the volume at the same time.")
           @Default("false")
           @ValidationRule(
               value = Forms.UNCHANGED,
-              message = "a volume is shared or not from its making on")
+              message = "shared can't be changed after the volume is created")
           boolean shared,
-      @JsonPropertyDescription("Delete puts it into the recycle bin when this object is deleted.")
+      @JsonPropertyDescription(
+              "What happens to the volume when this object is deleted. Retain keeps the volume; Delete moves it to the recycle bin.")
           @Default("Retain")
           DeletionPolicy deletionPolicy) {}
 
@@ -75,10 +76,11 @@ public final class KurveVolume extends CustomResource<KurveVolume.Spec, KurveVol
   /** As the MDS said last. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Status(
-      @JsonPropertyDescription("The volumeHandle of a PersistentVolume for it.")
+      @JsonPropertyDescription("The volumeHandle to use in a PersistentVolume for this volume.")
           @Nullable String handle,
       @Size(max = 32) @Nullable String size,
-      @JsonPropertyDescription("In segments of 1 GiB that have been written to.")
+      @JsonPropertyDescription(
+              "The used space, counted in 1 GiB segments that have been written to.")
           @Nullable String used,
       @Nullable String attachedTo,
       List<Condition> conditions) {}

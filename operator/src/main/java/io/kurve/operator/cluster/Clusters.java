@@ -88,7 +88,8 @@ public final class Clusters {
       waits.ifPresent(finding -> {
         report.find(Report.DELETION_BLOCKED, finding);
         if (!finding.holds()) {
-          report.find(Condition.READY, Finding.not(Reason.Stopping, "it is being deleted"));
+          report.find(
+              Condition.READY, Finding.not(Reason.Stopping, "the cluster is being deleted"));
         }
         report.write();
       });
@@ -138,9 +139,9 @@ public final class Clusters {
             Report.UP_TO_DATE,
             Finding.not(
                 Reason.Refused,
-                "Kubernetes refuses: "
+                "Kubernetes refused a request: "
                     + e.getStatus().getMessage()
-                    + " — mend the spec, or the operator's rights"));
+                    + " — fix the spec or the operator's permissions"));
       }
     }
     return report.write();
@@ -158,7 +159,7 @@ public final class Clusters {
             Condition.READY,
             Finding.not(
                 Reason.SecretLost,
-                "Secret %s of cluster %s is gone or another's; what runs goes on, and nothing is made anew — restore it"
+                "Secret %s of cluster %s is missing or belongs to another cluster; running pods continue, but nothing is recreated — restore the Secret"
                     .formatted(name, report.clusterId)));
       }
       return own;
@@ -168,7 +169,7 @@ public final class Clusters {
           Condition.READY,
           Finding.not(
               Reason.SecretLost,
-              "volumes of an earlier cluster's etcd are there, but not its Secret %s — restore that; or give that cluster up: kubectl delete pvc,pv -l %s=%s"
+              "the etcd volumes of an earlier cluster exist, but its Secret %s is missing — restore the Secret, or abandon that cluster: kubectl delete pvc,pv -l %s=%s"
                   .formatted(name, Owned.CLUSTER, Owned.name(cluster))));
       return Optional.empty();
     }
@@ -178,7 +179,7 @@ public final class Clusters {
           Condition.READY,
           Finding.not(
               Reason.Refused,
-              "a cluster of this name was retained, with %s — apply it so, or use another name"
+              "a cluster of this name was retained with %s — apply the same settings, or use another name"
                   .formatted(secret.shape())));
       return Optional.empty();
     }

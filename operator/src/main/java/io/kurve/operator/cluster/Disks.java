@@ -178,7 +178,7 @@ final class Disks {
           null,
           Finding.not(
               Reason.NotSelected,
-              "no cluster asks for it — name it in a KurveCluster's chunkservers.devices"));
+              "no cluster selects this disk — add it to a KurveCluster's chunkservers.devices"));
     } else if (now.store().isEmpty()
         && !Selection.names(reconciliation.spec(), now)
         && hasForeignVolumes(node)) {
@@ -188,7 +188,7 @@ final class Disks {
           null,
           Finding.not(
               Reason.NotSelected,
-              "another driver attaches volumes to its node, and a new one looks like an empty disk — name it by serial, WWN or its whole name in by-id"));
+              "another driver attaches volumes to this node, and a new volume looks like an empty disk — select this disk by serial, WWN or its full by-id name"));
     } else if (registered.isEmpty() || !silentNodes().isEmpty()) {
       write(
           disk,
@@ -196,7 +196,7 @@ final class Disks {
           null,
           Finding.not(
               Reason.ClusterNotReady,
-              "it is taken when the MDS and the disk agents of all nodes answer"));
+              "the disk will be claimed when the MDS and the disk agents of all nodes respond"));
     } else {
       Claim claim =
           new Claim(
@@ -212,7 +212,7 @@ final class Disks {
           disk,
           State.Claimed,
           claim,
-          Finding.not(Reason.Formatting, "it is to be store " + claim.storeId()));
+          Finding.not(Reason.Formatting, "the disk will be formatted as store " + claim.storeId()));
     }
   }
 
@@ -231,7 +231,7 @@ final class Disks {
       return Optional.of(
           Finding.not(
               Reason.DuplicateIdentity,
-              "%s is found at %s — give it to one node only, by one path; if it was moved, delete the KurveDisk of the old node"
+              "%s is found at %s — connect the disk to one node only, by one path; if the disk was moved, delete the KurveDisk of the old node"
                   .formatted(identity, places)));
     }
     Optional<Obstacle> obstacle =
@@ -241,9 +241,9 @@ final class Disks {
     if (obstacle.isPresent()) {
       String cure =
           obstacle.get().kind().isContent()
-              ? "if that may be destroyed: kubectl patch kurvedisk %s --type merge -p '{\"spec\":{\"confirmWipe\":\"%s\"}}'"
+              ? "if the contents may be destroyed: kubectl patch kurvedisk %s --type merge -p '{\"spec\":{\"confirmWipe\":\"%s\"}}'"
                   .formatted(Owned.name(disk), identity)
-              : "end that, or use another disk";
+              : "resolve this, or use another disk";
       return Optional.of(
           Finding.not(reason(obstacle.get().kind()), obstacle.get().text() + " — " + cure));
     }
@@ -251,9 +251,9 @@ final class Disks {
         ? Optional.of(
             Finding.not(
                 Reason.NoFailureDomain,
-                "its node has no label "
+                "the disk's node has no label "
                     + reconciliation.spec().failureDomainLabel()
-                    + " — give it one"))
+                    + " — add the label to the node"))
         : Optional.empty();
   }
 
@@ -308,7 +308,11 @@ final class Disks {
       return;
     }
     if (disk.getStatus().state() == State.Claimed) {
-      write(disk, State.Preparing, claim, Finding.not(Reason.Formatting, "it is being formatted"));
+      write(
+          disk,
+          State.Preparing,
+          claim,
+          Finding.not(Reason.Formatting, "the disk is being formatted"));
     }
     Optional<KurveException> failure =
         Answer.failureOf(
@@ -319,7 +323,7 @@ final class Disks {
           disk,
           State.Preparing,
           claim.done(),
-          Finding.not(Reason.Joining, "its chunkserver starts"));
+          Finding.not(Reason.Joining, "the disk's chunkserver is starting"));
     } else if (List.of(ErrorCode.REFUSED, ErrorCode.NOT_FOUND, ErrorCode.IN_USE)
         .contains(failure.get().code())) {
       // It is not what it was when the order was given: neither order nor confirmation may stay.
@@ -329,7 +333,7 @@ final class Disks {
           disk,
           State.Preparing,
           claim,
-          Finding.not(Reason.Formatting, "it is being formatted: " + failure.get().text()));
+          Finding.not(Reason.Formatting, "the disk is being formatted: " + failure.get().text()));
     }
   }
 
@@ -337,18 +341,19 @@ final class Disks {
     StoreId store = StoreId.parse(claim.storeId());
     List<FoundDisk> seen = seen(disk);
     String replace =
-        "put the disk back; else its data is rebuilt on other disks, and deleting this KurveDisk lets it be taken anew";
+        "put the original disk back; otherwise its data is rebuilt on other disks, and deleting this KurveDisk allows the disk to be claimed again";
     if (found.containsKey(disk.getSpec().node()) && seen.isEmpty()) {
       write(
           disk,
           State.Failed,
           claim,
-          Finding.not(Reason.DiskMissing, "its node does not have it any more — " + replace));
+          Finding.not(
+              Reason.DiskMissing, "the disk is no longer present on its node — " + replace));
     } else if (!seen.isEmpty() && seen.stream().noneMatch(one -> mayBe(one, store))) {
       String holds =
           seen.getFirst()
               .store()
-              .map(other -> "it is store " + other)
+              .map(other -> "it holds store " + other)
               .or(() -> seen.getFirst().obstacle().map(Obstacle::text))
               .orElse("it is empty");
       write(
@@ -357,7 +362,7 @@ final class Disks {
           claim,
           Finding.not(
               Reason.WrongContent,
-              "it is to be store %s, but %s; nothing is formatted — %s"
+              "the disk should hold store %s, but %s; nothing is formatted — %s"
                   .formatted(store, holds, replace)));
     } else {
       registration(store).ifPresent(info -> report(disk, claim, info));
@@ -384,19 +389,23 @@ final class Disks {
             + "-0, and the cluster's status.problems";
     switch (info.state()) {
       case ONLINE ->
-          write(disk, State.Active, claim, Finding.good("it is " + info.replica().chunkserver()));
+          write(
+              disk,
+              State.Active,
+              claim,
+              Finding.good("the disk is online as " + info.replica().chunkserver()));
       case UNSTABLE, OFFLINE ->
           write(
               disk,
               State.Active,
               claim,
-              Finding.not(Reason.DiskOffline, "its chunkserver is silent" + see));
+              Finding.not(Reason.DiskOffline, "the disk's chunkserver is unresponsive" + see));
       case FAILED, UNCONFIRMED ->
           write(
               disk,
               State.Failed,
               claim,
-              Finding.not(Reason.DiskFailed, "the MDS finds it " + info.state() + see));
+              Finding.not(Reason.DiskFailed, "the MDS reports the disk as " + info.state() + see));
     }
   }
 

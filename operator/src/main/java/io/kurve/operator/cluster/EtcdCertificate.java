@@ -39,12 +39,12 @@ public record EtcdCertificate(String certificate, String key) {
     } catch (IOException | GeneralSecurityException e) {
       throw new KurveException(
           ErrorCode.INTERNAL,
-          "no certificate for etcd: " + e.getMessage(),
+          "can't create a certificate for etcd: " + e.getMessage(),
           "the operator needs keytool and /tmp",
           e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new KurveException(ErrorCode.UNAVAILABLE, "the operator stops", "", e);
+      throw new KurveException(ErrorCode.UNAVAILABLE, "the operator is stopping", "", e);
     }
   }
 
@@ -83,7 +83,7 @@ public record EtcdCertificate(String certificate, String key) {
             .start();
     if (!process.waitFor(LIMIT)) {
       process.destroyForcibly();
-      throw new IOException("keytool did not end");
+      throw new IOException("keytool did not finish");
     }
     if (process.exitValue() != 0) {
       throw new IOException(

@@ -47,7 +47,7 @@ final class MetadataServers {
       if (placed < manifests.etcdPods().size()) {
         return Finding.not(
             Reason.TooFewNodes,
-            "etcd needs %d of the nodes that chunkservers.nodeSelector selects, ready, and open to the placements of etcd and of chunkservers, and finds %d — add nodes or tolerations, or make the cluster anew with etcd.members 1"
+            "etcd needs %d ready nodes that match chunkservers.nodeSelector and the placements of etcd and chunkservers, but found %d — add nodes or tolerations, or recreate the cluster with etcd.members 1"
                 .formatted(manifests.etcdPods().size(), placed));
       }
     }
@@ -100,7 +100,7 @@ final class MetadataServers {
     return empty > members / 2
         ? Finding.not(
             Reason.MetastoreLost,
-            "%d of %d members of etcd have no data; nothing is made anew and no disk is touched — give them their volumes back, or restore a copy of the metadata (docs/KUBERNETES.md)"
+            "%d of %d members of etcd have no data; etcd is not bootstrapped again and no disk is touched — restore the members' volumes, or restore a copy of the metadata (docs/KUBERNETES.md)"
                 .formatted(empty, members))
         : Finding.not(Reason.EtcdStarting, why);
   }

@@ -79,7 +79,7 @@ final class Mirrors {
             new Finding(
                 true,
                 Reason.OnlyShown,
-                "this object only shows its volume, so its spec does nothing — change the claim; or, if there is none, take it over: kubectl label kurvevolume %s %s-"
+                "this object only mirrors its volume, so changes to its spec have no effect — change the claim; if there is no claim, take the object over: kubectl label kurvevolume %s %s-"
                     .formatted(Owned.name(mirror), KurveVolume.MIRROR)));
   }
 
@@ -141,7 +141,7 @@ final class Mirrors {
     String see = " — see status.problems of its KurveCluster";
     if (status.health() == Health.STALLED) {
       return Finding.not(
-          Reason.Stalled, "some of the pool's data has no majority: I/O may wait" + see);
+          Reason.Stalled, "some of the pool's data has no majority: I/O may stall" + see);
     }
     for (Attachment attachment : volume.use().attachments()) {
       if (attachment.state() == Attachment.State.LEASE_EXPIRED) {
@@ -150,11 +150,11 @@ final class Mirrors {
             Reason.HostSilent,
             "node "
                 + attachment.host()
-                + " has it and is silent — if it is dead, taint it out-of-service");
+                + " has the volume attached and is unresponsive — if the node is dead, taint it out-of-service");
       }
     }
     return status.reasons().stream().anyMatch(reason -> reason.code().equals("COPYSET_DEGRADED"))
         ? new Finding(true, Reason.Degraded, "some of the pool's data lacks a replica" + see)
-        : Finding.good("all replicas are there");
+        : Finding.good("all replicas are available");
   }
 }

@@ -59,13 +59,14 @@ final class Roll {
             .flatMap(role -> reconciliation.owned().of(StatefulSet.class, role).stream())
             .toList();
     sets.forEach(set -> sort(set, outdated, awaited));
-    String left = outdated.size() + " pods are to be replaced; ";
+    String left = outdated.size() + " pods need to be replaced; ";
     Optional<Pod> dead =
         outdated.stream().filter(pod -> !Pods.isRunning(pod) && !isCordoned(pod)).findFirst();
     if (dead.isPresent()) {
       reconciliation.owned().delete(dead.get());
       return Finding.not(
-          Reason.Rolling, left + Owned.name(dead.get()) + " does not run, and goes now");
+          Reason.Rolling,
+          left + Owned.name(dead.get()) + " is not running and is being replaced now");
     }
     Optional<Finding> drain = finishDrain();
     if (drain.isPresent()) {
@@ -77,7 +78,7 @@ final class Roll {
       }
       return (stopping.isPresent() || sets.stream().anyMatch(Roll::isChanged)) && !awaited.isEmpty()
           ? Finding.not(Reason.Rolling, awaited.getFirst())
-          : Finding.good("all pods are as the spec says");
+          : Finding.good("all pods match the spec");
     }
     if (!awaited.isEmpty()) {
       return Finding.not(Reason.Rolling, left + awaited.getFirst());
@@ -86,8 +87,9 @@ final class Roll {
     Pod next =
         Collections.min(outdated, Comparator.comparing(Pods::isReady).thenComparing(Roll::domain));
     return refusal(next)
-        .map(why -> Finding.not(Reason.RollWaits, left + Owned.name(next) + " waits: " + why))
-        .orElseGet(() -> Finding.not(Reason.Rolling, left + Owned.name(next) + " goes now"));
+        .map(why -> Finding.not(Reason.RollWaits, left + Owned.name(next) + " is waiting: " + why))
+        .orElseGet(
+            () -> Finding.not(Reason.Rolling, left + Owned.name(next) + " is being replaced now"));
   }
 
   /** Empty unless a drain waits for the rest of a node's chunkservers. */
@@ -105,7 +107,7 @@ final class Roll {
       return Optional.empty();
     }
     Pod next = staying.getFirst();
-    String drained = "node " + node(next) + " is drained; ";
+    String drained = "node " + node(next) + " is being drained; ";
     // The MDS learns seconds later than Kubernetes that one is going.
     Optional<String> refusal =
         pods.stream()
@@ -115,12 +117,14 @@ final class Roll {
             .or(() -> permit(domain(next)));
     if (refusal.isPresent()) {
       return Optional.of(
-          Finding.not(Reason.RollWaits, drained + Owned.name(next) + " waits: " + refusal.get()));
+          Finding.not(
+              Reason.RollWaits, drained + Owned.name(next) + " is waiting: " + refusal.get()));
     }
     staying.stream()
         .filter(pod -> node(pod).equals(node(next)))
         .forEach(reconciliation.owned()::delete);
-    return Optional.of(Finding.not(Reason.Rolling, drained + "its other chunkservers go now"));
+    return Optional.of(
+        Finding.not(Reason.Rolling, drained + "its remaining chunkservers are being stopped now"));
   }
 
   /** Where its disk is; empty for what is no chunkserver. */
@@ -151,7 +155,7 @@ final class Roll {
       String name = Owned.name(set) + "-" + i;
       Optional<Pod> pod = reconciliation.owned().named(Pod.class, name);
       if (pod.isEmpty()) {
-        awaited.add("pod " + name + " is not there");
+        awaited.add("pod " + name + " does not exist yet");
       } else if (!pod.get().isMarkedForDeletion()
           && !Owned.label(pod.get(), "controller-revision-hash")
               .equals(set.getStatus().getUpdateRevision())) {
@@ -205,7 +209,7 @@ final class Roll {
       if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
         throw e;
       }
-      return Optional.of("it has just changed");
+      return Optional.of("the pod has just changed");
     }
   }
 

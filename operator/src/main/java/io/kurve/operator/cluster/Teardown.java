@@ -79,7 +79,7 @@ final class Teardown {
             new Finding(
                 true,
                 Reason.VolumesBound,
-                "it serves on for %d PersistentVolumes — delete their claims: %s"
+                "the cluster is still serving %d PersistentVolumes — delete their claims: %s"
                     .formatted(bound.size(), String.join(", ", bound))));
   }
 
@@ -99,7 +99,7 @@ final class Teardown {
             new Finding(
                 true,
                 Reason.VolumesBound,
-                "it serves on: volume %s is attached to %s — end what uses it"
+                "the cluster is still serving: volume %s is attached to %s — stop the workload that uses the volume"
                     .formatted(attachment.volumeName(), attachment.host())));
   }
 
@@ -125,7 +125,7 @@ final class Teardown {
               Reason.Stopping,
               "pod "
                   + Owned.name(left.get())
-                  + " has yet to end — if its node is dead, taint that out-of-service"));
+                  + " has not terminated yet — if its node is dead, taint the node out-of-service"));
     }
     boolean wipe =
         secret.isPresent()
@@ -169,7 +169,7 @@ final class Teardown {
           return Optional.of(
               Finding.not(
                   Reason.Wiping,
-                  "disk %s is not wiped yet: %s — to leave it as it is, delete its KurveDisk"
+                  "disk %s is not wiped yet: %s — to skip the wipe, delete its KurveDisk"
                       .formatted(Owned.name(disk), why.get())));
         }
       }

@@ -91,7 +91,9 @@ public final class UserVolumes {
             object,
             Finding.not(
                 Reason.VolumesBound,
-                "it is not deleted while it is " + bound.getFirst() + " — delete that claim"));
+                "the volume is not deleted while it is bound as "
+                    + bound.getFirst()
+                    + " — delete that claim"));
         return false;
       }
       Stages.await(engine.volumes().delete(id, Optional.empty()));
@@ -138,7 +140,7 @@ public final class UserVolumes {
   private static VolumeId inCluster(Reconciliation reconciliation, VolumeHandle handle) {
     if (!handle.cluster().equals(reconciliation.id())) {
       throw new KurveException(
-          ErrorCode.NOT_FOUND, "volume " + handle + " was of an earlier cluster", "");
+          ErrorCode.NOT_FOUND, "volume " + handle + " belonged to an earlier cluster", "");
     }
     return handle.volume();
   }
@@ -148,7 +150,7 @@ public final class UserVolumes {
       return Finding.not(
           Reason.VolumeGone,
           failure.text()
-              + "; it is not made again — take it out of the recycle bin, or delete this object");
+              + "; the volume is not recreated — restore it from the recycle bin, or delete this object");
     }
     boolean passing =
         List.of(ErrorCode.UNAVAILABLE, ErrorCode.NOT_LEADER, ErrorCode.UNKNOWN_OUTCOME)

@@ -44,7 +44,9 @@ final class Verdicts {
                 : "; no disk agent answers on " + String.join(", ", silentNodes);
         return Finding.not(
             Reason.WaitingForDisks,
-            reason.text() + agents + " — `kubectl get kurvedisks -o wide` says why of each");
+            reason.text()
+                + agents
+                + " — `kubectl get kurvedisks -o wide` shows the reason for each disk");
       }
     }
     if (status.health() == Health.STALLED) {
@@ -52,9 +54,9 @@ final class Verdicts {
     }
     List<Pod> hosts = reconciliation.owned().of(Pod.class, PodRole.VOLUME_HOST);
     return hosts.stream().anyMatch(Pods::isReady)
-        ? Finding.good("volumes can be made and used")
+        ? Finding.good("volumes can be created and used")
         : Finding.not(
-            Reason.VolumeHostsStarting, notReady(hosts).orElse("no volume host runs yet"));
+            Reason.VolumeHostsStarting, notReady(hosts).orElse("no volume host is running yet"));
   }
 
   /** Holds when nothing at all is missing. */
@@ -80,7 +82,7 @@ final class Verdicts {
         .or(() ->
             notReady(reconciliation.owned().all(Pod.class))
                 .map(why -> Finding.not(Reason.PodNotReady, why)))
-        .orElse(Finding.good("nothing is missing"));
+        .orElse(Finding.good("no problems found"));
   }
 
   static List<String> problems(ClusterStatus status) {

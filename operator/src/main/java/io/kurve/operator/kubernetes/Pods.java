@@ -58,17 +58,17 @@ public final class Pods {
         pod.getStatus().getConditions().stream()
             .filter(one -> one.getType().equals("PodScheduled"))
             .map(PodCondition::getMessage);
-    Stream<String> lastWords =
+    Stream<String> finalLogLines =
         lastEnd(pod).stream()
             .map(ContainerStateTerminated::getMessage)
             .filter(Objects::nonNull)
             .flatMap(text -> text.strip().lines().reduce((_, last) -> last).stream());
     String why =
-        Stream.of(lastWords, waiting, unscheduled)
+        Stream.of(finalLogLines, waiting, unscheduled)
             .flatMap(Function.identity())
             .filter(Objects::nonNull)
             .findFirst()
-            .orElse("it starts or catches up, or its node is away");
+            .orElse("it is starting or catching up, or its node is down");
     return "pod "
         + Owned.name(pod)
         + " is not ready: "

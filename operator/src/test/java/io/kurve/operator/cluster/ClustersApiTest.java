@@ -317,10 +317,10 @@ class ClustersApiTest extends WorldFixture {
     ask.accept("100Ti");
     assertThatThrownBy(() -> ask.accept("32Mi"))
         .as("it may be growing")
-        .hasMessageContaining("only grows");
+        .hasMessageContaining("can only grow");
     world.userVolumes().reconcile(name);
 
-    assertThatThrownBy(() -> ask.accept("16Mi")).hasMessageContaining("only grows");
+    assertThatThrownBy(() -> ask.accept("16Mi")).hasMessageContaining("can only grow");
     ask.accept("32Mi");
     world.userVolumes().reconcile(name);
     world.reconciliation();

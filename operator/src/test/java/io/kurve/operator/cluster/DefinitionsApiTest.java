@@ -75,9 +75,9 @@ class DefinitionsApiTest {
           KurveDisk    | {"confirmWipe":"yes"}                                     | must repeat the identity
           KurvePool    | {"replicas":2}                                            | only volumeDefaults
           KurvePool    | {"volumeDefaults":{"retention":"soon"}}                   | should match
-          KurveVolume  | {"pool":"two"}                                            | stays in its pool
-          KurveVolume  | {"size":"1023Mi"}                                         | only grows
-          KurveVolume  | {"shared":true}                                           | shared or not
+          KurveVolume  | {"pool":"two"}                                            | pool can't be changed
+          KurveVolume  | {"size":"1023Mi"}                                         | can only grow
+          KurveVolume  | {"shared":true}                                           | shared can't be changed
           """)
   void whatMustNotBeIsRefused(String kind, String spec, String why) {
     HasMetadata object = create(kind, name);
