@@ -44,8 +44,10 @@
     <fabric8.version>7.5.2</fabric8.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <grpc.version>1.83.1</grpc.version>
+    <guava.version>33.6.0-jre</guava.version>
     <jackson.version>2.22.4</jackson.version>
     <jacoco.version>0.8.14</jacoco.version>
+    <jetcd.version>0.8.7</jetcd.version>
     <josdk.version>5.2.3</josdk.version>
     <jraft.version>1.4.1</jraft.version>
     <jspecify.version>1.0.0</jspecify.version>
@@ -57,7 +59,7 @@
     <picocli.version>4.7.7</picocli.version>
     <protobuf.version>4.36.2</protobuf.version>
     <simpleclient.version>0.16.0</simpleclient.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <slf4j.version>2.0.18</slf4j.version>
 
     <!-- Flags every Kurve JVM runs with; the launcher passes the same ones. -->
     <!-- Of what serves metrics: seconds for a request and an answer, connections, bytes of a header. -->
@@ -231,6 +233,48 @@
           <exclusion>
             <groupId>com.google.code.findbugs</groupId>
             <artifactId>jsr305</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <!-- gRPC, jetcd and Vert.x each ask for another version. -->
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.etcd</groupId>
+        <artifactId>jetcd-core</artifactId>
+        <version>${jetcd.version}</version>
+        <exclusions>
+          <!-- jetcd needs Vert.x's futures only: no Vert.x instance is ever started (ADR 025). -->
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-codec-classes-quic</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-codec-http3</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-resolver-dns</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-tcnative-classes</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.fasterxml.jackson.core</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>tools.jackson.core</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>javax.annotation</groupId>
+            <artifactId>javax.annotation-api</artifactId>
           </exclusion>
         </exclusions>
       </dependency>
@@ -494,7 +538,6 @@
           <excludes>
             <!-- Generated from the .proto files. -->
             <exclude>io/kurve/protocol/v1/**</exclude>
-            <exclude>io/kurve/metastore/etcd/v3/**</exclude>
             <exclude>io/kurve/csi/v1/**</exclude>
           </excludes>
         </configuration>

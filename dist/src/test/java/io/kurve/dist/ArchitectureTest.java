@@ -2,6 +2,8 @@ package io.kurve.dist;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
@@ -80,12 +82,23 @@ final class ArchitectureTest {
   static final ArchRule nettyStaysInProtocol =
       noClasses()
           .that()
-          .resideOutsideOfPackages("io.kurve.protocol..", "io.kurve.csi.call..")
+          .resideOutsideOfPackages(
+              "io.kurve.protocol..", "io.kurve.csi.call..", "io.kurve.metastore.etcd..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.netty..")
           .because(
               "rooms talk in the plain types of io.kurve.core; wire formats change in one place");
+
+  @ArchTest
+  static final ArchRule etcdUsesNettyForTlsOnly =
+      noClasses()
+          .that()
+          .resideInAPackage("io.kurve.metastore.etcd..")
+          .should()
+          .dependOnClassesThat(
+              resideInAPackage("io.netty..").and(resideOutsideOfPackage("io.netty.handler.ssl..")))
+          .because("jetcd takes its TLS settings as a Netty type, and owns the rest (ADR 025)");
 
   @ArchTest
   static final ArchRule grpcStaysInProtocolAndWithEtcd =
@@ -97,7 +110,7 @@ final class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage("io.grpc..")
           .because(
-              "our own wire formats change in one place; etcd's API and CSI are gRPC (ADRs 023, 051)");
+              "our own wire formats change in one place; etcd's API and CSI are gRPC (ADRs 025, 051)");
 
   @ArchTest
   static final ArchRule etcdStaysBehindItsPort =
@@ -106,7 +119,7 @@ final class ArchitectureTest {
           .resideOutsideOfPackage("io.kurve.metastore.etcd..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage("io.kurve.metastore.etcd.v3..", "io.etcd..")
+          .resideInAnyPackage("io.etcd..", "io.vertx..", "dev.failsafe..")
           .because(
               "the embedded store takes etcd's place behind the port in io.kurve.core.metastore");
 
@@ -115,15 +128,12 @@ final class ArchitectureTest {
       noClasses()
           .that()
           .resideOutsideOfPackages(
-              "io.kurve.protocol..",
-              "io.kurve.consensus.jraft..",
-              "io.kurve.metastore.etcd..",
-              "io.kurve.csi..")
+              "io.kurve.protocol..", "io.kurve.consensus.jraft..", "io.kurve.csi..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("com.google.protobuf..", "io.kurve.protocol.v1..")
           .because(
-              "protobuf is a wire format, not a domain; jraft's and etcd's messages need it too");
+              "protobuf is a wire format, not a domain; jraft's and CSI's messages need it too");
 
   @ArchTest
   static final ArchRule commandLineLibrariesStayInCli =
@@ -276,8 +286,7 @@ final class ArchitectureTest {
           .areStatic()
           .and()
           .areDeclaredInClassesThat()
-          .resideOutsideOfPackages(
-              "io.kurve.protocol.v1..", "io.kurve.metastore.etcd.v3..", "io.kurve.csi.v1..")
+          .resideOutsideOfPackages("io.kurve.protocol.v1..", "io.kurve.csi.v1..")
           .should()
           .beFinal()
           .because("state belongs to an instance that somebody wired");

@@ -160,7 +160,7 @@ public final class EmbeddedMetaStore implements MetaStore {
       case Written(long revision, List<Write> writes) -> {
         if (revision != state.revision() + 1) {
           throw StoreFormat.damaged(
-              "the log goes from revision " + state.revision() + " to " + revision);
+              "the log jumps from revision " + state.revision() + " to " + revision);
         }
         state.apply(writes);
       }
@@ -267,7 +267,7 @@ public final class EmbeddedMetaStore implements MetaStore {
         batch -> {
           if (!leases.containsKey(lease)) {
             batch.answers.add(() ->
-                leadership.completeExceptionally(unavailable("the candidate's lease is gone")));
+                leadership.completeExceptionally(unavailable("the candidate's lease has expired")));
             return;
           }
           if (state.holds(List.of(new Absent(key)))) {
@@ -372,7 +372,7 @@ public final class EmbeddedMetaStore implements MetaStore {
         batch.answers.add(() ->
             candidacy
                 .leadership()
-                .completeExceptionally(unavailable("the candidate's lease ended")));
+                .completeExceptionally(unavailable("the candidate's lease has expired")));
       } else if (state.oldest(candidacy.prefix()).equals(own)) {
         ended.add(candidacy);
         Leadership won = new Leadership(candidacy.key(), own.get().createRevision());
@@ -398,7 +398,7 @@ public final class EmbeddedMetaStore implements MetaStore {
       }
       files.close();
     } catch (IOException e) {
-      throw faults.halt("the metadata store can't write its files", e);
+      throw faults.halt("the metadata store cannot write its files", e);
     } catch (RuntimeException | Error e) {
       throw faults.halt("the metadata store's thread failed", e);
     }

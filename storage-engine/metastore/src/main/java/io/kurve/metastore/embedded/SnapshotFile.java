@@ -84,7 +84,7 @@ final class SnapshotFile {
     int length =
         header.length < StoreFormat.FRAME_HEADER_BYTES ? -1 : ByteBuffer.wrap(header).getInt(4);
     if (length < 0 || length > StoreFormat.MAX_BODY_BYTES) {
-      throw StoreFormat.damaged(file + " ends too early or has a damaged frame");
+      throw StoreFormat.damaged(file + " is truncated or has a damaged frame");
     }
     byte[] body = in.readNBytes(length);
     ByteBuffer whole =

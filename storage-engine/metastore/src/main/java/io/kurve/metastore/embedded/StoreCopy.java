@@ -43,7 +43,9 @@ final class StoreCopy {
     List<Path> files = Files.isDirectory(from) ? StoreFiles.files(from) : List.of();
     if (files.isEmpty()) {
       throw new KurveException(
-          ErrorCode.NOT_FOUND, from + " has no metadata store", "name the --data-dir of the MDS");
+          ErrorCode.NOT_FOUND,
+          from + " has no metadata store",
+          "pass the MDS's directory as --data-dir");
     }
     try {
       for (Path file : files) {

@@ -191,9 +191,9 @@ final class StoreFiles implements AutoCloseable {
     int end = content.position();
     if (StoreFormat.frameBehind(content, end + 1)) {
       throw StoreFormat.damaged(
-          file + " is damaged at offset " + end + ", with good frames behind it");
+          file + " is damaged at offset " + end + ", and valid frames follow the damage");
     }
-    LOG.info("{}: cutting {} unfinished bytes off the end", file, content.limit() - end);
+    LOG.info("{}: truncating {} bytes of an incomplete write", file, content.limit() - end);
     log.truncate(end);
     log.force(true);
   }
@@ -201,7 +201,8 @@ final class StoreFiles implements AutoCloseable {
   private void refuseStrayLogs() throws IOException {
     for (Path stray : logs()) {
       if (!stray.equals(logPath(logNumber))) {
-        throw StoreFormat.damaged(stray + " is there, but neither its snapshot nor the first log");
+        throw StoreFormat.damaged(
+            stray + " exists, but its snapshot and the first log are missing");
       }
     }
   }

@@ -112,7 +112,7 @@ final class StoreFormat {
   static ByteBuffer frame(byte[] body, int chain) {
     if (body.length > MAX_BODY_BYTES) {
       throw new IllegalArgumentException(
-          "a frame of " + body.length + " bytes: none above " + MAX_BODY_BYTES + " is read again");
+          "a frame of " + body.length + " bytes exceeds the limit of " + MAX_BODY_BYTES + " bytes");
     }
     return ByteBuffer.allocate(FRAME_HEADER_BYTES + body.length)
         .putInt(FRAME_MAGIC)
@@ -213,7 +213,7 @@ final class StoreFormat {
                       new LeaseGranted(
                           new LeaseId(in.readLong()), Duration.ofMillis(in.readLong()));
                   case 3 -> new LeaseEnded(new LeaseId(in.readLong()));
-                  default -> throw new IOException("record type " + type);
+                  default -> throw new IOException("unknown record type " + type);
                 });
           }
           return records;
@@ -257,7 +257,7 @@ final class StoreFormat {
           int count = in.readInt();
           List<Held> entries = readEntries(in);
           if (entries.size() != count) {
-            throw new IOException(entries.size() + " entries, not " + count);
+            throw new IOException("found " + entries.size() + " entries, expected " + count);
           }
           return head.with(entries);
         });
@@ -315,7 +315,7 @@ final class StoreFormat {
           switch (type) {
             case 1 -> new Put(readText(in), Bytes.copyOf(readBytes(in)), readLease(in));
             case 2 -> new Delete(readText(in));
-            default -> throw new IOException("write type " + type);
+            default -> throw new IOException("unknown write type " + type);
           });
     }
     return writes;
@@ -369,12 +369,12 @@ final class StoreFormat {
     try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(body))) {
       T value = decoder.readFrom(in);
       if (in.available() > 0) {
-        throw new IOException(in.available() + " bytes too many");
+        throw new IOException(in.available() + " unexpected bytes at the end");
       }
       return value;
     } catch (IOException e) {
       throw damaged(
-          file + " has a frame with a good checksum that can't be read: " + e.getMessage());
+          file + " has a frame that passes its checksum but cannot be decoded: " + e.getMessage());
     }
   }
 }

@@ -7,13 +7,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where etcd is and how it lets one in.
+ * The addresses of an etcd cluster, and the credentials for it.
  *
- * @param members any of them serves; the others are asked when one does not answer
- * @param namespace before each key, so that several clusters can share an etcd
- * @param callTimeout after which a call has no answer
- * @param historyRevisions how many revisions back a scan or watch may begin; older ones, up to as
- *     many again, are compacted away by whoever writes
+ * @param members any member can serve; the next is used when one does not respond
+ * @param namespace the prefix of every key, so that several clusters can share one etcd
+ * @param callTimeout the deadline of each call
+ * @param historyRevisions how many revisions back a scan or watch may start; writers compact the
+ *     history when it is twice as long
  */
 public record EtcdAccess(
     List<HostAndPort> members,
@@ -25,21 +25,23 @@ public record EtcdAccess(
   public EtcdAccess {
     members = List.copyOf(members);
     if (members.isEmpty()) {
-      throw new IllegalArgumentException("no member of etcd is named");
+      throw new IllegalArgumentException("at least one etcd member is required");
     }
     if (namespace.isEmpty()) {
-      throw new IllegalArgumentException("etcd has no empty key: the namespace must have a name");
+      throw new IllegalArgumentException(
+          "the namespace must not be empty, because etcd has no empty key");
     }
     if (historyRevisions < 1) {
-      throw new IllegalArgumentException("a history of " + historyRevisions + " revisions");
+      throw new IllegalArgumentException(
+          "the history must be at least 1 revision, not " + historyRevisions);
     }
   }
 
   /**
    * PEM files.
    *
-   * @param trusted who may have signed the members' certificates
-   * @param own the certificate and its key (PKCS 8), where etcd asks for one
+   * @param trusted the CA certificates that the members' certificates are checked against
+   * @param own the client certificate and its key (PKCS 8), if etcd requires one
    */
   public record Tls(Path trusted, Optional<Own> own) {}
 

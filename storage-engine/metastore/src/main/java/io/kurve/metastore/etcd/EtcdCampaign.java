@@ -1,28 +1,26 @@
 package io.kurve.metastore.etcd;
 
+import io.etcd.jetcd.KeyValue;
+import io.etcd.jetcd.kv.TxnResponse;
+import io.etcd.jetcd.op.Op;
 import io.kurve.core.metastore.MetaStore.Change;
 import io.kurve.core.metastore.MetaStore.Leadership;
 import io.kurve.core.metastore.MetaStore.MetaStoreUnavailable;
 import io.kurve.core.metastore.MetaStore.Watch;
 import io.kurve.core.metastore.MetaStore.WatchListener;
-import io.kurve.metastore.etcd.v3.KVGrpc;
-import io.kurve.metastore.etcd.v3.RangeResponse;
-import io.kurve.metastore.etcd.v3.TxnRequest;
-import io.kurve.metastore.etcd.v3.TxnResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A candidate's wait. Its key is there already; it leads when no older one is. Own key and oldest
- * one are read in one transaction, so that nobody leads whose lease ended while he waited.
+ * A candidate's wait for leadership. The candidate's key already exists, and the candidate leads
+ * when no older key does. One transaction reads both its own key and the oldest key, so a candidate
+ * whose lease expired during the wait never becomes leader.
  *
  * <pre>
- *   read own and oldest -- own is gone ----> failed
- *        ^       |     +-- own is oldest --> leads
- *        |       | another is older
- *        +-- watch from that revision on, until a key is gone
+ *   read own and oldest key -- own key is gone ----> failed
+ *        ^       |          +-- own key is oldest --> leader
+ *        |       | another key is older
+ *        +-- watch from that revision until a key is deleted
  * </pre>
  */
 final class EtcdCampaign {
@@ -46,37 +44,33 @@ final class EtcdCampaign {
   }
 
   CompletableFuture<Leadership> run() {
-    look();
+    readKeys();
     return leadership;
   }
 
-  private void look() {
-    TxnRequest both =
-        TxnRequest.newBuilder()
-            .addSuccess(keys.read(keys.one(key)))
-            .addSuccess(keys.read(keys.oldest(prefix)))
-            .build();
+  private void readKeys() {
+    Op[] reads = {keys.one(key).operation(), keys.oldest(prefix).operation()};
     var _ =
         members
-            .call(KVGrpc.getTxnMethod(), both)
-            .whenComplete((answer, thrown) -> {
-              if (answer == null) {
-                fail("etcd did not tell who leads", EtcdMembers.cause(thrown));
+            .call(client -> client.getKVClient().txn().Then(reads).commit())
+            .whenComplete((response, thrown) -> {
+              if (thrown != null) {
+                fail("cannot read the current leader from etcd", EtcdMembers.unwrap(thrown));
               } else {
-                decide(answer);
+                decide(response);
               }
             });
   }
 
-  private void decide(TxnResponse answer) {
-    RangeResponse own = answer.getResponses(0).getResponseRange();
-    RangeResponse oldest = answer.getResponses(1).getResponseRange();
-    if (own.getKvsCount() == 0) {
-      fail("the candidate's lease ended", new IllegalStateException(key + " is gone"));
-    } else if (oldest.getKvs(0).getKey().equals(own.getKvs(0).getKey())) {
-      leadership.complete(new Leadership(key, own.getKvs(0).getCreateRevision()));
+  private void decide(TxnResponse response) {
+    List<KeyValue> own = response.getGetResponses().get(0).getKvs();
+    List<KeyValue> oldest = response.getGetResponses().get(1).getKvs();
+    if (own.isEmpty()) {
+      fail("the candidate's lease has expired", new IllegalStateException(key + " was deleted"));
+    } else if (oldest.getFirst().getKey().equals(own.getFirst().getKey())) {
+      leadership.complete(new Leadership(key, own.getFirst().getCreateRevision()));
     } else {
-      await(answer.getHeader().getRevision() + 1);
+      await(response.getHeader().getRevision() + 1);
     }
   }
 
@@ -86,15 +80,12 @@ final class EtcdCampaign {
     var _ = wait.over.thenRun(watch::close);
   }
 
-  private void fail(String why, @Nullable Throwable cause) {
-    leadership.completeExceptionally(
-        new MetaStoreUnavailable(
-            why, cause == null ? new IllegalStateException("no answer") : cause));
+  private void fail(String why, Throwable cause) {
+    leadership.completeExceptionally(new MetaStoreUnavailable(why, cause));
   }
 
   private final class Wait implements WatchListener {
     final CompletableFuture<Void> over = new CompletableFuture<>();
-    private final AtomicBoolean looked = new AtomicBoolean();
 
     @Override
     public void changed(List<Change> changes, long revision) {
@@ -109,9 +100,8 @@ final class EtcdCampaign {
     }
 
     private void end() {
-      if (looked.compareAndSet(false, true)) {
-        over.complete(null);
-        look();
+      if (over.complete(null)) {
+        readKeys();
       }
     }
   }

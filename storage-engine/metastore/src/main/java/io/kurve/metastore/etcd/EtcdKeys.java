@@ -1,6 +1,18 @@
 package io.kurve.metastore.etcd;
 
-import com.google.protobuf.ByteString;
+import io.etcd.jetcd.ByteSequence;
+import io.etcd.jetcd.Client;
+import io.etcd.jetcd.KeyValue;
+import io.etcd.jetcd.kv.GetResponse;
+import io.etcd.jetcd.kv.TxnResponse;
+import io.etcd.jetcd.op.Cmp;
+import io.etcd.jetcd.op.CmpTarget;
+import io.etcd.jetcd.op.Op;
+import io.etcd.jetcd.options.DeleteOption;
+import io.etcd.jetcd.options.GetOption;
+import io.etcd.jetcd.options.OptionsUtil;
+import io.etcd.jetcd.options.PutOption;
+import io.etcd.jetcd.watch.WatchEvent;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.core.metastore.Entry;
 import io.kurve.core.metastore.MetaStore.Change;
@@ -13,141 +25,119 @@ import io.kurve.core.metastore.Transaction.LeaseId;
 import io.kurve.core.metastore.Transaction.ModifiedAt;
 import io.kurve.core.metastore.Transaction.Put;
 import io.kurve.core.metastore.Transaction.Write;
-import io.kurve.metastore.etcd.v3.Compare;
-import io.kurve.metastore.etcd.v3.DeleteRangeRequest;
-import io.kurve.metastore.etcd.v3.Event;
-import io.kurve.metastore.etcd.v3.KeyValue;
-import io.kurve.metastore.etcd.v3.PutRequest;
-import io.kurve.metastore.etcd.v3.RangeRequest;
-import io.kurve.metastore.etcd.v3.RequestOp;
-import io.kurve.metastore.etcd.v3.TxnRequest;
-import io.kurve.metastore.etcd.v3.WatchCreateRequest;
-import io.kurve.metastore.etcd.v3.WatchRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
-/** The port's terms in etcd's: keys with the namespace before them, ranges, transactions. */
+/** Translates keys, ranges and transactions to jetcd's types and back, adding the namespace. */
 final class EtcdKeys {
   private final String namespace;
+
+  /** A read of one key or of a range, on its own or as part of a transaction. */
+  record Range(ByteSequence key, GetOption option) {
+    CompletableFuture<GetResponse> read(Client client) {
+      return client.getKVClient().get(key, option);
+    }
+
+    Op operation() {
+      return Op.get(key, option);
+    }
+  }
 
   EtcdKeys(String namespace) {
     this.namespace = namespace;
   }
 
-  RangeRequest one(String key) {
-    return RangeRequest.newBuilder().setKey(bytes(key)).build();
+  Range one(String key) {
+    return new Range(bytes(key), GetOption.DEFAULT);
   }
 
-  /** The key with the prefix that was created first. */
-  RangeRequest oldest(String prefix) {
-    return RangeRequest.newBuilder()
-        .setKey(bytes(prefix))
-        .setRangeEnd(end(prefix))
-        .setLimit(1)
-        .setSortOrder(RangeRequest.SortOrder.ASCEND)
-        .setSortTarget(RangeRequest.SortTarget.CREATE)
-        .build();
+  /** Of the keys with the prefix, the one that was created first. */
+  Range oldest(String prefix) {
+    return new Range(
+        bytes(prefix),
+        GetOption.builder()
+            .isPrefix(true)
+            .withLimit(1)
+            .withSortOrder(GetOption.SortOrder.ASCEND)
+            .withSortField(GetOption.SortTarget.CREATE)
+            .build());
   }
 
-  RangeRequest page(String prefix, String after, int limit, long revision) {
+  Range page(String prefix, String after, int limit, long revision) {
     if (limit < 1) {
-      // To etcd 0 means no limit.
-      throw new IllegalArgumentException("a page of " + limit + " entries");
+      // etcd would take 0 to mean no limit.
+      throw new IllegalArgumentException("a page must have at least 1 entry, not " + limit);
     }
-    return RangeRequest.newBuilder()
-        .setKey(bytes(after.isEmpty() ? prefix : after + '\0'))
-        .setRangeEnd(end(prefix))
-        .setLimit(limit)
-        .setRevision(revision)
-        .build();
-  }
-
-  WatchRequest watch(String prefix, long fromRevision) {
-    return WatchRequest.newBuilder()
-        .setCreateRequest(
-            WatchCreateRequest.newBuilder()
-                .setKey(bytes(prefix))
-                .setRangeEnd(end(prefix))
-                .setStartRevision(fromRevision))
-        .build();
+    return new Range(
+        bytes(after.isEmpty() ? prefix : after + '\0'),
+        GetOption.builder()
+            .withRange(OptionsUtil.prefixEndOf(bytes(prefix)))
+            .withLimit(limit)
+            .withRevision(revision)
+            .build());
   }
 
   /**
-   * Each branch reads at least one key: etcd answers a transaction that neither reads nor writes
-   * from what the asked member knows, be it old.
+   * Each branch reads or writes at least one key. etcd answers a transaction that does neither from
+   * the member's local state, which may be stale.
    */
-  TxnRequest transaction(Transaction transaction) {
-    TxnRequest.Builder request = TxnRequest.newBuilder();
-    transaction.conditions().forEach(condition -> request.addCompare(compare(condition)));
-    transaction.writes().forEach(write -> request.addSuccess(operation(write)));
-    RequestOp read = read(one(""));
-    if (transaction.writes().isEmpty()) {
-      request.addSuccess(read);
-    }
-    return request.addFailure(read).build();
-  }
-
-  RequestOp read(RangeRequest range) {
-    return RequestOp.newBuilder().setRequestRange(range).build();
+  Function<Client, CompletableFuture<TxnResponse>> transaction(Transaction transaction) {
+    Op read = one("").operation();
+    Cmp[] conditions = transaction.conditions().stream().map(this::compare).toArray(Cmp[]::new);
+    Op[] writes =
+        transaction.writes().isEmpty()
+            ? new Op[] {read}
+            : transaction.writes().stream().map(this::operation).toArray(Op[]::new);
+    return client -> client.getKVClient().txn().If(conditions).Then(writes).Else(read).commit();
   }
 
   Entry entry(KeyValue found) {
-    return new Entry(
-        key(found),
-        Bytes.copyOf(found.getValue().toByteArray()),
-        found.getCreateRevision(),
-        found.getModRevision());
+    return new Entry(key(found), value(found), found.getCreateRevision(), found.getModRevision());
   }
 
-  Change change(Event event) {
+  Change change(WatchEvent event) {
+    KeyValue changed = event.getKeyValue();
     Optional<Bytes> value =
-        event.getType() == Event.EventType.DELETE
+        event.getEventType() == WatchEvent.EventType.DELETE
             ? Optional.empty()
-            : Optional.of(Bytes.copyOf(event.getKv().getValue().toByteArray()));
-    return new Change(key(event.getKv()), value, event.getKv().getModRevision());
+            : Optional.of(value(changed));
+    return new Change(key(changed), value, changed.getModRevision());
   }
 
-  private Compare compare(Condition condition) {
-    Compare.Builder compare =
-        Compare.newBuilder().setResult(Compare.CompareResult.EQUAL).setKey(bytes(condition.key()));
-    return switch (condition) {
-      case Absent _ -> compare.setTarget(Compare.CompareTarget.CREATE).setCreateRevision(0).build();
-      case CreatedAt(_, long revision) ->
-          compare.setTarget(Compare.CompareTarget.CREATE).setCreateRevision(revision).build();
-      case ModifiedAt(_, long revision) ->
-          compare.setTarget(Compare.CompareTarget.MOD).setModRevision(revision).build();
-    };
+  ByteSequence bytes(String key) {
+    return ByteSequence.from(namespace + key, StandardCharsets.UTF_8);
   }
 
-  private RequestOp operation(Write write) {
+  private Cmp compare(Condition condition) {
+    CmpTarget<?> target =
+        switch (condition) {
+          case Absent _ -> CmpTarget.createRevision(0);
+          case CreatedAt(_, long revision) -> CmpTarget.createRevision(revision);
+          case ModifiedAt(_, long revision) -> CmpTarget.modRevision(revision);
+        };
+    return new Cmp(bytes(condition.key()), Cmp.Op.EQUAL, target);
+  }
+
+  private Op operation(Write write) {
     return switch (write) {
       case Put(String key, Bytes value, Optional<LeaseId> lease) ->
-          RequestOp.newBuilder()
-              .setRequestPut(
-                  PutRequest.newBuilder()
-                      .setKey(bytes(key))
-                      .setValue(ByteString.copyFrom(value.toArray()))
-                      .setLease(lease.map(LeaseId::value).orElse(0L)))
-              .build();
-      case Delete(String key) ->
-          RequestOp.newBuilder()
-              .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(bytes(key)))
-              .build();
+          Op.put(
+              bytes(key),
+              ByteSequence.from(value.toArray()),
+              lease
+                  .map(id -> PutOption.builder().withLeaseId(id.value()).build())
+                  .orElse(PutOption.DEFAULT));
+      case Delete(String key) -> Op.delete(bytes(key), DeleteOption.DEFAULT);
     };
   }
 
   private String key(KeyValue found) {
-    return found.getKey().toStringUtf8().substring(namespace.length());
+    return found.getKey().toString(StandardCharsets.UTF_8).substring(namespace.length());
   }
 
-  private ByteString bytes(String key) {
-    return ByteString.copyFromUtf8(namespace + key);
-  }
-
-  /** The first key behind all that have the prefix. UTF-8 has no byte 0xff. */
-  private ByteString end(String prefix) {
-    byte[] end = (namespace + prefix).getBytes(StandardCharsets.UTF_8);
-    end[end.length - 1]++;
-    return ByteString.copyFrom(end);
+  private static Bytes value(KeyValue found) {
+    return Bytes.copyOf(found.getValue().getBytes());
   }
 }

@@ -1,269 +1,262 @@
 package io.kurve.metastore.etcd;
 
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
+import io.etcd.jetcd.ByteSequence;
+import io.etcd.jetcd.Client;
+import io.etcd.jetcd.ClientBuilder;
+import io.etcd.jetcd.common.exception.EtcdException;
+import io.etcd.jetcd.support.Errors;
 import io.grpc.Deadline;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.MetadataUtils;
-import io.grpc.stub.StreamObserver;
+import io.grpc.netty.GrpcSslContexts;
 import io.kurve.core.metadata.HostAndPort;
-import io.kurve.metastore.etcd.EtcdAccess.Login;
+import io.kurve.metastore.etcd.EtcdAccess.Own;
 import io.kurve.metastore.etcd.EtcdAccess.Tls;
-import io.kurve.metastore.etcd.v3.AuthGrpc;
-import io.kurve.metastore.etcd.v3.AuthenticateRequest;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The members of an etcd cluster, of which one is asked until it fails, then the next. A call is
- * made once and ends by its deadline: whether to ask again is for those who know what was asked.
- * Only a call that was turned away at the door, with a token that is no longer good, is made again
- * after a new login.
+ * The members of an etcd cluster. Calls go to one member until it fails, then to the next.
+ *
+ * <p>A call is sent once and ends by its deadline; only the caller knows whether it is safe to
+ * repeat. The exception is a call that etcd refused, before running it, because the login token had
+ * expired: that call is sent again after a new login.
+ *
+ * <p>A jetcd client talks to one member, and is replaced after a failure instead of being reused.
+ * The new client resolves the name, connects and logs in at once, whereas the old client would wait
+ * for gRPC's reconnect backoff, which grows to two minutes and which jetcd cannot reset.
  */
 final class EtcdMembers implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EtcdMembers.class);
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
-  private static final Metadata.Key<String> TOKEN =
-      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
-  private static final Metadata.Key<String> HAS_LEADER =
-      Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
-  private final ThreadFactory threads = Thread.ofVirtual().name("etcd-", 0).factory();
+  /** Lets gRPC report an exceeded deadline first, since its message says more. */
+  private static final Duration DEADLINE_GRACE = Duration.ofMillis(100);
+
+  /** Never shut down: it has no idle threads, and calls that close() ends must still complete. */
+  private final ExecutorService threads =
+      Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("etcd-", 0).factory());
+
   private final EtcdAccess access;
-  private final List<ManagedChannel> channels = new ArrayList<>();
-  private final AtomicInteger chosen = new AtomicInteger();
-  private @Nullable CompletableFuture<Metadata> pass;
-  private volatile boolean closed;
+  private final List<String> targets;
+  private final ClientBuilder settings;
+  private final Set<Connection> open = new HashSet<>();
+  private Connection current;
+  private boolean closed;
+
+  /** A client of one member. A replaced client stays open until its last call or watch ends. */
+  static final class Connection {
+    private final int member;
+    private final Client client;
+    private int users;
+
+    private Connection(int member, Client client) {
+      this.member = member;
+      this.client = client;
+    }
+
+    Client client() {
+      return client;
+    }
+  }
 
   /**
-   * @throws IOException when a certificate can't be read
+   * @throws IOException when a certificate or key cannot be read
    */
   EtcdMembers(EtcdAccess access) throws IOException {
     this.access = access;
-    for (HostAndPort member : access.members()) {
-      channels.add(
-          builder(member, access.tls())
-              // No proxy stands between Kurve and its etcd, whatever the environment says.
-              .proxyDetector(_ -> null)
-              .executor(this::execute)
-              .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-              // etcd hangs up on those that ask more often than every 5 s.
-              .keepAliveTime(10, TimeUnit.SECONDS)
-              .keepAliveTimeout(5, TimeUnit.SECONDS)
-              .disableRetry()
-              .build());
+    targets = access.members().stream().map(DirectDnsResolverProvider::target).toList();
+    settings =
+        Client.builder()
+            .retryMaxAttempts(0)
+            .waitForReady(false)
+            .interceptor(new EtcdInterceptor(access.callTimeout(), threads))
+            .executorService(threads)
+            .loadBalancerPolicy("pick_first")
+            .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+            // etcd disconnects a client that pings within 5 s, or while it has no call open.
+            .keepaliveTime(Duration.ofSeconds(10))
+            .keepaliveTimeout(Duration.ofSeconds(5))
+            .keepaliveWithoutCalls(false);
+    if (access.tls().isPresent()) {
+      settings.sslContext(sslContext(access.tls().get()));
     }
+    access
+        .login()
+        .ifPresent(login ->
+            settings
+                .user(ByteSequence.from(login.user(), StandardCharsets.UTF_8))
+                .password(ByteSequence.from(login.password(), StandardCharsets.UTF_8)));
+    current = connect(0);
   }
 
-  private static NettyChannelBuilder builder(HostAndPort member, Optional<Tls> tls)
-      throws IOException {
-    if (tls.isEmpty()) {
-      return NettyChannelBuilder.forAddress(member.host(), member.port()).usePlaintext();
+  private static SslContext sslContext(Tls tls) throws IOException {
+    SslContextBuilder context = GrpcSslContexts.forClient();
+    try (InputStream trusted = Files.newInputStream(tls.trusted())) {
+      context.trustManager(trusted);
     }
-    TlsChannelCredentials.Builder credentials =
-        TlsChannelCredentials.newBuilder().trustManager(tls.get().trusted().toFile());
-    if (tls.get().own().isPresent()) {
-      EtcdAccess.Own own = tls.get().own().get();
-      credentials.keyManager(own.certificate().toFile(), own.key().toFile());
-    }
-    return NettyChannelBuilder.forAddress(member.host(), member.port(), credentials.build());
-  }
-
-  /** A call of one question and one answer; also of a stream that is used for no more than that. */
-  <A, B> CompletableFuture<B> call(MethodDescriptor<A, B> method, A request) {
-    Deadline deadline = Deadline.after(access.callTimeout().toNanos(), TimeUnit.NANOSECONDS);
-    return attempt(method, request, deadline, access.login().isPresent());
-  }
-
-  /** Where a stream begins that lasts, and what to tell when it breaks. */
-  CompletableFuture<Stream> stream() {
-    int member = chosen.get();
-    channels.get(member).resetConnectBackoff();
-    Deadline deadline = Deadline.after(access.callTimeout().toNanos(), TimeUnit.NANOSECONDS);
-    CompletableFuture<Metadata> pass = pass(deadline);
-    return pass.thenApply(headers -> {
-      Metadata all = new Metadata();
-      all.merge(headers);
-      // A member that is cut off from the others ends the stream and does not fall silent.
-      all.put(HAS_LEADER, "true");
-      return new Stream(member, pass, with(member, all));
-    });
-  }
-
-  record Stream(int member, CompletableFuture<Metadata> pass, Channel channel) {}
-
-  /** The stream broke: the next one goes to another member, and with a new login. */
-  void broken(Stream stream) {
-    failed(stream.member());
-    forget(stream.pass());
-  }
-
-  /** Never refuses, also when all is closed: what ended calls tell must be told. */
-  void execute(Runnable task) {
-    threads.newThread(task).start();
-  }
-
-  boolean isClosed() {
-    return closed;
-  }
-
-  static @Nullable Throwable cause(@Nullable Throwable thrown) {
-    return thrown instanceof CompletionException ? thrown.getCause() : thrown;
-  }
-
-  private <A, B> CompletableFuture<B> attempt(
-      MethodDescriptor<A, B> method, A request, Deadline deadline, boolean mayLogInAgain) {
-    CompletableFuture<Metadata> headers = pass(deadline);
-    return headers
-        .thenCompose(with -> once(method, request, deadline, with))
-        .exceptionallyCompose(thrown -> {
-          if (mayLogInAgain && isTurnedAway(Status.fromThrowable(thrown))) {
-            forget(headers);
-            return attempt(method, request, deadline, false);
-          }
-          return CompletableFuture.failedFuture(thrown);
-        });
-  }
-
-  /** Both are said before anything is done: the token is unknown, or older than the users. */
-  private static boolean isTurnedAway(Status status) {
-    String text = String.valueOf(status.getDescription());
-    return status.getCode() == Status.Code.UNAUTHENTICATED
-        || (status.getCode() == Status.Code.INVALID_ARGUMENT
-            && text.contains("revision of auth store is old"));
-  }
-
-  private <A, B> CompletableFuture<B> once(
-      MethodDescriptor<A, B> method, A request, Deadline deadline, Metadata headers) {
-    int member = chosen.get();
-    // Whoever calls has waited as long as he wants to: gRPC's own pause grows to two minutes.
-    channels.get(member).resetConnectBackoff();
-    CompletableFuture<B> end = new CompletableFuture<>();
-    ClientCalls.asyncUnaryCall(
-        with(member, headers).newCall(method, CallOptions.DEFAULT.withDeadline(deadline)),
-        request,
-        new OneAnswer<>(end, access.members().get(member)));
-    return end.whenComplete((_, thrown) -> {
-      if (thrown != null) {
-        Status.Code code = Status.fromThrowable(thrown).getCode();
-        if (code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED) {
-          failed(member);
-        }
+    if (tls.own().isPresent()) {
+      Own own = tls.own().get();
+      try (InputStream certificate = Files.newInputStream(own.certificate());
+          InputStream key = Files.newInputStream(own.key())) {
+        context.keyManager(certificate, key);
       }
-    });
+    }
+    return context.build();
   }
 
-  private Channel with(int member, Metadata headers) {
-    return ClientInterceptors.intercept(
-        channels.get(member), MetadataUtils.newAttachHeadersInterceptor(headers));
+  private Connection connect(int member) {
+    Client client = settings.copy().target(targets.get(member)).build();
+    // Creates the channel, without connecting. jetcd would otherwise create it on first use, even
+    // after close(), and then never shut it down.
+    var _ = client.getKVClient();
+    Connection connection = new Connection(member, client);
+    open.add(connection);
+    return connection;
   }
 
-  private void failed(int member) {
-    int next = (member + 1) % channels.size();
-    if (next != member && chosen.compareAndSet(member, next)) {
+  /** Sends one request. A failure is a gRPC status that names the member. */
+  <T> CompletableFuture<T> call(Function<Client, CompletableFuture<T>> request) {
+    Deadline deadline =
+        Deadline.after(access.callTimeout().plus(DEADLINE_GRACE).toNanos(), TimeUnit.NANOSECONDS);
+    return send(request, deadline, access.login().isPresent());
+  }
+
+  private <T> CompletableFuture<T> send(
+      Function<Client, CompletableFuture<T>> request, Deadline deadline, boolean mayLogInAgain) {
+    Connection connection = acquire();
+    return CompletableFuture.completedFuture(connection.client)
+        .thenCompose(request)
+        // A login, a refused attempt and the call have a deadline each; this one bounds their sum.
+        .orTimeout(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS)
+        .exceptionallyComposeAsync(
+            thrown -> {
+              Status status = status(thrown);
+              if (mayLogInAgain && isTokenRefused(status)) {
+                replace(connection, connection.member);
+                return send(request, deadline, false);
+              }
+              if (status.getCode() == Status.Code.UNAVAILABLE
+                  || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+                failOver(connection);
+              }
+              return CompletableFuture.failedFuture(
+                  failure(status, access.members().get(connection.member)));
+            },
+            threads)
+        .whenComplete((_, _) -> release(connection));
+  }
+
+  /** Adds the cause, because gRPC describes a refused connection or TLS error as "io exception". */
+  private static RuntimeException failure(Status status, HostAndPort member) {
+    String text =
+        Stream.of(status.getDescription(), status.getCause())
+            .filter(Objects::nonNull)
+            .map(String::valueOf)
+            .collect(Collectors.joining(": ", "", " (etcd at " + member + ")"));
+    return status.withDescription(text.replace('\n', ' ')).asRuntimeException();
+  }
+
+  /** The gRPC status behind the several ways in which jetcd reports a failure. */
+  private static Status status(Throwable thrown) {
+    Throwable cause = unwrap(thrown);
+    if (cause instanceof TimeoutException) {
+      return Status.DEADLINE_EXCEEDED.withDescription("no response in time");
+    }
+    if (cause instanceof EtcdException etcd) {
+      return Status.Code.valueOf(etcd.getErrorCode().name())
+          .toStatus()
+          .withDescription(etcd.getMessage())
+          .withCause(etcd.getCause());
+    }
+    Status status = Status.fromThrowable(cause);
+    // jetcd reports any failed login as UNAUTHENTICATED, even when the member is just down.
+    Throwable ofLogin = status.getCode() == Status.Code.UNAUTHENTICATED ? status.getCause() : null;
+    return ofLogin == null ? status : Status.fromThrowable(ofLogin);
+  }
+
+  /** etcd checks the token before it runs a request, so the request has had no effect. */
+  private static boolean isTokenRefused(Status status) {
+    return status.getCode() == Status.Code.UNAUTHENTICATED || Errors.isAlwaysSafeToRetry(status);
+  }
+
+  static Throwable unwrap(Throwable thrown) {
+    Throwable cause = thrown.getCause();
+    return thrown instanceof CompletionException && cause != null ? cause : thrown;
+  }
+
+  /** The connection to use now. The caller must {@link #release} it. */
+  synchronized Connection acquire() {
+    current.users++;
+    return current;
+  }
+
+  void release(Connection connection) {
+    synchronized (this) {
+      connection.users--;
+      if (connection.users > 0 || connection.equals(current) || !open.remove(connection)) {
+        return;
+      }
+    }
+    connection.client.close();
+  }
+
+  /** Sends later calls to the next member. The caller has not yet released the connection. */
+  void failOver(Connection failed) {
+    int next = (failed.member + 1) % targets.size();
+    if (replace(failed, next) && next != failed.member) {
       LOG.warn(
-          "etcd at {} does not answer; going on with {}",
-          access.members().get(member),
+          "etcd at {} does not respond; switching to {}",
+          access.members().get(failed.member),
           access.members().get(next));
     }
   }
 
-  /** The headers that let one in. */
-  private CompletableFuture<Metadata> pass(Deadline deadline) {
-    if (access.login().isEmpty()) {
-      return CompletableFuture.completedFuture(new Metadata());
+  /** Of several calls that fail on the same connection, only the first replaces it. */
+  private synchronized boolean replace(Connection failed, int member) {
+    if (closed || !failed.equals(current)) {
+      return false;
     }
-    synchronized (this) {
-      if (pass == null || pass.isCompletedExceptionally()) {
-        pass = logIn(access.login().get(), deadline);
-      }
-      return pass;
-    }
+    current = connect(member);
+    return true;
   }
 
-  private synchronized void forget(CompletableFuture<Metadata> old) {
-    if (old.equals(pass)) {
-      pass = null;
-    }
+  /** Runs the task on a new thread, also after close(). */
+  void execute(Runnable task) {
+    threads.execute(task);
   }
 
-  private CompletableFuture<Metadata> logIn(Login login, Deadline deadline) {
-    AuthenticateRequest request =
-        AuthenticateRequest.newBuilder()
-            .setName(login.user())
-            .setPassword(login.password())
-            .build();
-    return once(AuthGrpc.getAuthenticateMethod(), request, deadline, new Metadata())
-        .thenApply(answer -> {
-          Metadata headers = new Metadata();
-          headers.put(TOKEN, answer.getToken());
-          return headers;
-        });
+  synchronized boolean isClosed() {
+    return closed;
   }
 
   @Override
   public void close() {
-    closed = true;
-    channels.forEach(ManagedChannel::shutdownNow);
-    try {
-      for (ManagedChannel channel : channels) {
-        if (!channel.awaitTermination(5, TimeUnit.SECONDS)) {
-          LOG.warn("a connection to etcd did not end within 5 s");
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    List<Connection> all;
+    synchronized (this) {
+      closed = true;
+      all = List.copyOf(open);
+      open.clear();
     }
-  }
-
-  /** Ends with the answer, once the call has ended well. */
-  private static final class OneAnswer<B> implements StreamObserver<B> {
-    private final CompletableFuture<B> end;
-    private final HostAndPort member;
-    private @Nullable B answer;
-
-    OneAnswer(CompletableFuture<B> end, HostAndPort member) {
-      this.end = end;
-      this.member = member;
-    }
-
-    @Override
-    public void onNext(B message) {
-      answer = message;
-    }
-
-    @Override
-    public void onError(Throwable thrown) {
-      end.completeExceptionally(
-          Status.fromThrowable(thrown)
-              .augmentDescription("by etcd at " + member)
-              .asRuntimeException());
-    }
-
-    @Override
-    public void onCompleted() {
-      if (answer == null) {
-        onError(Status.UNAVAILABLE.withDescription("no answer").asRuntimeException());
-      } else {
-        end.complete(answer);
-      }
-    }
+    all.forEach(connection -> connection.client.close());
   }
 }

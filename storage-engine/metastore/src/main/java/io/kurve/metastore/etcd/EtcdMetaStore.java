@@ -1,5 +1,7 @@
 package io.kurve.metastore.etcd;
 
+import io.etcd.jetcd.kv.GetResponse;
+import io.etcd.jetcd.kv.TxnResponse;
 import io.grpc.Status;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.core.metastore.Entry;
@@ -10,17 +12,6 @@ import io.kurve.core.metastore.Transaction.Absent;
 import io.kurve.core.metastore.Transaction.LeaseId;
 import io.kurve.core.metastore.Transaction.Put;
 import io.kurve.core.time.RandomSource;
-import io.kurve.metastore.etcd.v3.CompactionRequest;
-import io.kurve.metastore.etcd.v3.KVGrpc;
-import io.kurve.metastore.etcd.v3.LeaseGrantRequest;
-import io.kurve.metastore.etcd.v3.LeaseGrpc;
-import io.kurve.metastore.etcd.v3.LeaseKeepAliveRequest;
-import io.kurve.metastore.etcd.v3.LeaseRevokeRequest;
-import io.kurve.metastore.etcd.v3.LeaseRevokeResponse;
-import io.kurve.metastore.etcd.v3.RangeRequest;
-import io.kurve.metastore.etcd.v3.RangeResponse;
-import io.kurve.metastore.etcd.v3.TxnRequest;
-import io.kurve.metastore.etcd.v3.TxnResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -29,20 +20,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The metadata store in an etcd cluster.
  *
- * <p>All reads are linearizable. A call is made once: what has no answer by its deadline ends
- * unknown or unavailable, and the next call goes to another member. Only what etcd says before it
- * does anything (a condition that does not hold, a lease that is gone) is a rejection.
+ * <p>All reads are linearizable. A call is sent once. Without a response by its deadline it ends as
+ * unknown or unavailable, and the next call goes to another member. A transaction counts as
+ * rejected only when etcd says that it changed nothing: a condition failed, or a lease is gone.
  *
- * <p>etcd's limits hold: 128 writes and 1.5 MiB in a transaction unless its members are started
- * with more; leases are in whole seconds and not below one and a half of its election timeout.
+ * <p>etcd's limits apply: by default a transaction has at most 128 writes and 1.5 MiB. A lease
+ * lasts whole seconds, and at least 1.5 times etcd's election timeout.
  */
 public final class EtcdMetaStore implements MetaStore {
   private static final Logger LOG = LoggerFactory.getLogger(EtcdMetaStore.class);
@@ -50,29 +39,29 @@ public final class EtcdMetaStore implements MetaStore {
   private final EtcdMembers members;
   private final EtcdKeys keys;
   private final int historyRevisions;
-  private final Pace pace;
+  private final WatchTiming watchTiming;
   private final AtomicLong compacted = new AtomicLong();
 
   /**
-   * Done when every watch from now on that was asked for has begun: a change that is asked for
-   * after a watch must be heard by it, though it goes to etcd on another stream.
+   * Completes when every watch that starts from now has begun. Transactions wait for it, because a
+   * watch must see every change submitted after it, although the two travel on different streams.
    */
   private final AtomicReference<CompletableFuture<?>> watchesBegun =
       new AtomicReference<>(CompletableFuture.completedFuture(true));
 
-  record Pace(Duration callTimeout, RandomSource random) {}
+  record WatchTiming(Duration createTimeout, RandomSource random) {}
 
   private EtcdMetaStore(EtcdMembers members, EtcdAccess access, RandomSource random) {
     this.members = members;
     this.keys = new EtcdKeys(access.namespace());
     this.historyRevisions = access.historyRevisions();
-    this.pace = new Pace(access.callTimeout(), random);
+    this.watchTiming = new WatchTiming(access.callTimeout(), random);
   }
 
   /**
-   * Connects with the first call, not here.
+   * Does not connect; the first call does.
    *
-   * @throws IOException when a certificate can't be read
+   * @throws IOException when a certificate or key cannot be read
    */
   public static EtcdMetaStore open(EtcdAccess access, RandomSource random) throws IOException {
     return new EtcdMetaStore(new EtcdMembers(access), access, random);
@@ -80,10 +69,10 @@ public final class EtcdMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<Outcome> commit(Transaction transaction) {
-    return change(keys.transaction(transaction))
+    return change(transaction)
         .thenApply(answer -> {
           long revision = answer.getHeader().getRevision();
-          if (!answer.getSucceeded()) {
+          if (!answer.isSucceeded()) {
             return (Outcome) new Outcome.Rejected(revision);
           }
           compact(revision);
@@ -97,7 +86,7 @@ public final class EtcdMetaStore implements MetaStore {
         });
   }
 
-  /** The answer that a lease is gone names no revision. */
+  /** etcd's error for a missing lease has no revision, so a read fetches one. */
   private CompletionStage<Outcome> rejected() {
     return range(keys.one(""))
         .thenApply(now -> (Outcome) new Outcome.Rejected(now.getHeader().getRevision()))
@@ -114,14 +103,14 @@ public final class EtcdMetaStore implements MetaStore {
     return range(keys.page(prefix, after, limit, atRevision))
         .thenApply(answer ->
             new Page(
-                answer.getKvsList().stream().map(keys::entry).toList(),
+                answer.getKvs().stream().map(keys::entry).toList(),
                 atRevision == 0 ? answer.getHeader().getRevision() : atRevision,
-                answer.getMore()));
+                answer.isMore()));
   }
 
   @Override
   public Watch watch(String prefix, long fromRevision, WatchListener listener) {
-    EtcdWatch watch = new EtcdWatch(members, keys, prefix, fromRevision, pace, listener);
+    EtcdWatch watch = new EtcdWatch(members, keys, prefix, fromRevision, watchTiming, listener);
     if (fromRevision == 0) {
       var _ =
           watchesBegun.updateAndGet(before ->
@@ -134,50 +123,48 @@ public final class EtcdMetaStore implements MetaStore {
   @Override
   public CompletionStage<LeaseId> grantLease(Duration timeToLive) {
     long seconds = Math.max(1, timeToLive.plus(Duration.ofSeconds(1).minusNanos(1)).toSeconds());
-    return read(
-        members.call(
-            LeaseGrpc.getLeaseGrantMethod(),
-            LeaseGrantRequest.newBuilder().setTTL(seconds).build()),
-        answer -> new LeaseId(answer.getID()));
+    return members
+        .call(client -> client.getLeaseClient().grant(seconds))
+        .thenApply(answer -> new LeaseId(answer.getID()))
+        .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(unavailable(thrown)));
   }
 
   @Override
   public CompletionStage<Optional<Duration>> keepAlive(LeaseId lease) {
-    return read(
-        members.call(
-            LeaseGrpc.getLeaseKeepAliveMethod(),
-            LeaseKeepAliveRequest.newBuilder().setID(lease.value()).build()),
-        answer ->
-            answer.getTTL() <= 0
-                ? Optional.empty()
-                : Optional.of(Duration.ofSeconds(answer.getTTL())));
+    return members
+        .call(client -> client.getLeaseClient().keepAliveOnce(lease.value()))
+        .thenApply(
+            answer -> Optional.of(Duration.ofSeconds(answer.getTTL())).filter(Duration::isPositive))
+        .exceptionallyCompose(thrown ->
+            isLeaseGone(thrown)
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : CompletableFuture.failedFuture(unavailable(thrown)));
   }
 
   @Override
   public CompletionStage<Void> revokeLease(LeaseId lease) {
-    LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(lease.value()).build();
     return watchesBegun
         .get()
-        .thenCompose(_ -> members.call(LeaseGrpc.getLeaseRevokeMethod(), request))
+        .thenCompose(_ -> members.call(client -> client.getLeaseClient().revoke(lease.value())))
+        .thenAccept(_ -> {})
         .exceptionallyCompose(thrown ->
             isLeaseGone(thrown)
-                ? CompletableFuture.completedFuture(LeaseRevokeResponse.getDefaultInstance())
-                : CompletableFuture.failedFuture(unavailable(thrown)))
-        .thenAccept(_ -> {});
+                ? CompletableFuture.allOf()
+                : CompletableFuture.failedFuture(unavailable(thrown)));
   }
 
   @Override
   public CompletionStage<Leadership> campaign(String election, Bytes candidate, LeaseId lease) {
     String prefix = electionPrefix(election);
     String key = prefix + String.format("%016x", lease.value());
-    Transaction stand =
+    Transaction candidacy =
         new Transaction(
             List.of(new Absent(key)), List.of(new Put(key, candidate, Optional.of(lease))));
-    return change(keys.transaction(stand))
+    return change(candidacy)
         .handle((_, thrown) -> {
           if (thrown != null) {
             throw isLeaseGone(thrown)
-                ? new MetaStoreUnavailable("the candidate's lease is gone", thrown)
+                ? new MetaStoreUnavailable("the candidate's lease has expired", thrown)
                 : unavailable(thrown);
           }
           return key;
@@ -199,35 +186,26 @@ public final class EtcdMetaStore implements MetaStore {
     return "election/" + election + "/";
   }
 
-  private CompletableFuture<TxnResponse> change(TxnRequest request) {
-    return watchesBegun.get().thenCompose(_ -> members.call(KVGrpc.getTxnMethod(), request));
+  private CompletableFuture<TxnResponse> change(Transaction transaction) {
+    return watchesBegun.get().thenCompose(_ -> members.call(keys.transaction(transaction)));
   }
 
-  private CompletionStage<RangeResponse> range(RangeRequest request) {
-    return read(members.call(KVGrpc.getRangeMethod(), request), answer -> answer)
+  private CompletionStage<GetResponse> range(EtcdKeys.Range range) {
+    long revision = range.option().getRevision();
+    return members
+        .call(range::read)
         .exceptionallyCompose(thrown ->
             CompletableFuture.failedFuture(
                 isCompacted(thrown)
-                    ? new RevisionCompacted(
-                        request.getRevision(), Math.max(compacted.get(), request.getRevision() + 1))
-                    : thrown));
+                    ? new RevisionCompacted(revision, Math.max(compacted.get(), revision + 1))
+                    : unavailable(thrown)));
   }
 
-  private static <A, B> CompletableFuture<B> read(
-      CompletableFuture<A> call, Function<A, B> meaning) {
-    return call.handle((answer, thrown) -> {
-      if (answer == null) {
-        throw unavailable(thrown);
-      }
-      return meaning.apply(answer);
-    });
+  private Optional<Entry> first(GetResponse answer) {
+    return answer.getKvs().stream().findFirst().map(keys::entry);
   }
 
-  private Optional<Entry> first(RangeResponse answer) {
-    return answer.getKvsList().stream().findFirst().map(keys::entry);
-  }
-
-  /** Whoever writes throws away what is older than the history, so that etcd's disk stays small. */
+  /** Writers compact revisions older than the history, so that etcd's database stays small. */
   private void compact(long revision) {
     long before = compacted.get();
     long target = revision - historyRevisions;
@@ -236,39 +214,32 @@ public final class EtcdMetaStore implements MetaStore {
     }
     var _ =
         members
-            .call(
-                KVGrpc.getCompactMethod(),
-                CompactionRequest.newBuilder().setRevision(target).build())
+            .call(client -> client.getKVClient().compact(target))
             .exceptionally(thrown -> {
-              // Another may have compacted more; if not, it is tried again a history later.
+              // Another writer may have compacted further. If not, the next compaction catches up.
               LOG.info("etcd was not compacted to revision {}: {}", target, why(thrown));
               return null;
             });
   }
 
-  private static MetaStoreUnavailable unavailable(@Nullable Throwable thrown) {
-    Throwable cause = thrown == null ? new IllegalStateException("no answer") : causeOf(thrown);
-    return new MetaStoreUnavailable("etcd did not answer: " + why(cause), cause);
-  }
-
-  private static Throwable causeOf(Throwable thrown) {
-    Throwable cause = EtcdMembers.cause(thrown);
-    return cause == null ? thrown : cause;
+  private static MetaStoreUnavailable unavailable(Throwable thrown) {
+    return new MetaStoreUnavailable(
+        "a call to etcd failed: " + why(thrown), EtcdMembers.unwrap(thrown));
   }
 
   private static String why(Throwable thrown) {
-    return String.valueOf(causeOf(thrown).getMessage());
+    return String.valueOf(EtcdMembers.unwrap(thrown).getMessage());
   }
 
   private static boolean isLeaseGone(Throwable thrown) {
-    return says(thrown, Status.Code.NOT_FOUND, "lease not found");
+    return hasStatus(thrown, Status.Code.NOT_FOUND, "lease not found");
   }
 
   private static boolean isCompacted(Throwable thrown) {
-    return says(thrown, Status.Code.OUT_OF_RANGE, "has been compacted");
+    return hasStatus(thrown, Status.Code.OUT_OF_RANGE, "has been compacted");
   }
 
-  private static boolean says(Throwable thrown, Status.Code code, String text) {
+  private static boolean hasStatus(Throwable thrown, Status.Code code, String text) {
     Status status = Status.fromThrowable(thrown);
     return status.getCode() == code && String.valueOf(status.getDescription()).contains(text);
   }

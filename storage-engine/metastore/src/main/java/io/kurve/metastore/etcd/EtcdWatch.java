@@ -1,17 +1,18 @@
 package io.kurve.metastore.etcd;
 
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
-import io.grpc.Status;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.StreamObserver;
+import io.etcd.jetcd.Watch.Listener;
+import io.etcd.jetcd.Watch.Watcher;
+import io.etcd.jetcd.common.exception.ClosedClientException;
+import io.etcd.jetcd.common.exception.CompactedException;
+import io.etcd.jetcd.common.exception.ErrorCode;
+import io.etcd.jetcd.common.exception.EtcdException;
+import io.etcd.jetcd.options.WatchOption;
+import io.etcd.jetcd.watch.WatchResponse;
 import io.kurve.core.metastore.MetaStore.Change;
 import io.kurve.core.metastore.MetaStore.Watch;
 import io.kurve.core.metastore.MetaStore.WatchListener;
 import io.kurve.core.time.RandomSource;
-import io.kurve.metastore.etcd.v3.WatchGrpc;
-import io.kurve.metastore.etcd.v3.WatchRequest;
-import io.kurve.metastore.etcd.v3.WatchResponse;
+import io.kurve.metastore.etcd.EtcdMembers.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,20 +22,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A watch that outlives its streams.
+ * A watch that resumes on a new stream when its stream breaks. jetcd's own resumption can skip
+ * events, so {@link EtcdInterceptor} turns it off.
  *
  * <pre>
  *             opened            created                events
  *   (new) -----------> WAITING ---------> LISTENING <---------+
- *                         ^                   |   +-----------+   next = last told + 1
+ *                         ^                   |   +-----------+   next = last delivered + 1
  *                         |   stream broke    |
- *                         +---- pause --------+    from next on: nothing twice, nothing left out
+ *                         +---- pause --------+    resumes at next: no event twice, none skipped
  *
- *   canceled by etcd (compacted, not permitted), or from now on and never created: LOST
+ *   LOST: etcd canceled the watch (compacted, not permitted), or never confirmed a watch from now
  * </pre>
  *
- * One stream is alive at a time and gRPC tells of it on one thread at a time. A revision's events
- * are all in one message, for no fragments are asked for.
+ * One stream is open at a time, and gRPC calls its listener on one thread at a time. All events of
+ * a revision arrive in one message, because the watch does not ask for fragments.
  */
 final class EtcdWatch implements Watch {
   private static final Logger LOG = LoggerFactory.getLogger(EtcdWatch.class);
@@ -48,86 +50,68 @@ final class EtcdWatch implements Watch {
   private final CompletableFuture<Void> begun = new CompletableFuture<>();
   private long next;
   private boolean ended;
-  private @Nullable ClientCall<WatchRequest, WatchResponse> call;
+  private @Nullable Stream stream;
 
   EtcdWatch(
       EtcdMembers members,
       EtcdKeys keys,
       String prefix,
       long fromRevision,
-      EtcdMetaStore.Pace pace,
+      EtcdMetaStore.WatchTiming timing,
       WatchListener listener) {
     this.members = members;
     this.keys = keys;
     this.prefix = prefix;
     this.next = fromRevision;
-    this.createTimeout = pace.callTimeout();
-    this.random = pace.random();
+    this.createTimeout = timing.createTimeout();
+    this.random = timing.random();
     this.listener = listener;
   }
 
-  /** Ends, and always well, when the watch hears of what happens from now on, or is lost. */
+  /** Completes, never exceptionally, when etcd has confirmed the watch or the watch has ended. */
   CompletableFuture<Void> begun() {
     return begun;
   }
 
   void open() {
-    if (isEnded()) {
-      return;
-    }
-    var _ =
-        members.stream()
-            .whenComplete((stream, thrown) -> {
-              if (stream == null) {
-                again(thrown);
-              } else {
-                open(stream);
-              }
-            });
-  }
-
-  private void open(EtcdMembers.Stream stream) {
-    ClientCall<WatchRequest, WatchResponse> opened =
-        stream.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
-    CompletableFuture<Void> created = new CompletableFuture<>();
+    Stream opened;
     long from;
     synchronized (this) {
       if (ended) {
         return;
       }
-      call = opened;
+      opened = new Stream(members.acquire());
+      stream = opened;
       from = next;
     }
-    StreamObserver<WatchRequest> requests =
-        ClientCalls.asyncBidiStreamingCall(opened, new Responses(stream, created));
-    requests.onNext(keys.watch(prefix, from));
-    var _ =
-        created
-            .orTimeout(createTimeout.toNanos(), TimeUnit.NANOSECONDS)
-            .exceptionally(_ -> {
-              opened.cancel("etcd did not create the watch in time", null);
-              return null;
-            });
+    opened.start(from);
   }
 
-  private synchronized boolean isEnded() {
-    return ended;
+  private void streamEnded(Connection connection, End end) {
+    switch (end) {
+      case End.Closed _ -> {}
+      case End.Canceled(String why) -> lost(why);
+      case End.Broken(String why) -> {
+        members.failOver(connection);
+        resume(why);
+      }
+    }
   }
 
-  private void again(@Nullable Throwable why) {
-    boolean fromNow;
+  private void resume(String why) {
+    boolean startUnknown;
     synchronized (this) {
       if (ended) {
         return;
       }
-      // Where "now" was is not known: what came since would be left out.
-      fromNow = next == 0;
+      // etcd never said which revision "now" was, so a new stream could skip events.
+      startUnknown = next == 0;
     }
-    if (fromNow || members.isClosed()) {
-      lost("etcd does not answer: " + why);
+    if (startUnknown || members.isClosed()) {
+      lost("etcd does not respond: " + why);
       return;
     }
-    LOG.info("the watch of {} goes on from another stream: {}", prefix, String.valueOf(why));
+    LOG.info("resuming the watch of {} on a new stream: {}", prefix, why);
     long pauseMillis = 100 + random.nextLong(200);
     CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS, members::execute)
         .execute(this::open);
@@ -144,19 +128,19 @@ final class EtcdWatch implements Watch {
     begun.complete(null);
   }
 
-  private void heard(WatchResponse response) {
-    List<Change> changes = response.getEventsList().stream().map(keys::change).toList();
+  private void deliver(WatchResponse response) {
+    List<Change> changes = response.getEvents().stream().map(keys::change).toList();
     long last = changes.isEmpty() ? 0 : changes.getLast().revision();
     synchronized (this) {
       if (ended) {
         return;
       }
-      if (response.getCreated() && next == 0) {
+      if (response.isCreatedNotify() && next == 0) {
         next = response.getHeader().getRevision() + 1;
       }
       next = Math.max(next, last + 1);
     }
-    if (response.getCreated()) {
+    if (response.isCreatedNotify()) {
       begun.complete(null);
     }
     if (!changes.isEmpty()) {
@@ -166,54 +150,107 @@ final class EtcdWatch implements Watch {
 
   @Override
   public void close() {
-    ClientCall<WatchRequest, WatchResponse> open;
+    Stream open;
     synchronized (this) {
       ended = true;
-      open = call;
+      open = stream;
     }
     begun.complete(null);
     if (open != null) {
-      open.cancel("the watch was closed", null);
+      open.end.complete(new End.Closed());
     }
   }
 
-  private final class Responses implements StreamObserver<WatchResponse> {
-    private final EtcdMembers.Stream stream;
-    private final CompletableFuture<Void> created;
+  /** Why a stream ended. */
+  private sealed interface End {
+    /** The owner closed the watch. */
+    record Closed() implements End {}
 
-    Responses(EtcdMembers.Stream stream, CompletableFuture<Void> created) {
-      this.stream = stream;
-      this.created = created;
+    /** etcd refused the watch, and would refuse it again. */
+    record Canceled(String why) implements End {}
+
+    /** The connection or the member failed. */
+    record Broken(String why) implements End {}
+  }
+
+  /** One jetcd watcher, on one member. */
+  private final class Stream implements Listener {
+    private final Connection connection;
+
+    /** True when etcd responded within the timeout, false when the timeout came first. */
+    private final CompletableFuture<Boolean> responded = new CompletableFuture<>();
+
+    private final CompletableFuture<End> end = new CompletableFuture<>();
+
+    Stream(Connection connection) {
+      this.connection = connection;
+    }
+
+    void start(long fromRevision) {
+      WatchOption option =
+          WatchOption.builder()
+              .isPrefix(true)
+              .withRevision(fromRevision)
+              .withCreateNotify(true)
+              // A member that is cut off from the others then ends the stream instead of idling.
+              .withRequireLeader(true)
+              .build();
+      Watcher watcher;
+      try {
+        watcher = connection.client().getWatchClient().watch(keys.bytes(prefix), option, this);
+      } catch (ClosedClientException e) {
+        members.release(connection);
+        lost("the metadata store is closed: " + e.getMessage());
+        return;
+      }
+      var _ =
+          responded
+              .completeOnTimeout(false, createTimeout.toNanos(), TimeUnit.NANOSECONDS)
+              .thenAccept(inTime -> {
+                if (!inTime) {
+                  end.complete(new End.Broken("etcd did not confirm the watch in time"));
+                }
+              });
+      // On another thread, because jetcd holds a lock while it reports the end of a stream.
+      var _ =
+          end.thenAcceptAsync(
+              how -> {
+                try {
+                  watcher.close();
+                  streamEnded(connection, how);
+                } finally {
+                  members.release(connection);
+                }
+              },
+              members::execute);
     }
 
     @Override
     public void onNext(WatchResponse response) {
-      created.complete(null);
-      if (!response.getCanceled()) {
-        heard(response);
-        return;
+      responded.complete(true);
+      if (responded.join() && !end.isDone()) {
+        deliver(response);
       }
-      lost(
-          response.getCompactRevision() == 0
-              ? "etcd canceled the watch: " + response.getCancelReason()
-              : "it began before revision "
-                  + response.getCompactRevision()
-                  + ", the oldest that is not compacted");
-      close();
     }
 
     @Override
     public void onError(Throwable thrown) {
-      created.complete(null);
-      if (!isEnded()) {
-        members.broken(stream);
-        again(thrown);
-      }
+      end.complete(
+          switch (thrown) {
+            case CompactedException compacted ->
+                new End.Canceled(
+                    "the watch starts before revision "
+                        + compacted.getCompactedRevision()
+                        + ", the oldest that is not compacted");
+            case EtcdException etcd when etcd.getErrorCode() == ErrorCode.ABORTED ->
+                new End.Broken(String.valueOf(etcd.getMessage()));
+            default -> new End.Canceled("etcd canceled the watch: " + thrown.getMessage());
+          });
     }
 
     @Override
     public void onCompleted() {
-      onError(Status.UNAVAILABLE.withDescription("the stream ended").asRuntimeException());
+      end.complete(new End.Broken("the client was closed"));
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The metadata store in an etcd cluster, for several MDS. Owns the calls to etcd's gRPC API; its
- * messages ({@code v3}, made from our own description of the part that is used) stay in here.
+ * The metadata store in an etcd cluster, shared by several MDS. No other package imports jetcd or
+ * Vert.x (ADR 025).
  */
 @NullMarked
 package io.kurve.metastore.etcd;
