@@ -100,7 +100,7 @@ final class MetadataServers {
     return empty > members / 2
         ? Finding.not(
             Reason.MetastoreLost,
-            "%d of %d members of etcd have no data; etcd is not bootstrapped again and no disk is touched — restore the members' volumes, or restore a copy of the metadata (docs/KUBERNETES.md)"
+            "%d of %d members of etcd have no data; etcd is not bootstrapped again and no disk is touched — restore the members' volumes, or restore a copy of the metadata (docs/how-to/metadata-kubernetes.md)"
                 .formatted(empty, members))
         : Finding.not(Reason.EtcdStarting, why);
   }
