@@ -143,7 +143,7 @@ final class RebuildIT {
 
       playground.upAgain();
       for (String lost : List.of("chunkserver-1", "chunkserver-2")) {
-        assertThat(playground.log(lost)).contains("its copyset went on in a later generation");
+        assertThat(playground.log(lost)).contains("its copyset has moved on to a later generation");
       }
       Shell.run(atRest(device, "--verify_only")).ok();
       Shell.run(Fio.verify(device, "16m", "--verify_only")).ok();

@@ -162,7 +162,8 @@ public final class ChunkBlocks {
   public Manifest manifest() throws IOException {
     CopysetControl control = replica.persistedControl();
     if (control.installing() || replica.isInstalling()) {
-      throw new IOException(replica.copyset() + " is being installed here: no source");
+      throw new IOException(
+          replica.copyset() + " is being installed here and can't serve as a source");
     }
     return new Manifest(
         control.at(),
@@ -307,7 +308,7 @@ public final class ChunkBlocks {
   /** Under the chunk's guard. */
   private @Nullable Slot shown(ChunkId chunk) throws IOException {
     if (replica.isInstalling()) {
-      throw new IOException(replica.copyset() + " is being installed here: it shows no block");
+      throw new IOException(replica.copyset() + " is being installed here and can't serve blocks");
     }
     replica.requireNotRetired();
     return replica.slot(chunk);

@@ -142,7 +142,7 @@ public final class CommandCodec {
       }
       return command;
     } catch (BufferUnderflowException | IllegalArgumentException e) {
-      throw new BadCommand("the header of type " + type + " does not hold together: " + e);
+      throw new BadCommand("the header of type " + type + " is malformed: " + e);
     }
   }
 
@@ -195,7 +195,7 @@ public final class CommandCodec {
 
   private static int checkHeader(ByteBuffer in) throws BadCommand {
     if (in.capacity() < PREFIX_BYTES + CHECKSUM_BYTES || in.getInt(0) != MAGIC) {
-      throw new BadCommand(in.capacity() + " bytes that do not begin as a command");
+      throw new BadCommand(in.capacity() + " bytes without a command header");
     }
     int newest = newestVersion(in.get(5));
     if (in.get(4) < VERSION || in.get(4) > newest) {

@@ -85,11 +85,13 @@ final class ControlCodec {
     byte[] content = bytes.toArray();
     ByteBuffer in = ByteBuffer.wrap(content);
     if (content.length < LEAST_BYTES || in.getInt() != MAGIC) {
-      throw bad(content.length + " bytes that do not begin as control state", "");
+      throw bad(content.length + " bytes without a control state header", "");
     }
     byte version = in.get();
     if (version < WITH_FENCED_LISTS || version > VERSION) {
-      throw bad("its version is " + version + ", not " + VERSION, "start the newer software again");
+      throw bad(
+          "its version is " + version + ", not " + VERSION,
+          "run the newer version of Kurve that wrote it");
     }
     int body = content.length - Integer.BYTES;
     if (in.getInt(body) != checksum(content, body)) {
@@ -111,7 +113,7 @@ final class ControlCodec {
       long forgottenUpTo = version == WITH_FENCED_LISTS ? 0 : in.getLong();
       return new Decoded(new ControlState(term, volumes, deleted, forgottenUpTo), chunks);
     } catch (BufferUnderflowException | IllegalArgumentException e) {
-      throw bad("it does not hold together: " + e, KurveException.GO_ON_WITHOUT_IT);
+      throw bad("it is malformed: " + e, KurveException.GO_ON_WITHOUT_IT);
     }
   }
 
@@ -183,6 +185,6 @@ final class ControlCodec {
 
   private static KurveException bad(String why, String cure) {
     return new KurveException(
-        ErrorCode.BAD_STORE, "a copyset's control state is bad: " + why, cure);
+        ErrorCode.BAD_STORE, "a copyset's control state is invalid: " + why, cure);
   }
 }

@@ -59,9 +59,9 @@ final class ControlImages {
               + image.at().index()
               + " lists "
               + found.count()
-              + " chunks where its seal says "
+              + " chunks that do not match its seal, which records "
               + decoded.chunks().count()
-              + ", or other ones",
+              + " chunks",
           KurveException.GO_ON_WITHOUT_IT);
     }
     return decoded.control();
@@ -80,7 +80,7 @@ final class ControlImages {
     return image(
         last,
         () -> {
-          throw new IOException(last.copyset() + " is being installed: no checkpoint");
+          throw new IOException(last.copyset() + " is being installed and can't take a checkpoint");
         });
   }
 

@@ -163,7 +163,8 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     try {
       return CommandCodec.decode(bytes);
     } catch (CommandCodec.BadCommand e) {
-      throw faults.halt(copyset + ": the committed entry " + at.index() + " is no command", e);
+      throw faults.halt(
+          copyset + ": the committed entry " + at.index() + " is not a valid command", e);
     }
   }
 
@@ -371,7 +372,8 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     checkpointing.lock();
     try {
       if (installing || retired) {
-        throw new IOException(copyset + " is installed or removed: no checkpoint may undo that");
+        throw new IOException(
+            copyset + " is being installed or removed and can't take a checkpoint");
       }
       if (image.at().index() < persistedControl().at().index()) {
         return;
@@ -517,7 +519,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     if (!retire() || installing) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          copyset + " is being installed: this replica is not whole",
+          copyset + " is being installed: this replica is incomplete",
           "recover the copyset from another disk");
     }
     return lock(
@@ -533,7 +535,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
 
   void requireNotRetired() throws IOException {
     if (retired) {
-      throw new IOException(copyset + " is removed from here");
+      throw new IOException(copyset + " was removed from this disk");
     }
   }
 

@@ -101,9 +101,9 @@ final class Installer {
           copyset
               + ": "
               + source
-              + " has a checkpoint at "
+              + " only has a checkpoint at "
               + manifest.at().index()
-              + " only, wanted is "
+              + "; the install needs "
               + wanted.index());
     }
     Map<ChunkAddress, Slot> target = slotsFor(manifest.chunks(), own, mark);
@@ -142,7 +142,7 @@ final class Installer {
 
   private void requireRunning() throws IOException {
     if (stopped) {
-      throw new IOException(copyset + " is removed from here: its install ends");
+      throw new IOException(copyset + " was removed from this disk; the install is cancelled");
     }
   }
 
@@ -151,7 +151,7 @@ final class Installer {
     try {
       ControlImages.checkedControl(control);
     } catch (KurveException e) {
-      throw new IOException("the checkpoint of " + source + " does not hold together", e);
+      throw new IOException("the checkpoint of " + source + " is malformed", e);
     }
   }
 
@@ -204,7 +204,8 @@ final class Installer {
         fresh.add(store.allocate(chunk, copyset));
       } catch (NoFreeSlot e) {
         fresh.forEach(store::free);
-        throw new IOException(copyset + ": no free slot to install it, " + e.getMessage(), e);
+        throw new IOException(
+            copyset + ": no free slot to install the replica: " + e.getMessage(), e);
       }
     }
     return fresh;
@@ -293,7 +294,8 @@ final class Installer {
           return differing;
         }
         if (theirs.get().digests().size() != numbers.length) {
-          throw new IOException(source + " sent other digests than asked for of " + slot.address());
+          throw new IOException(
+              source + " sent digests other than those requested for " + slot.address());
         }
         BlockBytes own = BlockBytes.read(store, slot, numbers);
         List<Digest128> digests = own.digests();
@@ -335,7 +337,8 @@ final class Installer {
       ByteBuffer data = fetched.data();
       if (data.remaining() != numbers.length * Geometry.BLOCK_BYTES
           || fetched.checksums().length != numbers.length) {
-        throw new IOException(source + " sent other blocks than asked for of " + slot.address());
+        throw new IOException(
+            source + " sent blocks other than those requested for " + slot.address());
       }
       requireRunning();
       Lock guard = guards.changing(slot.address().chunk());
@@ -379,7 +382,7 @@ final class Installer {
                 + (firstBlock + damaged)
                 + " of "
                 + slot.address()
-                + " came damaged from "
+                + " arrived damaged from "
                 + source);
       }
       store.write(slot, firstBlock, blocks, checksums);

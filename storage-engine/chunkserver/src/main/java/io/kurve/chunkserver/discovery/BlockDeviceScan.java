@@ -117,10 +117,10 @@ record BlockDeviceScan(Path sysfs, Path devices, Path mountInfo) {
       }
     }
     if (text(folder.resolve("ro")).equals("1")) {
-      return obstacle(ObstacleKind.READ_ONLY, "it is read only");
+      return obstacle(ObstacleKind.READ_ONLY, "the disk is read-only");
     }
     return names.links().isEmpty()
-        ? obstacle(ObstacleKind.NO_STABLE_NAME, "it has no name in /dev/disk/by-id")
+        ? obstacle(ObstacleKind.NO_STABLE_NAME, "the disk has no name in /dev/disk/by-id")
         : Optional.empty();
   }
 

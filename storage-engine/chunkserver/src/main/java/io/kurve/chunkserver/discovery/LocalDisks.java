@@ -106,7 +106,9 @@ final class LocalDisks implements DiskAgent {
     if (running != null) {
       if (!running.what().equals(what)) {
         throw new KurveException(
-            ErrorCode.IN_USE, "disk " + identity + " is busy: " + running.what(), "ask again");
+            ErrorCode.IN_USE,
+            "disk " + identity + " is busy: " + running.what(),
+            "try again later");
       }
       return running.done();
     }
@@ -135,7 +137,7 @@ final class LocalDisks implements DiskAgent {
     try (Disk disk = FileDisk.open(Path.of(found.names().path()))) {
       // While it is held its name goes to no other disk.
       if (!only(identity).names().path().equals(found.names().path())) {
-        throw refused(identity, "it has just got another path");
+        throw refused(identity, "its device path has just changed");
       }
       work.on(disk);
       LOG.info("disk {} ({}): {} is done", identity, disk.name(), what);
@@ -152,7 +154,7 @@ final class LocalDisks implements DiskAgent {
     Optional<DiskContent.Store> own = ownStore(disk);
     if (own.isPresent() && !own.get().identity().store().equals(store)) {
       throw refused(
-          disk.name(), "it is store " + own.get().identity().store() + " of this cluster");
+          disk.name(), "it holds store " + own.get().identity().store() + " of this cluster");
     }
     if (own.isPresent() && (own.get().everOpened() || formatted.contains(store))) {
       return;
@@ -203,8 +205,8 @@ final class LocalDisks implements DiskAgent {
     if (named.isEmpty()) {
       throw new KurveException(
           ErrorCode.NOT_FOUND,
-          "no disk of this node is " + identity,
-          "see whether it is plugged in");
+          "no disk of this node has the identity " + identity,
+          "check that the disk is connected");
     }
     if (named.size() > 1) {
       throw refused(identity, named.size() + " disks of this node have that identity");
@@ -231,7 +233,7 @@ final class LocalDisks implements DiskAgent {
             Optional.of(
                 new Obstacle(
                     ObstacleKind.UNREADABLE,
-                    "it does not answer within " + LOOK.toSeconds() + " s")),
+                    "the disk does not respond within " + LOOK.toSeconds() + " s")),
             Optional.empty());
     looks.values().removeIf(CompletableFuture::isDone);
     if (looks.containsKey(device.names().path())) {
@@ -250,7 +252,7 @@ final class LocalDisks implements DiskAgent {
           Optional.of(
               new Obstacle(
                   ObstacleKind.TOO_SMALL,
-                  "it has " + new ByteSize(device.sizeBytes()) + ", less than " + SMALLEST));
+                  "the disk has " + new ByteSize(device.sizeBytes()) + ", less than " + SMALLEST));
     }
     if (obstacle.isEmpty()) {
       try (Disk disk = FileDisk.openReadOnly(Path.of(device.names().path()))) {
@@ -261,7 +263,7 @@ final class LocalDisks implements DiskAgent {
       } catch (IOException | KurveException e) {
         obstacle =
             Optional.of(
-                new Obstacle(ObstacleKind.UNREADABLE, "it can't be read: " + e.getMessage()));
+                new Obstacle(ObstacleKind.UNREADABLE, "the disk can't be read: " + e.getMessage()));
       }
     }
     return found(device, obstacle, store);
@@ -282,13 +284,13 @@ final class LocalDisks implements DiskAgent {
     } else {
       kind = content.contains("LVM") ? ObstacleKind.LVM : ObstacleKind.FOREIGN_SIGNATURE;
     }
-    return new Obstacle(kind, "it holds " + content);
+    return new Obstacle(kind, "the disk holds " + content);
   }
 
   private static KurveException refused(String disk, String why) {
     return new KurveException(
         ErrorCode.REFUSED,
-        "disk " + disk + " is not touched: " + why,
+        "disk " + disk + " is left untouched: " + why,
         "check that it is the right disk");
   }
 }

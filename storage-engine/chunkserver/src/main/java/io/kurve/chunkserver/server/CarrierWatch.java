@@ -54,7 +54,7 @@ final class CarrierWatch implements AutoCloseable {
             .name("carrier-watch")
             .daemon()
             .uncaughtExceptionHandler((thread, cause) -> {
-              throw faults.halt("the watch over carriers failed", cause);
+              throw faults.halt("the monitor of carrier threads failed", cause);
             })
             .unstarted(this::watch);
   }
@@ -116,7 +116,7 @@ final class CarrierWatch implements AutoCloseable {
 
   private int set(int now, int wanted) {
     if (wanted != now) {
-      log.info("{} instead of {} carriers for virtual threads", wanted, now);
+      log.info("using {} instead of {} carrier threads for virtual threads", wanted, now);
       carriers.accept(wanted);
     }
     return wanted;

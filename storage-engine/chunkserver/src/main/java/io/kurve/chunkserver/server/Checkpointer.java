@@ -115,7 +115,7 @@ final class Checkpointer {
       // Told below, for each by itself.
     } catch (TimeoutException e) {
       log.warn(
-          "checkpoints of {} take more than {} s; the log's oldest segment is kept by {}",
+          "checkpoints of {} take more than {} s; the log's oldest segment is pinned by {}",
           underWay.keySet(),
           PATIENCE.toSeconds(),
           wal.pinning());
@@ -128,7 +128,7 @@ final class Checkpointer {
       case SUCCESS -> taken.put(end.getKey(), end.getValue().resultNow().index());
       case FAILED ->
           log.warn(
-              "{} took no checkpoint: {}",
+              "the checkpoint of {} failed: {}",
               end.getKey(),
               end.getValue().exceptionNow().getMessage());
       case CANCELLED, RUNNING -> {

@@ -124,12 +124,12 @@ public final class Chunkserver implements AutoCloseable {
       try (disk) {
         throw new KurveException(
             ErrorCode.REFUSED,
-            "disk %s is to be store %s, but holds %s"
+            "disk %s should hold store %s, but holds %s"
                 .formatted(
                     config.diskName(),
                     expected.get(),
                     DiskContent.describe(disk).orElse("nothing")),
-            "see whether disks or their names were swapped; nothing is formatted");
+            "check whether disks or their names were swapped; nothing is formatted");
       }
     }
   }
@@ -163,7 +163,7 @@ public final class Chunkserver implements AutoCloseable {
     return server != null && server.hasCaughtUp()
         ? Optional.empty()
         : notReady()
-            .or(() -> Optional.of("not all of its replicas have caught up since its start"));
+            .or(() -> Optional.of("not all replicas have caught up since the chunkserver started"));
   }
 
   /** Registers and runs, on threads of its own, until {@link #close}. */
@@ -264,7 +264,7 @@ public final class Chunkserver implements AutoCloseable {
   /** Stops in order; what was acknowledged is in the log anyway. */
   @Override
   public void close() throws IOException {
-    log.info("{} stops", config.store());
+    log.info("{} is stopping", config.store());
     try {
       stopServing();
       store.close();

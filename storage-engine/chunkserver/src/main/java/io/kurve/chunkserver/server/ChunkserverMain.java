@@ -40,7 +40,7 @@ public final class ChunkserverMain {
   }
 
   private static void run(ChunkserverConfig config) throws IOException {
-    log.info("starts with {}", config);
+    log.info("starting with {}", config);
     FaultHandler faults = new ProcessHalt();
     CarrierWatch carriers = watchCarriers(faults);
     Chunkserver chunkserver = new Chunkserver(config, faults);

@@ -26,7 +26,7 @@ final class Enrolment {
 
   private final ChunkserverRegistry registry;
   private final RandomSource random;
-  private volatile String waitsFor = "its registration";
+  private volatile String waitsFor = "waiting for the MDS to answer";
 
   Enrolment(ChunkserverRegistry registry, RandomSource random) {
     this.registry = registry;

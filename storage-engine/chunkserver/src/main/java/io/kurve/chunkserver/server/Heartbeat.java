@@ -83,7 +83,7 @@ final class Heartbeat {
               .toCompletableFuture()
               .get(DEADLINE.toMillis(), TimeUnit.MILLISECONDS);
       if (failing) {
-        log.info("the MDS answers again");
+        log.info("the MDS is answering heartbeats again");
         failing = false;
       }
       refused = 0;
@@ -134,7 +134,8 @@ final class Heartbeat {
 
   private void obey(HeartbeatReply reply) {
     if (!memory.answered(reply.authority())) {
-      log.warn("an MDS of {} answered, which is over", reply.authority().term());
+      log.warn(
+          "ignoring a heartbeat reply from an MDS of the outdated {}", reply.authority().term());
       return;
     }
     memory.save();
@@ -157,7 +158,7 @@ final class Heartbeat {
     copysets
         .find(copyset)
         .ifPresent(replica -> {
-          log.info("{}: {} is to lead", copyset, successor);
+          log.info("{}: transferring leadership to {}", copyset, successor);
           var unused = replica.log().transferLeadership(successor);
         });
   }
@@ -169,13 +170,13 @@ final class Heartbeat {
       postponed.remove(copyset);
     } catch (KurveException e) {
       if (postponed.add(copyset)) {
-        log.warn("{} is not founded yet: {}", copyset, e.oneLine());
+        log.warn("{} can't be created yet: {}", copyset, e.oneLine());
       }
     }
   }
 
   private static String reason(Exception e) {
     Throwable cause = e.getCause();
-    return cause == null ? "it took too long" : String.valueOf(cause.getMessage());
+    return cause == null ? "the request timed out" : String.valueOf(cause.getMessage());
   }
 }

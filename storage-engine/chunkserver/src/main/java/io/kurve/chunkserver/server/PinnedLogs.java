@@ -78,11 +78,11 @@ final class PinnedLogs {
     }
     try {
       wal.moveUp(worth);
-      log.info("the logs of {}, which can't be cut, were written again", worth);
+      log.info("the logs of {} can't be truncated and were rewritten at the end of the WAL", worth);
     } catch (WalFull | KurveException e) {
       // Also when an entry can't be read back: that is no reason to end the other replicas.
       notBeforeNanos = now + PAUSE.toNanos();
-      log.warn("{} keep the log's oldest part: {}", worth, e.getMessage());
+      log.warn("{} still pin the oldest part of the WAL: {}", worth, e.getMessage());
     }
   }
 

@@ -183,12 +183,12 @@ final class RunningChunkserver {
     lastReplica.settle();
     for (CopysetKey copyset : logs.members()) {
       if (superseded.contains(copyset)) {
-        log.warn("{} does not run: its copyset went on in a later generation", copyset);
+        log.warn("{} is not started: its copyset has moved on to a later generation", copyset);
       } else {
         var unused = copysets.open(copyset, Membership.ofVoters(List.of()));
       }
     }
-    log.info("{} runs {} replicas", self, copysets());
+    log.info("{} is running {} replicas", self, copysets());
   }
 
   boolean hasCaughtUp() {
@@ -232,7 +232,7 @@ final class RunningChunkserver {
     try {
       CompletableFuture.allOf(transfers).get(HAND_OVER.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      log.info("not every copyset got another leader before the stop: {}", e.toString());
+      log.info("leadership of some copysets was not transferred before the stop: {}", e.toString());
     }
   }
 

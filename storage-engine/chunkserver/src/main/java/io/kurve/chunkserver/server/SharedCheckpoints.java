@@ -60,8 +60,8 @@ public final class SharedCheckpoints implements ControlWriter {
       if (!mine.durable) {
         throw new IOException(
             control.copyset()
-                + ": the checkpoint was not written, "
-                + (mine.refusal == null ? "it broke off" : mine.refusal.oneLine()),
+                + ": the checkpoint was not written: "
+                + (mine.refusal == null ? "the write was aborted" : mine.refusal.oneLine()),
             mine.refusal);
       }
     } finally {

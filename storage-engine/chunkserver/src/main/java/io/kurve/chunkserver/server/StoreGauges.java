@@ -21,7 +21,9 @@ final class StoreGauges extends Collector {
   public List<MetricFamilySamples> collect() {
     return List.of(
         new GaugeMetricFamily(
-            "kurve_chunkserver_slots", "Slots of the disk.", store.chunks().slotCount()),
+            "kurve_chunkserver_slots",
+            "Total chunk slots on the disk.",
+            store.chunks().slotCount()),
         new GaugeMetricFamily(
             "kurve_chunkserver_slots_used",
             "Slots in use, or freed and waiting for a checkpoint.",
@@ -35,10 +37,12 @@ final class StoreGauges extends Collector {
             "Reads of the disk that failed since the start.",
             store.disk().failedReads()),
         new GaugeMetricFamily(
-            "kurve_wal_bytes", "Bytes of the shared log's ring.", store.wal().space().totalBytes()),
+            "kurve_wal_bytes",
+            "Size of the shared WAL in bytes.",
+            store.wal().space().totalBytes()),
         new GaugeMetricFamily(
             "kurve_wal_bytes_used",
-            "Bytes of the ring that can't be reused yet.",
+            "Bytes of the shared WAL that can't be reused yet.",
             store.wal().space().usedBytes()));
   }
 }

@@ -37,7 +37,7 @@ final class WatchedDisk implements Disk {
   /** A disk loses a block now and then, which a peer repairs; so many are no accident. */
   private static final int FAILED_READS = 16;
 
-  private static final Duration LAST_WORDS = Duration.ofMillis(500);
+  private static final Duration FAILURE_REPORT_TIMEOUT = Duration.ofMillis(500);
 
   private final Disk disk;
   private final InstantSource clock;
@@ -67,7 +67,7 @@ final class WatchedDisk implements Disk {
   Optional<String> failure() {
     IOException now = broken.get();
     if (now != null) {
-      return Optional.of("a write failed, so that the chunkserver ends: " + now.getMessage());
+      return Optional.of("a write failed, so the chunkserver is exiting: " + now.getMessage());
     }
     if (before.failedWrites() >= FAILED_WRITES) {
       return Optional.of(writesThatFailed(before));
@@ -79,7 +79,7 @@ final class WatchedDisk implements Disk {
   }
 
   private static String writesThatFailed(DiskFaults faults) {
-    return "%d failed writes since it was formatted, the last at %s: %s"
+    return "%d failed writes since the disk was formatted, the last at %s: %s"
         .formatted(faults.failedWrites(), faults.lastAt(), faults.last());
   }
 
@@ -190,7 +190,7 @@ final class WatchedDisk implements Disk {
   private void requireWhole() throws IOException {
     IOException first = broken.get();
     if (first != null) {
-      awaitLastWords();
+      awaitFailureReports();
       throw new IOException(disk.name() + ": an earlier write failed", first);
     }
   }
@@ -201,7 +201,7 @@ final class WatchedDisk implements Disk {
       say("fault-record", () -> save(now));
       say("fault-report", () -> failure().ifPresent(witness));
     }
-    awaitLastWords();
+    awaitFailureReports();
     return e;
   }
 
@@ -209,7 +209,7 @@ final class WatchedDisk implements Disk {
     try {
       now.save(disk);
     } catch (IOException e) {
-      log.warn("{}: can't note its failure on it: {}", disk.name(), e.getMessage());
+      log.warn("{}: can't record the failure on the disk: {}", disk.name(), e.getMessage());
     }
   }
 
@@ -227,9 +227,9 @@ final class WatchedDisk implements Disk {
             });
   }
 
-  private void awaitLastWords() {
+  private void awaitFailureReports() {
     try {
-      boolean unused = said.await(LAST_WORDS.toMillis(), TimeUnit.MILLISECONDS);
+      boolean unused = said.await(FAILURE_REPORT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

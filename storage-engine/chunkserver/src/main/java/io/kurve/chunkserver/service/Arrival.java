@@ -25,10 +25,10 @@ record Arrival(long atNanos, Duration remaining, Duration waited) {
         : Optional.of(
             Replies.failed(
                 ErrorCode.DEADLINE_EXCEEDED,
-                "it waited here for "
+                "the request waited here for "
                     + waited / 1_000_000
-                    + " ms and its sender for no more than "
+                    + " ms, beyond its deadline of "
                     + remaining.toMillis()
-                    + " ms: nothing was done"));
+                    + " ms, and was not executed"));
   }
 }

@@ -312,7 +312,7 @@ final class BlockRepair {
       } catch (ExecutionException | TimeoutException e) {
         long now = nanoTime.getAsLong();
         silences.merge(peer, new Silence(now, now), Silence::continued);
-        log.info("{} can't help with {}: {}", peer, request, e.toString());
+        log.info("peer {} can't serve the repair read {}: {}", peer, request, e.toString());
       }
     }
     return answers;

@@ -40,7 +40,7 @@ final class CheckpointCodec {
     try {
       int version = in.getInt();
       if (version != VERSION) {
-        throw new IOException("a checkpoint of version " + version + ", not " + VERSION);
+        throw new IOException("the checkpoint has version " + version + ", not " + VERSION);
       }
       List<ChunkAddress> chunks = new ArrayList<>();
       for (int left = in.getInt(); left > 0; left--) {
@@ -51,7 +51,7 @@ final class CheckpointCodec {
       in.get(state);
       return new Manifest(message.at(), message.membership(), Bytes.copyOf(state), chunks);
     } catch (BufferUnderflowException | IllegalArgumentException e) {
-      throw new IOException("a checkpoint that does not hold together", e);
+      throw new IOException("the checkpoint is malformed", e);
     }
   }
 }

@@ -118,7 +118,7 @@ public final class Copysets {
         return Optional.ofNullable(there);
       }
       if (removed.contains(copyset) && !founders.voters().isEmpty()) {
-        log.warn("{}: {} is not founded again: its replica was removed", storage.disk(), copyset);
+        log.warn("{}: {} is not created again: its replica was removed", storage.disk(), copyset);
         return Optional.empty();
       }
       return Optional.of(start(copyset, founders));
@@ -190,7 +190,7 @@ public final class Copysets {
       if (noRoom.isPresent()) {
         all.put(copyset, new OutOfService(copyset, noRoom.get(), true));
       } else if (replica.hasFailed()) {
-        String why = "it was stopped by an error, which the chunkserver's log names";
+        String why = "the replica was stopped by an error; see the chunkserver's log";
         all.put(copyset, new OutOfService(copyset, why, false));
       }
     });
@@ -211,7 +211,7 @@ public final class Copysets {
         return Optional.of(
             new KurveException(
                 ErrorCode.REFUSED,
-                copyset + " is led here: its other members count on this replica",
+                copyset + " has its leader here: the other members depend on this replica",
                 "change its membership first"));
       }
       if (replica != null && !replica.machine().retire()) {
@@ -250,7 +250,7 @@ public final class Copysets {
         return Optional.of(
             new KurveException(
                 ErrorCode.REFUSED,
-                storage.disk() + " has no whole replica of " + old,
+                storage.disk() + " has no complete replica of " + old,
                 "recover the copyset from another disk"));
       }
       replica.log().close();
@@ -265,10 +265,14 @@ public final class Copysets {
           CopysetReplica _ = start(old, Membership.ofVoters(List.of()), () -> false);
           return Optional.of(e);
         }
-        log.warn("{}: what is left of {} goes with the next start", storage.disk(), old, e);
+        log.warn("{}: the remains of {} will be removed at the next start", storage.disk(), old, e);
       }
       CopysetReplica alone = start(next, Membership.ofVoters(List.of(peers.self())));
-      log.warn("{}: {} goes on alone, as {}", storage.disk(), old, alone.copyset());
+      log.warn(
+          "{}: {} continues with this replica as its only member, as {}",
+          storage.disk(),
+          old,
+          alone.copyset());
       return Optional.empty();
     } finally {
       opening.unlock();

@@ -70,7 +70,7 @@ public final class DataService implements DataHandler {
       reply(
           request,
           responder,
-          Replies.failed(ErrorCode.OVERLOAD, "too many requests wait for this disk"));
+          Replies.failed(ErrorCode.OVERLOAD, "too many requests are waiting for this disk"));
       return;
     }
     serve(
@@ -126,7 +126,8 @@ public final class DataService implements DataHandler {
     if (!context.cluster().equals(cluster)) {
       return Optional.of(
           Replies.failed(
-              ErrorCode.REFUSED, "cluster " + context.cluster() + " is not ours, " + cluster));
+              ErrorCode.REFUSED,
+              "cluster " + context.cluster() + " is not this chunkserver's cluster, " + cluster));
     }
     if (!context.target().equals(store)) {
       return Optional.of(
@@ -140,14 +141,16 @@ public final class DataService implements DataHandler {
     if (!blocks || !inside || payloadBytes(request.operation()) > Geometry.MAX_REQUEST_BYTES) {
       return Optional.of(
           Replies.failed(
-              ErrorCode.INVALID_ARGUMENT, length + " bytes at " + offset + " of a chunk"));
+              ErrorCode.INVALID_ARGUMENT,
+              length + " bytes at offset " + offset + " are not a valid range of a chunk"));
     }
     if (request.operation() instanceof DataRequest.Write write) {
       int count = length / Geometry.BLOCK_BYTES;
       if (write.checksums().length != count || (write.expected().isPresent() && count != 1)) {
         return Optional.of(
             Replies.failed(
-                ErrorCode.INVALID_ARGUMENT, write.checksums().length + " checksums for " + count));
+                ErrorCode.INVALID_ARGUMENT,
+                write.checksums().length + " checksums were sent for " + count + " blocks"));
       }
     }
     return Optional.empty();

@@ -94,7 +94,7 @@ final class LeaderChanges {
           .accept(
               Replies.failed(
                   ErrorCode.NO_SPACE,
-                  machine.copyset() + " can't take another chunk: the free slots are promised"));
+                  machine.copyset() + " can't take another chunk: all free slots are reserved"));
       return;
     }
     enter(new PendingChange(asked, creates), term);
@@ -131,7 +131,8 @@ final class LeaderChanges {
                       .verdict(change)
                       .map(Replies::of)
                       .orElseGet(() ->
-                          Replies.notLeader(Optional.empty(), "what spoke against it is outdated"));
+                          Replies.notLeader(
+                              Optional.empty(), "the reason for the refusal is outdated"));
               case ReadPermission.Refused refused ->
                   Replies.notLeader(refused.leader(), refused.why());
             }));
@@ -176,7 +177,10 @@ final class LeaderChanges {
     try {
       shared.io().execute(() -> compare(change, term));
     } catch (RejectedExecutionException e) {
-      leave(change, term, Replies.failed(ErrorCode.OVERLOAD, "too many reads wait for the disk"));
+      leave(
+          change,
+          term,
+          Replies.failed(ErrorCode.OVERLOAD, "too many reads are waiting for the disk"));
     }
   }
 
@@ -233,7 +237,7 @@ final class LeaderChanges {
       leave(
           change,
           term,
-          Replies.failed(ErrorCode.OVERLOAD, "too many damaged blocks wait for repair"));
+          Replies.failed(ErrorCode.OVERLOAD, "too many damaged blocks are waiting for repair"));
     }
   }
 
@@ -244,7 +248,7 @@ final class LeaderChanges {
     return switch (permission) {
       case ReadPermission.Refused refused -> Replies.notLeader(refused.leader(), refused.why());
       case ReadPermission.Granted granted when granted.term() != term.number() ->
-          Replies.notLeader(Optional.empty(), "it leads in another term by now");
+          Replies.notLeader(Optional.empty(), "this replica now leads in a different term");
       case ReadPermission.Granted _ -> new DataReply.Mismatch(present);
     };
   }
@@ -306,7 +310,7 @@ final class LeaderChanges {
               .say(
                   id,
                   machine.copyset(),
-                  "%s after %d ms, %d of them before it came here, %d before its proposal"
+                  "%s after %d ms, %d ms of it before arrival here and %d ms queued before the proposal"
                       .formatted(
                           Replies.outcome(reply),
                           tookNanos / 1_000_000,

@@ -132,7 +132,7 @@ final class LeaderReads {
       shared.io().execute(() -> serve(read, true));
     } catch (RejectedExecutionException e) {
       read.responder()
-          .reply(Replies.failed(ErrorCode.OVERLOAD, "too many reads wait for the disk"));
+          .reply(Replies.failed(ErrorCode.OVERLOAD, "too many reads are waiting for the disk"));
     }
   }
 
@@ -211,7 +211,9 @@ final class LeaderReads {
     try {
       repairs.execute(() -> repairAndServe(read, damaged));
     } catch (RejectedExecutionException e) {
-      finish(read, Replies.failed(ErrorCode.OVERLOAD, "too many damaged blocks wait for repair"));
+      finish(
+          read,
+          Replies.failed(ErrorCode.OVERLOAD, "too many damaged blocks are waiting for repair"));
     }
   }
 
@@ -234,7 +236,9 @@ final class LeaderReads {
                 read,
                 Replies.failed(
                     ErrorCode.UNAVAILABLE,
-                    "block " + (read.firstBlock() + i) + " is damaged and waits for a peer"));
+                    "block "
+                        + (read.firstBlock() + i)
+                        + " is damaged and is waiting for repair from a peer"));
             return;
           }
         }
@@ -242,7 +246,7 @@ final class LeaderReads {
       serve(read, false);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      finish(read, Replies.failed(ErrorCode.UNAVAILABLE, "the chunkserver stops"));
+      finish(read, Replies.failed(ErrorCode.UNAVAILABLE, "the chunkserver is stopping"));
     }
   }
 
@@ -255,7 +259,7 @@ final class LeaderReads {
           .say(
               read.id(),
               machine.copyset(),
-              "read, %s after %d ms, %d of them before it came here"
+              "read, %s after %d ms, %d ms of it before arrival here"
                   .formatted(
                       Replies.outcome(reply),
                       tookNanos / 1_000_000,

@@ -61,7 +61,7 @@ public final class MdsCommands implements ChunkserverCommands {
               new KurveException(
                   ErrorCode.INVALID_ARGUMENT,
                   self + " is not among " + membership,
-                  "look up who the members are"));
+                  "look up the current members"));
     }
     if (refusal.isPresent()) {
       return CompletableFuture.failedStage(refusal.get());
@@ -116,7 +116,8 @@ public final class MdsCommands implements ChunkserverCommands {
     if (!wanted.voters().contains(self)) {
       Optional<ReplicaId> next = handOver(replica.get(), wanted);
       return CompletableFuture.failedStage(
-          notLeader(copyset, next, "it is to leave, and hands over first"));
+          notLeader(
+              copyset, next, "this replica is being removed and transfers its leadership first"));
     }
     ReplicatedLog<CommandReply> log = replica.get().log();
     return members.change(
@@ -238,7 +239,7 @@ public final class MdsCommands implements ChunkserverCommands {
               new KurveException(
                   ErrorCode.REFUSED,
                   copyset + " refuses the command: " + applied.reply(),
-                  "look the volume up: it was decided anew meanwhile"));
+                  "look the volume up again: a newer command has superseded this one"));
         }
       }
       case Proposal.Rejected<CommandReply> rejected ->
@@ -264,8 +265,8 @@ public final class MdsCommands implements ChunkserverCommands {
           Optional.of(
               new KurveException(
                   ErrorCode.UNAVAILABLE,
-                  self + " has started since this was ordered",
-                  "order it again"));
+                  self + " has restarted since this command was issued",
+                  "issue the command again"));
     }
     return refusal;
   }
@@ -274,13 +275,15 @@ public final class MdsCommands implements ChunkserverCommands {
     if (!target.equals(self)) {
       return Optional.of(
           new KurveException(
-              ErrorCode.REFUSED, "this is " + self + ", not " + target, "look its address up"));
+              ErrorCode.REFUSED,
+              "this is " + self + ", not " + target,
+              "look up the target's address again"));
     }
     if (!seen.accept(authority)) {
       return Optional.of(
           new KurveException(
               ErrorCode.REFUSED,
-              authority.term() + " is over: " + self + " has seen " + seen.seen().term(),
+              authority.term() + " is outdated: " + self + " has seen " + seen.seen().term(),
               "this MDS was deposed: it should resign"));
     }
     if (!confirmed.getAsBoolean()) {
@@ -300,7 +303,7 @@ public final class MdsCommands implements ChunkserverCommands {
       CopysetKey copyset, Optional<ReplicaId> leader, String why) {
     return new KurveException(
         ErrorCode.NOT_LEADER,
-        copyset + " is not led here: " + why,
+        copyset + " has no leader on this chunkserver: " + why,
         leader.map(known -> "ask " + known).orElse("ask another member"));
   }
 }

@@ -43,11 +43,14 @@ final class MemberChanges {
       Last before = changes.get(copyset);
       if (before != null && before.revision() > revision) {
         return failed(
-            ErrorCode.REFUSED, copyset, "a later change of its members was ordered", "look again");
+            ErrorCode.REFUSED,
+            copyset,
+            "a newer membership change was requested",
+            "read the current membership again");
       }
       if (before != null && !before.end().isDone()) {
         return failed(
-            ErrorCode.UNAVAILABLE, copyset, "another change is under way", "try again later");
+            ErrorCode.UNAVAILABLE, copyset, "another change is in progress", "try again later");
       }
       changes.put(copyset, new Last(revision, end));
     } finally {
@@ -72,7 +75,7 @@ final class MemberChanges {
     try {
       if (revision < removed.getOrDefault(copyset, 0L)) {
         return Optional.of(
-            refused(copyset + ": its replica here was removed later than this was ordered"));
+            refused(copyset + ": its replica here was removed after this command was issued"));
       }
       joined.merge(copyset, revision, Math::max);
       return Optional.empty();
@@ -88,7 +91,9 @@ final class MemberChanges {
       if (joined.getOrDefault(copyset, 0L) >= removingTransaction) {
         return Optional.of(
             refused(
-                copyset + ": its replica here was made after transaction " + removingTransaction));
+                copyset
+                    + ": its replica here was created after transaction "
+                    + removingTransaction));
       }
       removed.merge(copyset, removingTransaction, Math::max);
       return Optional.empty();
@@ -98,12 +103,15 @@ final class MemberChanges {
   }
 
   private static KurveException refused(String why) {
-    return new KurveException(ErrorCode.REFUSED, why, "look again: it was ordered anew meanwhile");
+    return new KurveException(
+        ErrorCode.REFUSED,
+        why,
+        "read the current membership again: a newer command has superseded this one");
   }
 
   private static CompletionStage<Void> failed(
       ErrorCode code, CopysetKey copyset, String why, String cure) {
     return CompletableFuture.failedStage(
-        new KurveException(code, copyset + ": its members do not change: " + why, cure));
+        new KurveException(code, copyset + ": the membership change failed: " + why, cure));
   }
 }

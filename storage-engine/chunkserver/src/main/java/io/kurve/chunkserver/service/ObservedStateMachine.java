@@ -81,7 +81,9 @@ final class ObservedStateMachine implements ReplicatedStateMachine<CommandReply>
               slowLog.say(
                   id,
                   machine.copyset(),
-                  "it took " + took.toMillis() + " ms to become durable in this replica's log",
+                  "the entry took "
+                      + took.toMillis()
+                      + " ms to become durable in this replica's log",
                   nanoTime.getAsLong()));
     }
   }
@@ -91,7 +93,7 @@ final class ObservedStateMachine implements ReplicatedStateMachine<CommandReply>
     slowLog.say(
         slow.id(),
         machine.copyset(),
-        "%d ms at its leader; entries up to %d are applied here"
+        "%d ms at the leader; entries up to %d are applied here"
             .formatted(slow.took().toMillis(), machine.applied().index()),
         nanoTime.getAsLong());
   }

@@ -57,7 +57,8 @@ public final class ReplicaEndpoint implements ReplicaService {
         copyset,
         (blocks, _) -> {
           if (!copysets.find(copyset).map(CopysetReplica::isUpToDate).orElse(false)) {
-            throw new IOException(copyset + " replays or lags here: no source for a repair");
+            throw new IOException(
+                copyset + " is replaying or lagging here and can't serve as a repair source");
           }
           RepairRead read =
               blocks
@@ -168,7 +169,7 @@ public final class ReplicaEndpoint implements ReplicaService {
       } catch (RejectedExecutionException e) {
         answer.completeExceptionally(
             new KurveException(
-                ErrorCode.OVERLOAD, "too many reads wait for the disk", "come back"));
+                ErrorCode.OVERLOAD, "too many reads are waiting for the disk", "try again later"));
       }
       return answer;
     }

@@ -36,17 +36,22 @@ final class Replies {
       case CommandReply.AlreadyAnswered late ->
           failed(ErrorCode.REFUSED, "a late duplicate of a request that was answered");
       case CommandReply.WindowFull full ->
-          failed(ErrorCode.OVERLOAD, "too many requests above the mark of answered ones");
+          failed(
+              ErrorCode.OVERLOAD, "too many unacknowledged requests: the request window is full");
       case CommandReply.DamagedPayload damaged ->
           failed(
               ErrorCode.UNAVAILABLE,
-              "block " + damaged.block() + " was damaged on its way: to be sent again");
+              "block " + damaged.block() + " was damaged in transit and must be sent again");
       case CommandReply.Refused refused -> failed(ErrorCode.REFUSED, refused.why());
       case CommandReply.NotServing installing ->
           failed(ErrorCode.UNAVAILABLE, "the replica is being installed");
-      case CommandReply.StaleTerm stale -> failed(ErrorCode.REFUSED, "MDS " + stale.highest());
+      case CommandReply.StaleTerm stale ->
+          failed(
+              ErrorCode.REFUSED, "the MDS is outdated: this copyset has seen " + stale.highest());
       case CommandReply.StaleGrant stale ->
-          failed(ErrorCode.REFUSED, "grant " + stale.appliedRevision() + " is applied");
+          failed(
+              ErrorCode.REFUSED,
+              "the grant is outdated: grant " + stale.appliedRevision() + " is already applied");
     };
   }
 

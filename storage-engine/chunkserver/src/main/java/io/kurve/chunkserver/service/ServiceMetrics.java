@@ -37,16 +37,18 @@ public final class ServiceMetrics implements CatchUp {
 
   public ServiceMetrics(CollectorRegistry registry) {
     Histogram times =
-        Histogram.build("kurve_chunkserver_stage_seconds", "Time of requests by stage.")
+        Histogram.build("kurve_chunkserver_stage_seconds", "Request duration by stage.")
             .labelNames("stage")
             .exponentialBuckets(0.00001, 2, 22)
             .register(registry);
     replies =
-        Counter.build("kurve_chunkserver_replies_total", "Answers by operation and outcome.")
+        Counter.build("kurve_chunkserver_replies_total", "Replies by operation and outcome.")
             .labelNames("operation", "outcome")
             .register(registry);
     slow =
-        Counter.build("kurve_chunkserver_slow_requests_total", "Requests over the slow limit.")
+        Counter.build(
+                "kurve_chunkserver_slow_requests_total",
+                "Requests slower than the slow-request threshold.")
             .register(registry);
     damaged =
         Counter.build("kurve_chunkserver_damaged_blocks_total", "Blocks found damaged.")
@@ -57,15 +59,19 @@ public final class ServiceMetrics implements CatchUp {
             .labelNames("disk")
             .register(registry);
     lost =
-        Counter.build("kurve_chunkserver_lost_blocks_total", "Reads of blocks bad on all replicas.")
+        Counter.build(
+                "kurve_chunkserver_lost_blocks_total",
+                "Reads of blocks that are damaged on all replicas.")
             .labelNames("disk")
             .register(registry);
     caughtUp =
-        Counter.build("kurve_catch_up_bytes_total", "Bytes caught up, by kind.")
+        Counter.build(
+                "kurve_catch_up_bytes_total", "Bytes transferred to catch up replicas, by kind.")
             .labelNames("kind")
             .register(registry);
     inFlight =
-        Gauge.build("kurve_chunkserver_requests_in_flight", "Accepted, not yet answered.")
+        Gauge.build(
+                "kurve_chunkserver_requests_in_flight", "Requests accepted and not yet answered.")
             .register(registry);
     for (Kind kind : Kind.values()) {
       caughtUp.labels(name(kind));

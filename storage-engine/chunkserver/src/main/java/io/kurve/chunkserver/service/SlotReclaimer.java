@@ -74,7 +74,7 @@ final class SlotReclaimer implements RelievingWriter.Relief {
       } catch (NoFreeSlot e) {
         // One moment more without hope: what is dropped no more may be free a little later only.
         if (moment == MOMENTS || (!hope && !hoped)) {
-          log.warn("{} finds no free slot, asked were {}", needy, asked);
+          log.warn("{} found no free slot after requesting checkpoints from {}", needy, asked);
           throw e;
         }
       }

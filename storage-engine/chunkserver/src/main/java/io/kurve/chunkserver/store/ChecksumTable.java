@@ -118,7 +118,8 @@ final class ChecksumTable {
         if (lostPages > MOST_PARTLY_WRITTEN) {
           throw e;
         }
-        log.warn("{}: the other checksums there are lost: {}", slot, e.getMessage());
+        log.warn(
+            "{}: the other checksums in an unreadable page are lost: {}", slot, e.getMessage());
         disk.write(e.offset(), ByteBuffer.allocate(Page.BYTES));
       }
     }

@@ -130,7 +130,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
       superblocks.write(found.next(found.memory(), generation, chosen.image().sequence(), false));
       damagedHeaders = mendHeaders(inUse);
     } catch (IOException e) {
-      throw halt("can't write to " + disk.name() + " at its start", e);
+      throw halt("can't write to " + disk.name() + " at startup", e);
     }
     log.info(
         "{}: store {} opened in generation {}, checkpoint {}, {} copysets, {} of {} slots in use{}",
@@ -150,7 +150,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
       if (slot.number() < 0 || slot.number() >= layout.slotCount() || held.get(slot.number())) {
         throw new KurveException(
             ErrorCode.BAD_STORE,
-            disk.name() + ": checkpoint " + image.sequence() + " holds an impossible " + slot,
+            disk.name() + ": checkpoint " + image.sequence() + " holds an invalid " + slot,
             KurveException.GO_ON_WITHOUT_IT);
       }
       held.set(slot.number());
@@ -222,7 +222,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
             ErrorCode.REFUSED,
             "store %s is chunkserver %d, not %d"
                 .formatted(now.identity().store(), id, seen.chunkserverId()),
-            "a chunkserver id is bound to its store for ever: check which disk this is");
+            "a chunkserver id is bound to its store permanently: check which disk this is");
       }
       ClusterMemory raised = now.memory().raisedBy(seen);
       if (!raised.equals(now.memory())) {
@@ -410,7 +410,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
       try {
         disk.dropCache();
       } catch (IOException e) {
-        throw halt("can't write what the cache of " + disk.name() + " holds", e);
+        throw halt("can't flush the cache of " + disk.name(), e);
       }
       table.forgetRecent();
       cacheIsInherited = false;
@@ -504,7 +504,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
           ErrorCode.NO_SPACE,
           "the control states of %d copysets need %s and a control area of %s has %s"
               .formatted(next.size(), new ByteSize(needed), disk.name(), new ByteSize(capacity)),
-          "delete volumes: the copysets of a disk remember less then");
+          "delete volumes to make the control states smaller");
     }
     if (needed > capacity / 100 * CONTROL_WARNING_PERCENT) {
       log.warn(

@@ -170,7 +170,7 @@ final class ControlAreas {
               ControlImage.decode(payload, header.getInt(12))),
           length);
     } catch (IllegalArgumentException e) {
-      return new Content.Bad("its payload can't be understood: " + e.getMessage(), false);
+      return new Content.Bad("its payload can't be decoded: " + e.getMessage(), false);
     }
   }
 

@@ -109,7 +109,7 @@ record ControlImage(
         controls.put(control.copyset(), control);
       }
     } catch (BufferUnderflowException e) {
-      throw new IllegalArgumentException("a copyset's control state is cut off", e);
+      throw new IllegalArgumentException("a copyset's control state is truncated", e);
     }
     if (payload.hasRemaining() || controls.size() != copysets) {
       throw new IllegalArgumentException("the copysets' control states do not add up");

@@ -118,7 +118,7 @@ public final class StoreChecker {
       add(
           Code.CONTROL_AREA_DAMAGED,
           "control area " + spare,
-          why + "; checkpoint " + inspection.checkpoint().sequence() + " is whole",
+          why + "; checkpoint " + inspection.checkpoint().sequence() + " is intact",
           RESTART);
     }
   }
@@ -135,7 +135,7 @@ public final class StoreChecker {
         add(
             Code.CHECKSUM_ENTRY_DAMAGED,
             name + " block " + block,
-            "the checksum entry of block %d of %s of %s is not its own"
+            "the checksum entry of block %d of %s of %s does not belong to that block"
                 .formatted(block, slot.address().chunk(), slot.address().volume()),
             blockCure());
       }

@@ -96,7 +96,7 @@ record Superblock(
 
   static Copy decode(long offset, ByteBuffer page) {
     if (page.getLong(0) != MAGIC) {
-      return new Copy.Bad(offset, false, "no Kurve superblock is there");
+      return new Copy.Bad(offset, false, "no Kurve superblock was found");
     }
     if (!Page.isSealed(page)) {
       return new Copy.Bad(offset, true, "its checksum does not match");
@@ -108,12 +108,12 @@ record Superblock(
     if (version != StoreLayout.FORMAT_VERSION
         || page.getInt(12) != Geometry.BLOCK_BYTES
         || page.getInt(104) != Geometry.CHUNK_BYTES) {
-      return new Copy.Bad(offset, true, "its version, block or slot size is impossible");
+      return new Copy.Bad(offset, true, "its version, block or slot size is invalid");
     }
     try {
       return new Copy.Valid(offset, decodeFields(page));
     } catch (IllegalArgumentException e) {
-      return new Copy.Bad(offset, true, "its fields are impossible: " + e.getMessage());
+      return new Copy.Bad(offset, true, "its fields are invalid: " + e.getMessage());
     }
   }
 
@@ -129,7 +129,7 @@ record Superblock(
             page.getLong(96), region(page), region(page), region(page), region(page), region(page));
     if (page.getInt(SLOT_COUNT_OFFSET) != layout.slotCount()) {
       throw new IllegalArgumentException(
-          "it says %d slots and has room for %d"
+          "it records %d slots but has space for %d"
               .formatted(
                   Integer.toUnsignedLong(page.getInt(SLOT_COUNT_OFFSET)), layout.slotCount()));
     }

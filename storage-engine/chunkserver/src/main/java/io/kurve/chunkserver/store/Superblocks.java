@@ -61,9 +61,9 @@ final class Superblocks {
               + newest.identity().store()
               + " has "
               + newest.layout().totalBytes()
-              + " bytes and the disk "
+              + " bytes but the disk has only "
               + disk.sizeBytes(),
-          "give the disk or file its size back, or replace this disk");
+          "restore the disk or file to its original size, or replace this disk");
     }
     List<Copy.Bad> toRepair = new ArrayList<>();
     long older = newest.layout().superblockBOffset();

@@ -53,7 +53,7 @@ class ControlCodecTest {
         .hasMessageContaining("its version is 3, not 2")
         .extracting(failure -> ((KurveException) failure).cure())
         .asString()
-        .contains("newer software");
+        .contains("newer version of Kurve");
   }
 
   @Test

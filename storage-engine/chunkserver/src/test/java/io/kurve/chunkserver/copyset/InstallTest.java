@@ -136,7 +136,7 @@ class InstallTest {
     peer.forgetsChunks = true;
     assertThatThrownBy(this::install)
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("does not hold together");
+        .hasMessageContaining("is malformed");
     assertThat(follower.machine.isInstalling()).isTrue();
     peer.forgetsChunks = false;
     assertThat(install()).isEqualTo(leader.machine.restored());
@@ -259,7 +259,7 @@ class InstallTest {
           assertThat(follower.store.control().installing()).isTrue();
           assertThatThrownBy(() -> follower.read(101, 0, 1)).hasMessageContaining("installed");
           assertThatThrownBy(() -> follower.machine.blocks().manifest())
-              .hasMessageContaining("no source");
+              .hasMessageContaining("can't serve as a source");
           assertThat(follower.apply(Samples.grant(1, 10))).isEqualTo(new CommandReply.NotServing());
           assertThatThrownBy(follower::checkpoint).hasMessageContaining("installed");
         };
@@ -284,7 +284,7 @@ class InstallTest {
     peer.callsUntilFailure = 1;
     assertThatThrownBy(this::install).isInstanceOf(IOException.class);
     assertThatThrownBy(() -> follower.machine.handOver(Samples.COPYSET, Replica.MEMBERS))
-        .hasMessageContaining("not whole");
+        .hasMessageContaining("this replica is incomplete");
   }
 
   @Test
@@ -493,7 +493,7 @@ class InstallTest {
     fallBehind();
     Checkpoint later = new Checkpoint(new LogPosition(1, 100_000), Replica.MEMBERS);
     assertThatThrownBy(() -> follower.machine.install(Replica.SOURCE, later))
-        .hasMessageContaining("wanted is 100000");
+        .hasMessageContaining("the install needs 100000");
     assertThat(follower.machine.isInstalling()).isTrue();
   }
 }

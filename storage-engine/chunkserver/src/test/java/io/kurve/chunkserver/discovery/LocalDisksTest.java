@@ -249,7 +249,7 @@ class LocalDisksTest {
             "a");
 
     assertThatThrownBy(() -> new Chunkserver(config, new HaltingFaultHandler()))
-        .hasMessageContaining("is to be store " + STORE)
+        .hasMessageContaining("should hold store " + STORE)
         .hasMessageContaining(OTHER.toString());
     assertThat(head(device)).isEqualTo(before);
   }
@@ -276,7 +276,7 @@ class LocalDisksTest {
           .containsExactly(Optional.of(DiskAgent.ObstacleKind.UNREADABLE), Optional.empty());
     }
     assertThatThrownBy(() -> Stages.await(agent.format("id-sda", STORE, true)))
-        .hasMessageContaining("does not answer");
+        .hasMessageContaining("does not respond");
     hanging.getFirst().run();
     assertThat(Stages.await(agent.disks())).allMatch(disk -> disk.obstacle().isEmpty());
   }

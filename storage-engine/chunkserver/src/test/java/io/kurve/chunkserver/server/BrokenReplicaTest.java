@@ -80,7 +80,7 @@ class BrokenReplicaTest {
         .singleElement()
         .satisfies(replica -> {
           assertThat(replica.copyset()).isEqualTo(BROKEN);
-          assertThat(replica.why()).contains("control state is bad");
+          assertThat(replica.why()).contains("control state is invalid");
         });
     assertThat(world.mds.leader(BROKEN)).isEmpty();
   }

@@ -72,7 +72,7 @@ class DiskFailureTest {
     world.start(1, disk);
     world.grant(COPYSET);
     assertThat(awaitReport().orElseThrow())
-        .contains("2 failed writes since it was formatted")
+        .contains("2 failed writes since the disk was formatted")
         .contains("input/output error on disk-1");
     world.write(COPYSET, 1, 101, 0, Samples.filled(1, 7));
     world.assertReads(COPYSET, 101, 0, Samples.filled(1, 7));

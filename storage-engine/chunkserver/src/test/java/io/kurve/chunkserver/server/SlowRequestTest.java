@@ -71,7 +71,7 @@ class SlowRequestTest {
       ChunkserverWorld.await(
           "lines of both followers", () -> linesWithId(lines, "to become durable").size() == 2);
       ChunkserverWorld.await(
-          "what the leader tells them", () -> linesWithId(lines, "at its leader").size() == 2);
+          "what the leader tells them", () -> linesWithId(lines, "at the leader").size() == 2);
       // A leader answers first, then logs, then tells them.
       assertThat(linesWithId(lines, "done after")).hasSize(1);
     }

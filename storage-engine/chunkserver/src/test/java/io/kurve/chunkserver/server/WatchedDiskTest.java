@@ -89,7 +89,7 @@ class WatchedDiskTest {
     }
     assertThat(open().failure())
         .contains(
-            "2 failed writes since it was formatted, the last at 2026-11-01T12:00:00Z:"
+            "2 failed writes since the disk was formatted, the last at 2026-11-01T12:00:00Z:"
                 + " input/output error on disk-1 in sync 2");
   }
 

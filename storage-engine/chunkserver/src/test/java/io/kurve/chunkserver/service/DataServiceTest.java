@@ -301,7 +301,7 @@ class DataServiceTest {
       assertThat(lines.all())
           .singleElement()
           .asString()
-          .contains("done after 1200 ms, 1200 of them before it came here");
+          .contains("done after 1200 ms, 1200 ms of it before arrival here");
     }
   }
 
@@ -318,7 +318,7 @@ class DataServiceTest {
           .hasSize(3)
           .allSatisfy(line -> assertThat(line).contains("10.1.0", Samples.COPYSET.toString()));
       assertThat(lines.all()).filteredOn(line -> line.contains("done after 150 ms")).hasSize(1);
-      assertThat(lines.all()).filteredOn(line -> line.contains("150 ms at its leader")).hasSize(2);
+      assertThat(lines.all()).filteredOn(line -> line.contains("150 ms at the leader")).hasSize(2);
     }
     assertThat(follower.metric("kurve_chunkserver_slow_requests_total")).isEqualTo(1);
     assertThat(write.get()).isEqualTo(new DataReply.Done());

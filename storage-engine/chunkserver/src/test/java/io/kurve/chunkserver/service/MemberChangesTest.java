@@ -33,14 +33,14 @@ class MemberChangesTest {
   void rule15OneChangeAtATimeAndNoneThatIsOutdated() {
     CompletableFuture<Void> first = new CompletableFuture<>();
     CompletableFuture<Void> answer = ask(5, first);
-    assertThatThrownBy(ask(6, first)::join).hasMessageContaining("another change is under way");
-    assertThatThrownBy(ask(4, first)::join).hasMessageContaining("a later change");
+    assertThatThrownBy(ask(6, first)::join).hasMessageContaining("another change is in progress");
+    assertThatThrownBy(ask(4, first)::join).hasMessageContaining("a newer membership change");
     assertThat(answer).isNotDone();
     first.completeExceptionally(new IllegalStateException("no"));
     assertThatThrownBy(answer::join).hasMessageContaining("no");
     ask(5, CompletableFuture.completedFuture(null)).join();
     ask(7, CompletableFuture.completedFuture(null)).join();
-    assertThatThrownBy(ask(6, first)::join).hasMessageContaining("a later change");
+    assertThatThrownBy(ask(6, first)::join).hasMessageContaining("a newer membership change");
     assertThat(begun).containsExactly(5L, 5L, 7L);
   }
 
@@ -51,7 +51,7 @@ class MemberChangesTest {
     assertThat(changes.joins(COPYSET, 12)).isEmpty();
     assertThat(changes.removes(COPYSET, 19)).isPresent();
     assertThat(changes.removes(COPYSET, 20).map(KurveException::oneLine).orElse(""))
-        .contains("was made after transaction 20");
+        .contains("was created after transaction 20");
     assertThat(changes.removes(COPYSET, 21)).isEmpty();
   }
 
@@ -60,7 +60,7 @@ class MemberChangesTest {
     assertThat(changes.joins(COPYSET, 4)).isEmpty();
     assertThat(changes.removes(COPYSET, 7)).isEmpty();
     assertThat(changes.joins(COPYSET, 6).map(KurveException::oneLine).orElse(""))
-        .contains("was removed later");
+        .contains("was removed after this command");
     assertThat(changes.joins(COPYSET, 7)).isEmpty();
   }
 }

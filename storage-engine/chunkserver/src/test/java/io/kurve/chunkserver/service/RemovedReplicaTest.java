@@ -38,6 +38,6 @@ class RemovedReplicaTest {
     assertThat(world.store.slotsUsed()).isZero();
     world.loop.runUntilIdle();
     assertThat(read.code()).isEqualTo("UNAVAILABLE");
-    assertThatThrownBy(fetched::join).hasMessageContaining("is removed from here");
+    assertThatThrownBy(fetched::join).hasMessageContaining("was removed from this disk");
   }
 }

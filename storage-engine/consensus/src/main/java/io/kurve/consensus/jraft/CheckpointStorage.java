@@ -69,7 +69,8 @@ final class CheckpointStorage implements SnapshotStorage {
   long term(long index) {
     Long term = terms.get(index);
     if (term == null) {
-      throw new IllegalStateException("the log is to be cut at " + index + ", no checkpoint");
+      throw new IllegalStateException(
+          "the log can't be truncated at " + index + ": there is no checkpoint there");
     }
     return term;
   }

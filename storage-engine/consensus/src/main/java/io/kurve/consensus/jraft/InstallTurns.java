@@ -32,7 +32,10 @@ final class InstallTurns {
     if (free) {
       begin(turn);
     } else if (replaced != null) {
-      ReplicaInbox.refuse(replaced.responder, RaftError.EBUSY, "the install was asked for again");
+      ReplicaInbox.refuse(
+          replaced.responder,
+          RaftError.EBUSY,
+          "a newer request for the install has replaced this one");
     }
   }
 

@@ -126,7 +126,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
         copyset
             + ": the log begins after entry "
             + log.cutAt().index()
-            + " and the newest checkpoint stands at "
+            + " and the newest checkpoint is at "
             + restored.at().index(),
         KurveException.GO_ON_WITHOUT_IT);
   }
@@ -167,8 +167,8 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     if (!node.init(options)) {
       throw new KurveException(
           ErrorCode.BAD_STORE,
-          name() + " does not start: its log and its checkpoint don't fit together",
-          "see raft's lines in the log above; " + KurveException.GO_ON_WITHOUT_IT);
+          name() + " can't start: its log and its checkpoint are inconsistent",
+          "see the Raft messages earlier in the log; " + KurveException.GO_ON_WITHOUT_IT);
     }
     // Never used, and its thread, one for each replica, wakes twice a second to find that out.
     ((ReadOnlyService) PrivateFields.QUORUM_READS.get(node)).shutdown();
@@ -191,7 +191,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     }
     ProposalClosure<R> proposal = new ProposalClosure<>(this, listener, command.remaining());
     if (!inFlight.enter(proposal)) {
-      listener.ended(overload("too many writes under way"));
+      listener.ended(overload("too many writes in flight"));
       return;
     }
     if (!room().enterProposal(proposal.bytes())) {
@@ -217,7 +217,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
       return new ReadPermission.Refused(leader(), "does not lead");
     }
     if (!lease.holds(term)) {
-      return new ReadPermission.Refused(Optional.empty(), "its lease has run out");
+      return new ReadPermission.Refused(Optional.empty(), "the leader lease has expired");
     }
     return new ReadPermission.Granted(term);
   }
@@ -374,7 +374,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
   public CompletionStage<Void> changeMembership(Membership wanted) {
     MembershipChange change = new MembershipChange(node, lease, name(), wanted);
     if (closed) {
-      return CompletableFuture.failedStage(refused("change of members", "the replica is closed"));
+      return CompletableFuture.failedStage(refused("membership change", "the replica is closed"));
     }
     context.executors().tasks().execute(() -> change.begin(context.self(), this::hasCaughtUp));
     return change.end().thenRun(caller::membersChanged);
@@ -399,7 +399,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
 
   private KurveException refused(String what, @Nullable String why) {
     return new KurveException(
-        ErrorCode.UNAVAILABLE, name() + ": no " + what + ", " + why, "try again later");
+        ErrorCode.UNAVAILABLE, name() + ": the " + what + " failed: " + why, "try again later");
   }
 
   @Override
@@ -529,7 +529,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
   }
 
   void stepDown(long term) {
-    logger.info("{} leaves term {}: its transfer of leadership failed", name(), term);
+    logger.info("{} is leaving term {}: its leadership transfer failed", name(), term);
     endTransfer(refused("transfer", "the other replica did not take over in time"));
     leaveTerm(term);
   }

@@ -95,7 +95,7 @@ public final class JraftReplicas implements ReplicatedLogs {
       RaftTransport.Responder responder) {
     if (kind == SharedHeartbeats.KIND) {
       if (!SharedHeartbeats.received(sender, request, this::received, responder)) {
-        ReplicaInbox.refuse(responder, RaftError.EINVAL, "garbled heartbeats of " + sender);
+        ReplicaInbox.refuse(responder, RaftError.EINVAL, "malformed heartbeats from " + sender);
       }
       return;
     }

@@ -54,12 +54,12 @@ final class MembershipChange {
    */
   void begin(ReplicaId self, Predicate<ReplicaId> hasCaughtUp) {
     if (!node.isLeader()) {
-      fail(ErrorCode.NOT_LEADER, "it does not lead");
+      fail(ErrorCode.NOT_LEADER, "this replica is not the leader");
       return;
     }
     Membership now = PeerNames.membership(node.getCurrentConf());
     if (!wanted.voters().contains(self)) {
-      fail(ErrorCode.REFUSED, "it leads and would not be a member");
+      fail(ErrorCode.REFUSED, "this replica is the leader and would not remain a member");
       return;
     }
     if (now.voters().stream().anyMatch(wanted.learners()::contains)) {
@@ -129,6 +129,8 @@ final class MembershipChange {
   private void fail(ErrorCode code, String why) {
     end.completeExceptionally(
         new KurveException(
-            code, name + ": its members do not become " + wanted + ": " + why, "ask the leader"));
+            code,
+            name + ": can't change the membership to " + wanted + ": " + why,
+            "ask the leader"));
   }
 }

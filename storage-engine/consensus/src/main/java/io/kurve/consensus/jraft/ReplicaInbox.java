@@ -65,7 +65,7 @@ final class ReplicaInbox {
     try {
       request = kind.decodeRequest(bytes);
     } catch (InvalidProtocolBufferException e) {
-      refuse(responder, RaftError.EINVAL, "a garbled " + kind + " message of " + sender);
+      refuse(responder, RaftError.EINVAL, "a malformed " + kind + " message from " + sender);
       return;
     }
     boolean released = kind == MessageKind.REQUEST_VOTE_RELEASED;
@@ -119,7 +119,9 @@ final class ReplicaInbox {
       step.run();
     } catch (RuntimeException e) {
       if (!replica.isClosed()) {
-        throw replica.faults().halt(replica.name() + ": a peer's message could not be taken", e);
+        throw replica
+            .faults()
+            .halt(replica.name() + ": a peer's message could not be processed", e);
       }
       refuse(responder, RaftError.ENODESHUTDOWN, "the replica closed");
     }
@@ -129,13 +131,16 @@ final class ReplicaInbox {
     if (from.equals(sentBy) && to.equals(self)) {
       return true;
     }
-    refuse(responder, RaftError.EINVAL, "a message from " + from + " to " + to + " came astray");
+    refuse(
+        responder,
+        RaftError.EINVAL,
+        "a message from " + from + " to " + to + " reached the wrong replica");
     return false;
   }
 
   private void append(AppendEntriesRequest request, Responder responder) {
     if (!MessageCheck.isSound(request)) {
-      refuse(responder, RaftError.EINVAL, "entries that make no sense");
+      refuse(responder, RaftError.EINVAL, "the entries are invalid");
       return;
     }
     if (request.getTerm() >= replica.term() && !replica.voteGate().heardLeader()) {
@@ -151,7 +156,7 @@ final class ReplicaInbox {
         refuse(
             responder,
             replica.isInstalling() ? LACKS_INSTALL : RaftError.EBUSY,
-            "the replica takes nothing before it is whole");
+            "the replica accepts no entries until it is complete");
         return;
       }
       long bytes = request.getData().size();
@@ -184,7 +189,7 @@ final class ReplicaInbox {
   private boolean isPromised(long term, Responder responder) {
     boolean durable = replica.raise(term);
     if (!durable) {
-      refuse(responder, RaftError.EBUSY, "the log has no room for term " + term);
+      refuse(responder, RaftError.EBUSY, "the log has no space for term " + term);
     }
     return durable;
   }
@@ -253,7 +258,7 @@ final class ReplicaInbox {
 
   private void install(InstallSnapshotRequest request, Responder responder) {
     if (!MessageCheck.isSound(request.getMeta(), request.getUri())) {
-      refuse(responder, RaftError.EINVAL, "a checkpoint that makes no sense");
+      refuse(responder, RaftError.EINVAL, "the checkpoint is invalid");
       return;
     }
     if (!isPromised(request.getTerm(), responder)) {

@@ -302,7 +302,7 @@ final class StateMachineCaller<R> extends StateMachineAdapter {
       done.run(
           new Status(
               RaftError.ECANCELED,
-              "the state stands at %s, not at %d",
+              "the state is at %s, not at %d",
               image.checkpoint().at(),
               meta.getLastIncludedIndex()));
       return;
@@ -346,7 +346,7 @@ final class StateMachineCaller<R> extends StateMachineAdapter {
       if (replica.isClosed()) {
         throw e;
       }
-      throw replica.faults().halt(replica.name() + ": the install broke off", e);
+      throw replica.faults().halt(replica.name() + ": the install was aborted", e);
     } finally {
       replica.installing(false);
       gate.unlock();

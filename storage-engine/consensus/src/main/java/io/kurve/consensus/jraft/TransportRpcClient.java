@@ -189,7 +189,7 @@ final class TransportRpcClient implements RpcClient {
       try {
         message = kind.decodeReply(reply);
       } catch (InvalidProtocolBufferException e) {
-        complete(null, new RemotingException("an answer of " + target + " is garbled", e));
+        complete(null, new RemotingException("a reply from " + target + " is malformed", e));
         return;
       }
       if (isPlain(message)) {

@@ -129,7 +129,7 @@ final class WalMetaStorage implements RaftMetaStorage {
       if (full.code() != ErrorCode.OVERLOAD) {
         throw full;
       }
-      log.warn("{} does not promise {}: {}", wal.group(), next, full.getMessage());
+      log.warn("{} can't persist its term and vote {}: {}", wal.group(), next, full.getMessage());
       return false;
     }
     state = next;

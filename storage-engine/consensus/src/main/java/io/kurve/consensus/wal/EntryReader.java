@@ -54,7 +54,7 @@ final class EntryReader {
       throw new KurveException(
           ErrorCode.BAD_STORE,
           group + ": entry " + index + " can't be read from " + disk.name(),
-          "replace the disk if its errors go on",
+          "replace the disk if its errors continue",
           e);
     }
     WalRecord record;

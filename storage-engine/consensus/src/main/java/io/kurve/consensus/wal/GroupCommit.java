@@ -219,7 +219,7 @@ final class GroupCommit {
       throw new KurveException(
           ErrorCode.OVERLOAD,
           e.getMessage() + ", and its reserve is used up",
-          "wait for checkpoints; the chunkserver's log names the copysets that keep the oldest part",
+          "wait for checkpoints; the chunkserver's log names the copysets that pin the oldest segment",
           e);
     }
   }
@@ -482,7 +482,7 @@ final class GroupCommit {
       unanswered = unanswered.plus(passed);
       if (unanswered.compareTo(bounds.stallLimit()) > 0) {
         throw faults.halt(
-            diskName + " has not answered a write of the shared WAL for " + bounds.stallLimit(),
+            diskName + " has not completed a write of the shared WAL for " + bounds.stallLimit(),
             new TimeoutException());
       }
     } finally {
@@ -494,8 +494,8 @@ final class GroupCommit {
   private void checkAlive() {
     if (state == State.FAILED) {
       throw faults.halt(
-          "the shared WAL of " + diskName + " failed before",
-          new IllegalStateException("a write of the WAL did not end well"));
+          "the shared WAL of " + diskName + " failed earlier",
+          new IllegalStateException("a write of the WAL did not succeed"));
     }
     if (state == State.CLOSED) {
       throw new KurveException(

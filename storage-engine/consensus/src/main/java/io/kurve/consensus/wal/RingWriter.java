@@ -79,7 +79,7 @@ final class RingWriter {
     long overwritten = next - layout.segmentCount();
     if (overwritten >= tail.durableOldest) {
       if (overwritten >= table.oldestSegment(layout, tail.segment)) {
-        throw new IllegalStateException("the WAL on " + disk.name() + " was filled to the brim");
+        throw new IllegalStateException("the WAL on " + disk.name() + " is completely full");
       }
       write(List.of());
     }

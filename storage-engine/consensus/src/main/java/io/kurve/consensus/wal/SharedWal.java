@@ -97,9 +97,9 @@ public final class SharedWal implements GroupLogs, AutoCloseable {
           ErrorCode.BAD_STORE,
           "the WAL of "
               + disk.name()
-              + " was written in start "
+              + " was written in generation "
               + last.order().generation()
-              + "; this is start "
+              + "; the store is in generation "
               + config.generation().value(),
           "the superblock is older than the WAL, or another process has the disk");
     }
@@ -323,8 +323,8 @@ public final class SharedWal implements GroupLogs, AutoCloseable {
     if (moreBytes > commit.roomInHead()) {
       throw new KurveException(
           ErrorCode.NO_SPACE,
-          "the WAL's segments of " + layout.segmentBytes() + " bytes have no room for more groups",
-          "format the store with a longer WAL");
+          "the WAL's segments of " + layout.segmentBytes() + " bytes have no space for more groups",
+          "format the store with a larger WAL");
     }
   }
 }

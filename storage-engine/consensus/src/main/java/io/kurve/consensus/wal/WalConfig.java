@@ -20,7 +20,7 @@ public record WalConfig(
   public WalConfig {
     if (segmentBytes < MIN_SEGMENT_BYTES || segmentBytes % Disk.ALIGNMENT != 0) {
       throw new IllegalArgumentException(
-          "WAL segments have whole 4 KiB blocks and at least "
+          "WAL segments must be a multiple of 4 KiB and at least "
               + MIN_SEGMENT_BYTES
               + " bytes, not "
               + segmentBytes);
@@ -29,7 +29,7 @@ public record WalConfig(
       throw new IllegalArgumentException(
           "a WAL of "
               + region.lengthBytes()
-              + " bytes has no room for "
+              + " bytes is too small for "
               + (bounds.reserveSegments() + 2)
               + " segments of "
               + segmentBytes);
@@ -72,7 +72,7 @@ public record WalConfig(
         throw new IllegalArgumentException("a frame bound of " + maxFrameBytes + " is not usable");
       }
       if (reserveSegments < 2) {
-        throw new IllegalArgumentException("the WAL's reserve has at least 2 segments");
+        throw new IllegalArgumentException("the WAL's reserve needs at least 2 segments");
       }
     }
 

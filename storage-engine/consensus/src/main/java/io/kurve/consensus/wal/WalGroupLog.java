@@ -194,7 +194,7 @@ final class WalGroupLog implements GroupLog {
   private void checkMember() {
     if (state.isPurged()) {
       throw new KurveException(
-          ErrorCode.REFUSED, group() + " was purged from this store", "open the group anew");
+          ErrorCode.REFUSED, group() + " was purged from this store", "open the group again");
     }
   }
 }

@@ -11,7 +11,8 @@ public final class WalMetrics {
 
   public WalMetrics(CollectorRegistry registry) {
     writeSeconds =
-        Histogram.build("kurve_wal_write_seconds", "Time of one durable write of the shared WAL.")
+        Histogram.build(
+                "kurve_wal_write_seconds", "Duration of one durable write of the shared WAL.")
             .exponentialBuckets(20e-6, 2, 16)
             .register(registry);
     frameRecords =

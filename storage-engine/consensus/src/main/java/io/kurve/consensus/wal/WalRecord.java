@@ -202,7 +202,7 @@ record WalRecord(
     }
     int bodyBytes = source.getInt(at + 4);
     if (bodyBytes < 0 || bodyBytes > source.remaining() - HEADER_BYTES) {
-      throw new MalformedFrame("a record is longer than what holds it");
+      throw new MalformedFrame("a record is longer than its container");
     }
     Type type = Type.ofCode(source.get(at));
     ByteBuffer body = source.slice(at + HEADER_BYTES, bodyBytes).asReadOnlyBuffer();

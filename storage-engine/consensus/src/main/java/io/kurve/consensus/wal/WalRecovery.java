@@ -184,7 +184,7 @@ final class WalRecovery {
     if (unreadable.isPresent() && (unreadable.getAsInt() == 0 || !isNotBegun(segment))) {
       throw new DamageFound(
           layout.diskOffset(segment, unreadable.getAsInt()),
-          "the disk can't read it, and the log may go on there");
+          "the disk can't read it, and the log may continue there");
     }
   }
 
@@ -209,7 +209,7 @@ final class WalRecovery {
                 + last.lsn()
                 + " is bad, but lsn "
                 + later.lsn()
-                + " is there"
+                + " is present"
                 + (later.order().syncedLsn() > last.lsn()
                     ? " and was written after its sync"
                     : ""));
@@ -227,7 +227,7 @@ final class WalRecovery {
     for (long segment = oldest; segment <= current; segment++) {
       if (!heads.containsKey(segment)) {
         throw new DamageFound(
-            layout.diskOffset(segment, 0), "the head of segment " + segment + " is gone");
+            layout.diskOffset(segment, 0), "the head of segment " + segment + " is missing");
       }
       if (segment < current) {
         load(segment);

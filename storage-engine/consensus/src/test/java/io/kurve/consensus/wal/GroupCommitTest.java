@@ -128,7 +128,7 @@ class GroupCommitTest {
       if (write == 2) {
         assertThatThrownBy(() -> wal.watch(Duration.ofSeconds(1)))
             .isInstanceOf(Halted.class)
-            .hasMessageContaining("has not answered");
+            .hasMessageContaining("has not completed");
       }
       disk.resume();
       joinAll();
@@ -191,7 +191,7 @@ class GroupCommitTest {
       joinAll();
       threads.clear();
       assertThat(bench.faults().halts())
-          .allSatisfy(halt -> assertThat(halt).hasMessageContaining("failed before"));
+          .allSatisfy(halt -> assertThat(halt).hasMessageContaining("failed earlier"));
       disk.restart();
       SharedWal recovered = bench.open();
       for (int group = 0; group < groups; group++) {

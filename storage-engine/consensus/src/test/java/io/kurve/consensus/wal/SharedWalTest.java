@@ -243,7 +243,7 @@ class SharedWalTest {
   @Test
   void rule18AGenerationThatIsNotNewIsRefused() {
     assertThat(bench.open().groups()).isEmpty();
-    assertBadStore(WalBench.config(1), "was written in start 1; this is start 1");
+    assertBadStore(WalBench.config(1), "was written in generation 1; the store is in generation 1");
   }
 
   @Test

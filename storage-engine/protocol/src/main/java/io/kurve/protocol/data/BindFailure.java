@@ -23,8 +23,8 @@ public final class BindFailure {
     if (cause instanceof UnresolvedAddressException || text.contains("assign requested address")) {
       return new KurveException(
           ErrorCode.INVALID_ARGUMENT,
-          "address " + address + " is none of this machine's",
-          "choose one that 'ip address' shows",
+          "address " + address + " does not belong to this machine",
+          "choose an address that 'ip address' shows",
           cause);
     }
     return new KurveException(

@@ -117,7 +117,7 @@ final class ClientHandshakeHandler extends SimpleChannelInboundHandler<Frame> {
     return new KurveException(
         ErrorCode.UNAVAILABLE,
         "the server at " + target.address() + " " + what,
-        "see its log, and whether it is a Kurve chunkserver");
+        "see the server's log, and check that it is a Kurve chunkserver");
   }
 
   @Override

@@ -151,7 +151,7 @@ public final class DataServer implements AutoCloseable {
       throw new KurveException(
           ErrorCode.REFUSED, // so that it asks another member, which may have room, and lead
           config.maxConnections() + " connections are open, which is the limit",
-          "see who holds them open");
+          "check which clients hold the connections open");
     }
     channel.closeFuture().addListener(closed -> open.decrementAndGet());
   }
@@ -168,7 +168,7 @@ public final class DataServer implements AutoCloseable {
       throw new KurveException(
           ErrorCode.REFUSED,
           highest.why(store, sender.get().generation()),
-          "end the older process: another one has its disk");
+          "stop the older process: a newer process has taken over its disk");
     }
   }
 

@@ -213,8 +213,8 @@ final class Link {
       failed(
           new KurveException(
               ErrorCode.UNAVAILABLE,
-              "nobody knows the name " + address.getHostString(),
-              "see whether names are resolved here, and how that server is advertised"));
+              "can't resolve the host name " + address.getHostString(),
+              "check name resolution on this machine, and the address that the server advertises"));
       return;
     }
     int millis = (int) config.connectTime().toMillis();
@@ -244,7 +244,7 @@ final class Link {
                 new KurveException(
                     ErrorCode.UNAVAILABLE,
                     "can't connect to " + target.address() + ": " + cause.getMessage(),
-                    "see whether the server there runs"));
+                    "check that the server is running"));
           }
         });
   }
@@ -311,7 +311,9 @@ final class Link {
     return new KurveException(
         ErrorCode.REFUSED,
         highest.why(target.store(), server),
-        "end the older process at " + target.address() + ": another one has its disk");
+        "stop the older process at "
+            + target.address()
+            + ": a newer process has taken over its disk");
   }
 
   void answered(Frame frame) throws InvalidProtocolBufferException {

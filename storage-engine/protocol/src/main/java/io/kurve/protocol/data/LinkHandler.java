@@ -78,7 +78,7 @@ final class LinkHandler extends SimpleChannelInboundHandler<Frame> {
     }
     silences++;
     if (silences >= SILENCES_UNTIL_LOST) {
-      why = "nothing comes from " + address + " any more";
+      why = address + " has stopped responding";
       log.warn("closing connection: {}", why);
       connection.close();
     } else {

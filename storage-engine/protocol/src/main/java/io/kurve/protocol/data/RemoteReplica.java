@@ -101,7 +101,8 @@ final class RemoteReplica implements ReplicaService {
   }
 
   private KurveException unavailable(ErrorCode code, String why) {
-    return new KurveException(code, "replica " + target + ": " + why, "try again or ask another");
+    return new KurveException(
+        code, "replica " + target + ": " + why, "try again or ask another replica");
   }
 
   private record Told<T>(

@@ -230,7 +230,10 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
         : Optional.of(
             failed(
                 ErrorCode.REFUSED,
-                "request for store " + target + ", here is " + self.store().orElse(null)));
+                "request for store "
+                    + target
+                    + ", but this is store "
+                    + self.store().orElse(null)));
   }
 
   private static DataReply.Failed failed(ErrorCode code, String why) {
@@ -242,7 +245,7 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
     ReplicaFrames.PeerMessage message = ReplicaFrames.peerRequest(frame);
     if (!self.store().equals(Optional.of(message.target()))) {
       connection.send(
-          ReplicaFrames.peerFailure(frame.correlation(), "not store " + message.target()));
+          ReplicaFrames.peerFailure(frame.correlation(), "this is not store " + message.target()));
       return;
     }
     peers
@@ -290,13 +293,16 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
     if (!self.store().equals(Optional.of(request.target()))) {
       answerReplica(
           frame,
-          new KurveException(ErrorCode.REFUSED, "not store " + request.target(), "look it up"));
+          new KurveException(
+              ErrorCode.REFUSED,
+              "this is not store " + request.target(),
+              "look up the store's address again"));
       return;
     }
     int bytes = request.expectedBytes();
     if (!admit(bytes)) {
       answerReplica(
-          frame, new KurveException(ErrorCode.OVERLOAD, overloadText(), "come back later"));
+          frame, new KurveException(ErrorCode.OVERLOAD, overloadText(), "try again later"));
       return;
     }
     var unused =
@@ -354,7 +360,9 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
     if (event instanceof IdleStateEvent) {
       log.info(
-          "closing connection with {}: silent for {} ms", peer, config.silenceTime().toMillis());
+          "closing connection with {}: nothing received for {} ms",
+          peer,
+          config.silenceTime().toMillis());
       connection.close();
     }
   }

@@ -46,9 +46,9 @@ final class StoreGenerations {
           + generation.value()
           + " of store "
           + store
-          + " is over: its generation "
+          + " is outdated: generation "
           + value.get()
-          + " has spoken here";
+          + " has already been seen here";
     }
   }
 }

@@ -23,13 +23,15 @@ public final class WireMetrics {
             .labelNames("side")
             .register(registry);
     overloads =
-        Counter.build("kurve_wire_overloads_total", "Requests beyond a connection's bounds.")
+        Counter.build(
+                "kurve_wire_overloads_total",
+                "Requests refused because they exceeded a connection's limits.")
             .labelNames("side")
             .register(registry);
     staleStarts =
         Counter.build(
                 "kurve_wire_stale_starts_total",
-                "Messages and connections of a start of a store that was over.")
+                "Messages and connections from an outdated generation of a store.")
             .labelNames("side")
             .register(registry);
     connections =

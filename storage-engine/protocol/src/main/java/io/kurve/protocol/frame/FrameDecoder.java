@@ -206,7 +206,7 @@ final class FrameDecoder extends ChannelInboundHandlerAdapter {
     if (stated != computed) {
       throw new FrameViolation(
           String.format(
-              "%s frame's header has CRC32C 0x%08x, it says 0x%08x", type, computed, stated));
+              "%s frame's header has CRC32C 0x%08x, but states 0x%08x", type, computed, stated));
     }
   }
 

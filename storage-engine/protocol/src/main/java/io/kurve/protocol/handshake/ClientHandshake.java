@@ -63,7 +63,7 @@ public final class ClientHandshake {
               + " could not prove that it has "
               + self.key()
               + " of this cluster",
-          "correct the address, or use the key file that was made with the cluster");
+          "correct the address, or use the key file that was created with the cluster");
     }
     if (target.isPresent()) {
       Optional<StoreId> present =

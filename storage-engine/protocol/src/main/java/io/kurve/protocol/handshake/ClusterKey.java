@@ -56,7 +56,7 @@ public final class ClusterKey {
                 + file
                 + " has mode "
                 + PosixFilePermissions.toString(permissions)
-                + ": others than its owner may read or write it",
+                + ": users other than its owner may read or write it",
             "chmod 600 " + file);
       }
       if (Files.size(file) > MAX_FILE_BYTES) {
@@ -66,8 +66,8 @@ public final class ClusterKey {
     } catch (NoSuchFileException missing) {
       throw new KurveException(
           ErrorCode.NOT_FOUND,
-          "key file " + file + " is not there",
-          "copy it from where the cluster was made, or name another file",
+          "key file " + file + " does not exist",
+          "copy it from where the cluster was created, or name another file",
           missing);
 
     } catch (IOException unreadable) {
@@ -108,8 +108,8 @@ public final class ClusterKey {
     } catch (FileAlreadyExistsException exists) {
       throw new KurveException(
           ErrorCode.ALREADY_EXISTS,
-          "key file " + file + " is already there",
-          "a cluster's key is made once: use it, or choose another place",
+          "key file " + file + " already exists",
+          "a cluster's key is created only once: use the existing file, or choose another path",
           exists);
     } catch (IOException failed) {
       throw new UncheckedIOException("key file " + file + " can't be written", failed);
@@ -139,7 +139,7 @@ public final class ClusterKey {
     return new KurveException(
         ErrorCode.BAD_STORE,
         origin + " is not a Kurve key: it must be 64 hex digits",
-        "restore it from where the cluster was made");
+        "restore it from where the cluster was created");
   }
 
   /** Eight hex digits by which people can compare keys; they tell nothing about the key. */

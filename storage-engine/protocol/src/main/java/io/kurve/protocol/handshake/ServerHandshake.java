@@ -26,13 +26,13 @@ public final class ServerHandshake {
   static final int NONCE_BYTES = 32;
 
   private final Identity self;
-  private final String askerAddress;
+  private final String callerAddress;
   private @Nullable Transcript transcript;
   private @Nullable Peer claimed;
 
-  public ServerHandshake(Identity self, String askerAddress) {
+  public ServerHandshake(Identity self, String callerAddress) {
     this.self = self;
-    this.askerAddress = askerAddress;
+    this.callerAddress = callerAddress;
   }
 
   public Challenge hello(byte[] bytes) {
@@ -44,7 +44,7 @@ public final class ServerHandshake {
       hello = Hello.parseFrom(bytes);
     } catch (InvalidProtocolBufferException garbage) {
       throw new KurveException(
-          ErrorCode.REFUSED, "the Hello of " + askerAddress + " can't be read", "", garbage);
+          ErrorCode.REFUSED, "the Hello of " + callerAddress + " can't be read", "", garbage);
     }
     check(hello);
     claimed = peer(hello);
@@ -63,22 +63,22 @@ public final class ServerHandshake {
 
   private void check(Hello hello) {
     if (hello.getProtocolVersion() != VERSION) {
-      throw Refusal.otherVersion(askerAddress, hello.getProtocolVersion());
+      throw Refusal.otherVersion(callerAddress, hello.getProtocolVersion());
     }
     if (hello.getNonce().size() != NONCE_BYTES) {
       throw new KurveException(
-          ErrorCode.REFUSED, "the Hello of " + askerAddress + " has no proper nonce", "");
+          ErrorCode.REFUSED, "the Hello of " + callerAddress + " has no valid nonce", "");
     }
     ClusterId cluster = new ClusterId(Ids.uuid(hello.getCluster()));
     if (!cluster.equals(self.cluster())) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          asker(hello)
+          caller(hello)
               + " belongs to cluster "
               + cluster
               + ", the "
               + self.role()
-              + " that it asked to cluster "
+              + " that it contacted belongs to cluster "
               + self.cluster(),
           "correct the address or the cluster id in the configuration");
     }
@@ -86,15 +86,15 @@ public final class ServerHandshake {
     if (!hello.getKeyFingerprint().equals(fingerprint)) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          asker(hello)
+          caller(hello)
               + " has a key with fingerprint '"
               + printable(hello.getKeyFingerprint())
               + "', the "
               + self.role()
-              + " that it asked one with '"
+              + " that it contacted has a key with fingerprint '"
               + fingerprint
               + "'",
-          "use the key file that was made with the cluster on both sides");
+          "use the key file that was created with the cluster on both sides");
     }
     if (hello.hasTargetStore()) {
       StoreId wanted = new StoreId(Ids.uuid(hello.getTargetStore()));
@@ -105,8 +105,8 @@ public final class ServerHandshake {
   }
 
   /** The text goes to the asker, whom its own port tells nothing. */
-  private static String asker(Hello hello) {
-    return "the asking " + Ids.role(hello.getRole());
+  private static String caller(Hello hello) {
+    return "the calling " + Ids.role(hello.getRole());
   }
 
   static KurveException wrongStore(StoreId wanted, Optional<StoreId> present) {
@@ -114,8 +114,8 @@ public final class ServerHandshake {
         ErrorCode.REFUSED,
         "store "
             + wanted
-            + " is asked for, here is "
-            + present.map(store -> "store " + store).orElse("none"),
+            + " was requested, but this server has "
+            + present.map(store -> "store " + store).orElse("no store"),
         "ask the MDS where the store is now");
   }
 
@@ -130,7 +130,7 @@ public final class ServerHandshake {
         store.isEmpty() || hello.getStoreGeneration() < 0
             ? Optional.empty()
             : Optional.of(new StoreGeneration(hello.getStoreGeneration()));
-    return new Peer(Ids.role(hello.getRole()), replica, generation, askerAddress);
+    return new Peer(Ids.role(hello.getRole()), replica, generation, callerAddress);
   }
 
   public Peer proof(Proof proof) {
@@ -140,8 +140,8 @@ public final class ServerHandshake {
     if (!Transcript.same(proof.getProof().toByteArray(), transcript.askerProof())) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          askerAddress + " could not prove that it has " + self.key() + " of this cluster",
-          "use the key file that was made with the cluster on both sides");
+          callerAddress + " could not prove that it has " + self.key() + " of this cluster",
+          "use the key file that was created with the cluster on both sides");
     }
     return claimed;
   }
@@ -155,7 +155,7 @@ public final class ServerHandshake {
   }
 
   private KurveException outOfOrder(String what) {
-    return new KurveException(ErrorCode.REFUSED, what + " came from " + askerAddress, "");
+    return new KurveException(ErrorCode.REFUSED, what + " came from " + callerAddress, "");
   }
 
   private static String printable(String text) {

@@ -76,7 +76,8 @@ public final class ObservabilityServer implements AutoCloseable {
         case "/healthz" -> probe(exchange, probes.health().get());
         case "/readyz" -> probe(exchange, probes.readiness().get());
         case "/caught-up" -> probe(exchange, probes.caughtUp().get());
-        default -> answer(exchange, 404, "there are /metrics, /healthz, /readyz and /caught-up\n");
+        default ->
+            answer(exchange, 404, "the endpoints are /metrics, /healthz, /readyz and /caught-up\n");
       }
     }
   }

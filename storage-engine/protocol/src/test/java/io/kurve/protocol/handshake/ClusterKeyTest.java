@@ -28,7 +28,7 @@ class ClusterKeyTest {
     assertThat(Files.readString(file)).doesNotContain(made.fingerprint());
     assertThatThrownBy(() -> ClusterKey.create(file))
         .isInstanceOf(KurveException.class)
-        .hasMessageContaining("already there");
+        .hasMessageContaining("already exists");
   }
 
   @Test
@@ -36,7 +36,7 @@ class ClusterKeyTest {
     Path missing = folder.resolve("missing.key");
     assertThatThrownBy(() -> ClusterKey.load(missing))
         .isInstanceOf(KurveException.class)
-        .hasMessageContaining("is not there");
+        .hasMessageContaining("does not exist");
     Path open = folder.resolve("open.key");
     ClusterKey made = ClusterKey.create(open);
     assertThat(made.fingerprint()).hasSize(8);
