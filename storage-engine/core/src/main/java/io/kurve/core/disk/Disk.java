@@ -77,7 +77,11 @@ public interface Disk extends AutoCloseable {
      * @param offset of the page, a multiple of {@link #ALIGNMENT}
      */
     public UnreadablePage(String disk, long offset) {
-      super(disk + ": the page at " + offset + " can't be read, so no part of it can be written");
+      super(
+          disk
+              + ": the page at "
+              + offset
+              + " can't be read, so a partial write to the page is not possible");
       this.offset = offset;
     }
 

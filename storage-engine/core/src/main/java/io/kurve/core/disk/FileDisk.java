@@ -124,7 +124,7 @@ public final class FileDisk implements Disk {
     return new KurveException(
         ErrorCode.IN_USE,
         path + " is open in another process, or mounted",
-        "stop that process, or use a disk of its own");
+        "stop that process, or use another disk");
   }
 
   @Override
@@ -221,7 +221,7 @@ public final class FileDisk implements Disk {
 
   private void requireInside(long offset, ByteBuffer source) throws IOException {
     if (offset + source.remaining() > sizeBytes) {
-      throw new EOFException(path + " ends at " + sizeBytes + ": no write at " + offset);
+      throw new EOFException(path + " ends at " + sizeBytes + ": can't write at offset " + offset);
     }
   }
 }

@@ -183,7 +183,7 @@ final class NativeFile implements AutoCloseable {
       case "ppc64le" -> 0x20000;
       default ->
           throw new IllegalStateException(
-              "the flag for input and output past the cache is not known on " + architecture);
+              "the value of O_DIRECT is not known for architecture " + architecture);
     };
   }
 
@@ -329,7 +329,7 @@ final class NativeFile implements AutoCloseable {
   static void requireWhole(long written, long wanted, Path path, long offset) throws IOException {
     if (written != wanted) {
       throw new IOException(
-          "can't write %s at %d: only %d of %d bytes were taken"
+          "can't write %s at %d: only %d of %d bytes were written"
               .formatted(path, offset, written, wanted));
     }
   }

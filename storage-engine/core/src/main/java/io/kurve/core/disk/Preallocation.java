@@ -63,7 +63,12 @@ public final class Preallocation {
       Path file, ByteSize size, @Nullable NativeException refusal) throws IOException {
     return new KurveException(
         ErrorCode.NO_SPACE,
-        file + " needs " + size + " and its file system has " + new ByteSize(left(file)) + " left",
+        file
+            + " needs "
+            + size
+            + ", but its file system has only "
+            + new ByteSize(left(file))
+            + " free",
         "free some space or ask for a smaller disk",
         refusal);
   }

@@ -9,7 +9,7 @@ public record Region(long offset, long lengthBytes) {
         || lengthBytes % Disk.ALIGNMENT != 0
         || offset + lengthBytes < 0) {
       throw new IllegalArgumentException(
-          "no region of " + lengthBytes + " bytes can be at " + offset);
+          "invalid region: " + lengthBytes + " bytes at offset " + offset);
     }
   }
 

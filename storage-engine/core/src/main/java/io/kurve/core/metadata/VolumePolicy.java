@@ -41,7 +41,7 @@ public record VolumePolicy(int overcommitPercent, Duration retention) {
       return new BigDecimal(factor.strip()).movePointRight(2).intValueExact();
     } catch (ArithmeticException | NumberFormatException e) {
       throw new IllegalArgumentException(
-          "'" + factor + "' is no factor of overcommit: write a number such as 1 or 1.5", e);
+          "'" + factor + "' is not an overcommit factor: write a number such as 1 or 1.5", e);
     }
   }
 
@@ -51,7 +51,7 @@ public record VolumePolicy(int overcommitPercent, Duration retention) {
         || retention.compareTo(MAX_RETENTION) > 0
         || retention.toNanosPart() % 1_000_000 != 0) {
       throw new IllegalArgumentException(
-          "a retention of " + retention + " is not possible: give 0 to 3650 days");
+          "a retention of " + retention + " is out of range: give 0 to 3650 days");
     }
   }
 

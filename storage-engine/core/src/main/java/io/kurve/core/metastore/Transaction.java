@@ -26,11 +26,11 @@ public record Transaction(List<Condition> conditions, List<Write> writes) {
               + writes.size()
               + " writes with "
               + bytes
-              + " bytes: no more than "
+              + " bytes is too large: the limits are "
               + MAX_OPERATIONS
-              + " and "
+              + " conditions, as many writes, and "
               + MAX_BYTES
-              + " bytes are taken at once");
+              + " bytes");
     }
   }
 

@@ -35,7 +35,7 @@ public final class TimeSpan {
     throw new IllegalArgumentException(
         "'"
             + text
-            + "' is not a length of time: write a whole number and a unit, such as 30s, 15m,"
+            + "' is not a duration: write a whole number and a unit, such as 30s, 15m,"
             + " 24h or 7d, or 0");
   }
 

@@ -23,7 +23,7 @@ final class NativeFileTest {
         .doesNotThrowAnyException();
     assertThatThrownBy(() -> NativeFile.requireWhole(4096, 8192, Path.of("disk"), 0))
         .isInstanceOf(IOException.class)
-        .hasMessage("can't write disk at 0: only 4096 of 8192 bytes were taken");
+        .hasMessage("can't write disk at 0: only 4096 of 8192 bytes were written");
   }
 
   @Test

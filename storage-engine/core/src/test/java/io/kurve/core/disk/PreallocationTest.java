@@ -56,7 +56,7 @@ final class PreallocationTest {
             KurveException.class,
             e -> {
               assertThat(e.code()).isEqualTo(ErrorCode.NO_SPACE);
-              assertThat(e.text()).contains("needs 8 TiB").contains("left");
+              assertThat(e.text()).contains("needs 8 TiB").contains("free");
               assertThat(e).as("the kernel was not asked to take all").hasNoCause();
             });
     assertThat(file).doesNotExist();
