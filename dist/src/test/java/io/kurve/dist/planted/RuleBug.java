@@ -207,7 +207,7 @@ enum RuleBug {
   FENCE_AT_A_RENEWAL_IGNORED(
       "client",
       "volume/Lease",
-      "session.fence(\"the MDS fenced it\");",
+      "session.fence(\"the MDS fenced the attachment\");",
       "",
       "volume/FenceTest",
       "rule22ALeaseRenewalThatFindsTheFenceAbortsWithinAThirdOfTheLease",

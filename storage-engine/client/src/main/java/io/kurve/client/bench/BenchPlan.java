@@ -33,9 +33,9 @@ public record BenchPlan(
     if (blockBytes < 1 || depth < 1 || areaBytes < blockBytes || !duration.isPositive()) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
-          "can't measure %d requests of %d bytes at once in %d bytes for %s"
+          "invalid benchmark: depth %d, request size %d bytes, area %d bytes, duration %s"
               .formatted(depth, blockBytes, areaBytes, duration),
-          "use positive figures, and a block size that fits into the volume");
+          "use positive values, and a block size that fits into the volume");
     }
   }
 }

@@ -59,9 +59,9 @@ final class Admission {
       future.completeExceptionally(
           new KurveException(
               ErrorCode.OVERLOAD,
-              "volume '%s': %d requests wait already"
+              "volume '%s': %d requests are already queued"
                   .formatted(engine.session().volume().name(), before),
-              "have fewer requests in flight"));
+              "reduce the number of requests in flight"));
       return;
     }
     Request request = new Request(asked, future, this, ++arrivals);

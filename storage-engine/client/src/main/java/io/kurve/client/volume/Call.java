@@ -45,7 +45,7 @@ final class Call {
   private Optional<Route.Target> target = Optional.empty();
   private @Nullable WriteWindow window;
   private Duration timeout;
-  private String lastTrouble = "nobody answered";
+  private String lastTrouble = "no replica answered";
   private long sentNanos;
   private int tries;
   private int waits;
@@ -167,7 +167,7 @@ final class Call {
       awaitingReply = false;
       attempt();
     } else if (awaitingReply && nowNanos - sentNanos >= timeout.toNanos()) {
-      lastTrouble = "silence for " + timeout.toMillis() + " ms";
+      lastTrouble = "no reply for " + timeout.toMillis() + " ms";
       trouble(Retry.SILENCE);
       // It may have another address now: the others would name it again and again.
       askForMembers();
@@ -211,11 +211,11 @@ final class Call {
     int length = subject.operation().length();
     if (data.data().remaining() != length
         || data.checksums().length != length / Geometry.BLOCK_BYTES) {
-      return "an answer of another length";
+      return "a reply of the wrong length";
     }
     return Arrays.equals(BlockChecksum.ofBlocks(data.data()), data.checksums())
         ? null
-        : "data damaged on the way";
+        : "data corrupted in transit";
   }
 
   private void failed(DataReply.Failed failure) {

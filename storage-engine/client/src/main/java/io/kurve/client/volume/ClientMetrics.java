@@ -48,7 +48,7 @@ public final class ClientMetrics {
       errors.put(operation, errorCounter.labels(label));
     }
     Counter retryCounter =
-        Counter.build("kurve_client_retries", "Tries that had to be repeated, by the reason.")
+        Counter.build("kurve_client_retries", "Attempts that were retried, by reason.")
             .labelNames("reason")
             .register(registry);
     for (Retry retry : Retry.values()) {

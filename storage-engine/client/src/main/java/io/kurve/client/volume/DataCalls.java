@@ -115,7 +115,7 @@ final class DataCalls {
   void ended(Call call) {
     unanswered.remove(call);
     if (call.isStalled() && --stalled == 0) {
-      LOG.info("volume '{}': I/O goes on", session.volume().name());
+      LOG.info("volume '{}': I/O has resumed", session.volume().name());
     }
     if (call.isStalled()) {
       ports.metrics().stalled(-1);
@@ -148,8 +148,9 @@ final class DataCalls {
         ports.metrics().stalled(1);
         if (stalled++ == 0) {
           LOG.warn(
-              "volume '{}': no answer from {} for {} s, request {}, last: {}. I/O waits and goes on"
-                  + " when a majority of its chunkservers is back",
+              "volume '{}': no answer from {} for {} s, request {}, last error: {}. I/O"
+                  + " is stalled and resumes when a majority of the copyset's chunkservers is"
+                  + " back",
               session.volume().name(),
               call.route().copyset(),
               Duration.ofNanos(now - call.startedNanos()).toSeconds(),

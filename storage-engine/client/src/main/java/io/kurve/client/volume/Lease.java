@@ -77,12 +77,12 @@ final class Lease {
       return;
     }
     if (fenced.contains(session.attachment())) {
-      session.fence("the MDS fenced it");
+      session.fence("the MDS fenced the attachment");
       return;
     }
     if (failing) {
       failing = false;
-      LOG.info("volume '{}': the lease is renewed again", session.volume().name());
+      LOG.info("volume '{}': lease renewal works again", session.volume().name());
     }
     start();
   }
@@ -98,7 +98,7 @@ final class Lease {
     if (!failing) {
       failing = true;
       LOG.warn(
-          "volume '{}': the lease was not renewed, I/O goes on: {}",
+          "volume '{}': the lease was not renewed, but I/O continues: {}",
           session.volume().name(),
           failure.oneLine());
     }

@@ -161,7 +161,7 @@ final class MetadataCalls {
           new KurveException(
               ErrorCode.DEADLINE_EXCEEDED,
               "the MDS did not answer within " + times.metadataTimeout().toMillis() + " ms",
-              "see with `kurve cluster status` whether an MDS runs"));
+              "check with `kurve cluster status` that an MDS is running"));
     }
 
     private void end(Runnable how) {
@@ -179,7 +179,7 @@ final class MetadataCalls {
         ? kurve
         : new KurveException(
             ErrorCode.INTERNAL,
-            "the MDS could not be asked: " + cause,
+            "the call to the MDS failed: " + cause,
             "report this with the log",
             cause);
   }

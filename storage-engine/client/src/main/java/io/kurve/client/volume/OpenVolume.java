@@ -234,7 +234,7 @@ public final class OpenVolume implements BlockVolume {
       return Optional.of(
           new KurveException(
               ErrorCode.FENCED,
-              "volume '%s' is closed: %s is given up"
+              "volume '%s' is closed: %s was released"
                   .formatted(session.volume().name(), session.attachment()),
               "attach the volume again"));
     }
@@ -248,9 +248,9 @@ public final class OpenVolume implements BlockVolume {
       return Optional.of(
           new KurveException(
               ErrorCode.INVALID_ARGUMENT,
-              "volume '%s': %d bytes at %d are not inside its %d bytes"
+              "volume '%s': %d bytes at offset %d are outside the volume's %d bytes"
                   .formatted(session.volume().name(), length, offset, size),
-              "stay inside the volume, or let it grow with `kurve volume resize`"));
+              "stay inside the volume, or expand the volume with `kurve volume resize`"));
     }
     if (operation == Operation.READ && buffer.map(ByteBuffer::isReadOnly).orElse(false)) {
       return Optional.of(
@@ -291,7 +291,7 @@ public final class OpenVolume implements BlockVolume {
     KurveException named =
         new KurveException(
             failure.code(),
-            "volume '%s': %s could not be given up: %s"
+            "volume '%s': %s could not be released: %s"
                 .formatted(session.volume().name(), session.attachment(), failure.text()),
             "see `kurve cluster status`, then detach again",
             failure);

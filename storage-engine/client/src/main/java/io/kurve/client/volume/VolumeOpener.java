@@ -148,7 +148,7 @@ public final class VolumeOpener {
                   ErrorCode.UNAVAILABLE,
                   "volume '%s' could not be opened: %s"
                       .formatted(asked.volumeName(), failure.text()),
-                  "see with `kurve cluster status` whether an MDS runs",
+                  "check with `kurve cluster status` that an MDS is running",
                   failure));
         });
   }
