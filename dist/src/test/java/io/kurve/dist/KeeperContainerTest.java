@@ -130,7 +130,8 @@ final class KeeperContainerTest {
     Conditions.await(
         "the keeper has heard of it",
         PATIENCE,
-        () -> !container.isAlive() || said().contains("not stopping before a volume host serves"));
+        () ->
+            !container.isAlive() || said().contains("not stopping until a volume host is serving"));
     assertThat(container.isAlive()).as(said()).isTrue();
 
     try (KeeperChannel successor = succeed()) {

@@ -96,7 +96,10 @@ final class KeeperIT {
       Deadline.await(
           Duration.ofSeconds(10),
           "the next keeper holds the device",
-          () -> playground.log("host-1").contains("another keeper holds 1 attachments"));
+          () ->
+              playground
+                  .log("host-1")
+                  .contains("reconnected to a keeper and sent it 1 attachments"));
       TestPlayground.kill9(host);
       written.awaitProgress(RESUMES);
     }
@@ -167,7 +170,7 @@ final class KeeperIT {
 
   /** All tests write to the same log. */
   private long handOvers() throws Exception {
-    return playground.log("host-1").lines().filter(line -> line.contains("demo goes on")).count();
+    return playground.log("host-1").lines().filter(line -> line.contains("demo resumed")).count();
   }
 
   private static boolean writesOut(String device) {

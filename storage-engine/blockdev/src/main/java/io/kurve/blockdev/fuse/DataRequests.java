@@ -182,7 +182,7 @@ final class DataRequests {
     long count = failures.incrementAndGet();
     if (Long.bitCount(count) == 1) { // the 1st, 2nd, 4th, 8th, ...
       LOG.warn(
-          "a {} on volume {} failed, number {} so far: {}",
+          "a {} on volume {} failed (failure {} so far): {}",
           operation,
           volume.volume().name(),
           count,

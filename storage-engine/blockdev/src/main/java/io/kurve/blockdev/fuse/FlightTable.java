@@ -88,7 +88,9 @@ public final class FlightTable {
         || memory.get(ValueLayout.JAVA_INT, SLOTS_AT) != SLOTS) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
-          "a volume host left a table of flights of version " + version,
+          "the previous volume host left a table of in-flight requests in unsupported"
+              + " format version "
+              + version,
           "start the version of Kurve that ran before");
     }
     FlightTable table = new FlightTable(memory);

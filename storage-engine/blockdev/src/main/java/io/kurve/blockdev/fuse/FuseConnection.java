@@ -130,7 +130,7 @@ final class FuseConnection {
     try {
       self = processes.self();
     } catch (PosixException e) {
-      throw new IllegalStateException("a thread does not know itself", e);
+      throw new IllegalStateException("can't get the id of the current thread", e);
     }
     synchronizedWakeable(() -> wakeable.add(self));
     try {
@@ -172,7 +172,7 @@ final class FuseConnection {
     try {
       processes.wake(thread);
     } catch (PosixException e) {
-      throw new IllegalStateException("a reader can't be woken", e);
+      throw new IllegalStateException("can't wake a FUSE reader thread", e);
     }
   }
 
@@ -380,7 +380,11 @@ final class FuseConnection {
       negotiated.completeExceptionally(
           new KurveException(
               ErrorCode.UNSUPPORTED,
-              "this kernel speaks FUSE " + major + "." + minor + " and lacks what a device needs",
+              "this kernel speaks FUSE "
+                  + major
+                  + "."
+                  + minor
+                  + " and lacks features that block devices need",
               "run a kernel with FUSE 7.28 or newer (Linux 4.20)"));
       return;
     }

@@ -139,7 +139,11 @@ public final class FuseMount {
     if (!ended) {
       throw new KurveException(
           ErrorCode.INTERNAL,
-          "the readers of " + directory + " did not end within " + END_DEADLINE.toSeconds() + " s",
+          "the FUSE reader threads of "
+              + directory
+              + " did not end within "
+              + END_DEADLINE.toSeconds()
+              + " s",
           "look in `grep fuse /proc/mounts` for a mount that keeps the connection open");
     }
     pool.empty(posix);

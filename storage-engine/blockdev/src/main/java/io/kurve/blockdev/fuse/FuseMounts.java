@@ -228,7 +228,7 @@ public final class FuseMounts {
       if (e.getCause() instanceof TimeoutException) {
         throw new KurveException(
             ErrorCode.UNAVAILABLE,
-            "the kernel did not start to talk FUSE on " + directory,
+            "the kernel did not initialize the FUSE connection on " + directory,
             "look in dmesg for the reason",
             e);
       }
@@ -253,7 +253,7 @@ public final class FuseMounts {
       if (e.is(Errno.ENOENT) || e.is(Errno.ENODEV) || e.is(Errno.ENXIO)) {
         throw new KurveException(
             ErrorCode.UNSUPPORTED,
-            "no block device here: " + e.getMessage(),
+            "can't create a block device: " + e.getMessage(),
             "load the module (modprobe fuse), or give the container " + DEVICE,
             e);
       }
@@ -279,11 +279,11 @@ public final class FuseMounts {
     if (e.is(Errno.EPERM) || e.is(Errno.EACCES)) {
       return new KurveException(
           ErrorCode.UNSUPPORTED,
-          "no block device here: " + e.getMessage(),
+          "can't create a block device: " + e.getMessage(),
           "run the volume host as root, with CAP_SYS_ADMIN",
           e);
     }
     return new KurveException(
-        ErrorCode.UNSUPPORTED, "no block device here: " + e.getMessage(), "see dmesg", e);
+        ErrorCode.UNSUPPORTED, "can't create a block device: " + e.getMessage(), "see dmesg", e);
   }
 }

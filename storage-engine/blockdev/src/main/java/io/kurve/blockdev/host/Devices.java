@@ -147,7 +147,11 @@ public final class Devices {
     if (loop.sizeBytes() != volume.sizeBytes()) {
       throw new KurveException(
           ErrorCode.INTERNAL,
-          loop.path() + " has " + loop.sizeBytes() + " bytes, its volume " + volume.sizeBytes(),
+          loop.path()
+              + " has "
+              + loop.sizeBytes()
+              + " bytes, but its volume has "
+              + volume.sizeBytes(),
           "resize again");
     }
   }
@@ -192,7 +196,7 @@ public final class Devices {
     device.volume().abort(why);
     if (!device.mount().awaitIdle(ABORT_GRACE)) {
       LOG.warn(
-          "{} requests on {} did not end: the kernel ends them",
+          "{} requests on {} did not complete: aborting the FUSE connection to fail them",
           device.mount().inFlight(),
           device.loop().path());
     }

@@ -56,13 +56,13 @@ public final class GivingUp {
     }
     if (number == ATTEMPTS) {
       LOG.error(
-          "{} was not given up: fence it by hand with `kurve volume detach --force`",
+          "could not release {}: fence the attachment manually with `kurve volume detach --force`",
           attachment,
           cause);
       return CompletableFuture.failedFuture(thrown);
     }
     if (number == 1) {
-      LOG.warn("{} is not given up yet, trying goes on: {}", attachment, String.valueOf(cause));
+      LOG.warn("could not release {} yet, retrying: {}", attachment, String.valueOf(cause));
     }
     // Not on the host's own threads: a bounded executor that is full would drop the next attempt.
     Executor later = CompletableFuture.delayedExecutor(pauseMillis(number), TimeUnit.MILLISECONDS);

@@ -64,7 +64,11 @@ final class Inheritance {
       try {
         resume(kept).ifPresent(resumed::add);
       } catch (IOException | KurveException e) {
-        LOG.error("{} of volume {} is lost", kept.attachment(), kept.volume().name(), e);
+        LOG.error(
+            "could not resume {} of volume {}: its device is lost",
+            kept.attachment(),
+            kept.volume().name(),
+            e);
         abandon(kept);
       }
     }
@@ -74,7 +78,10 @@ final class Inheritance {
         served.add(one.kept().attachment());
       } catch (IOException | KurveException | ExecutionException | TimeoutException e) {
         LOG.error(
-            "{} of volume {} is lost", one.kept().attachment(), one.kept().volume().name(), e);
+            "could not resume {} of volume {}: its device is lost",
+            one.kept().attachment(),
+            one.kept().volume().name(),
+            e);
         abandon(one.kept());
       }
     }
@@ -98,8 +105,8 @@ final class Inheritance {
     FuseMounts.Inherited mount = mounts.inherit(kept.attachment(), limits, kept.kernel().resends());
     if (!mount.wasIdle() && !kept.kernel().resends()) {
       LOG.error(
-          "volume {}: /dev/loop{} answers EIO: the volume host before was killed, and this kernel"
-              + " does not send again what it left (Linux 6.9 does)",
+          "volume {}: /dev/loop{} returns EIO: the previous volume host was killed, and"
+              + " this kernel can't resend its unanswered requests (that needs Linux 6.9)",
           kept.volume().name(),
           kept.device().loop());
       abandon(kept);
@@ -119,7 +126,7 @@ final class Inheritance {
         one.kept().volume().name(),
         onFailed -> devices.inherit(one.kept(), one.mount(), volume, onFailed));
     LOG.info(
-        "volume {} goes on: /dev/loop{}, {}",
+        "volume {} resumed: /dev/loop{}, {}",
         one.kept().volume().name(),
         one.kept().device().loop(),
         one.kept().attachment());
@@ -129,7 +136,7 @@ final class Inheritance {
     try {
       mounts.abort(kept.attachment());
     } catch (IOException e) {
-      LOG.warn("{} was not aborted", kept.attachment(), e);
+      LOG.warn("could not abort the FUSE connection of {}", kept.attachment(), e);
     }
     keeping.remove(kept.attachment());
     for (OwnedDescriptor descriptor : descriptors.of(kept.attachment())) {

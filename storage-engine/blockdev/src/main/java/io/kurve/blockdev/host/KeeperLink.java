@@ -100,7 +100,9 @@ final class KeeperLink implements Keeping {
               .receive()
               .orElseThrow(() ->
                   new KurveException(
-                      ErrorCode.UNAVAILABLE, "the keeper ended", "start a keeper again"));
+                      ErrorCode.UNAVAILABLE,
+                      "the keeper closed the connection",
+                      "start a keeper again"));
       switch (received.message()) {
         case KeeperMessage.Given one -> {
           own(one.kept(), received.descriptors());
@@ -114,7 +116,7 @@ final class KeeperLink implements Keeping {
             throw new KurveException(
                 ErrorCode.REFUSED,
                 "the keeper refuses this volume host: " + refused.why(),
-                "let the keeper start it");
+                "let the keeper start the volume host");
         case KeeperMessage.Succeed other -> throw unexpected(other);
         case KeeperMessage.Serving other -> throw unexpected(other);
         case KeeperMessage.Deposit other -> throw unexpected(other);
@@ -129,14 +131,19 @@ final class KeeperLink implements Keeping {
 
   private static KurveException unexpected(KeeperMessage message) {
     return new KurveException(
-        ErrorCode.INTERNAL, "the keeper said " + message, "report this with the log");
+        ErrorCode.INTERNAL,
+        "unexpected message from the keeper: " + message,
+        "report this with the log");
   }
 
   private void own(KeptAttachment kept, List<Integer> numbers) throws PosixException {
     if (numbers.size() != DESCRIPTORS) {
       throw new KurveException(
           ErrorCode.INTERNAL,
-          "the keeper gave " + numbers.size() + " descriptors of " + kept.attachment(),
+          "the keeper sent an unexpected number of descriptors ("
+              + numbers.size()
+              + ") for "
+              + kept.attachment(),
           "report this with the log");
     }
     for (OwnedDescriptor.Role role : OwnedDescriptor.Role.values()) {
@@ -159,7 +166,8 @@ final class KeeperLink implements Keeping {
     try {
       connected().orElseThrow().send(new KeeperMessage.Serving());
     } catch (PosixException e) {
-      LOG.warn("the keeper does not hear that this host serves: the next one will", e);
+      LOG.warn(
+          "could not tell the keeper that this host is serving; the next keeper will be told", e);
     }
     listening = true;
     Thread.ofPlatform().daemon().name("keeper").start(() -> listen(handOver, stop));
@@ -221,7 +229,7 @@ final class KeeperLink implements Keeping {
     try {
       received = from.receive();
     } catch (PosixException | KurveException e) {
-      LOG.warn("the keeper is not understood: {}", e.getMessage());
+      LOG.warn("could not read a message from the keeper: {}", e.getMessage());
       return false;
     }
     if (received.isEmpty()) {
@@ -230,7 +238,7 @@ final class KeeperLink implements Keeping {
     switch (received.get().message()) {
       case KeeperMessage.Done done -> answered(true);
       case KeeperMessage.Refused refused -> {
-        LOG.error("the keeper refuses: {}", refused.why());
+        LOG.error("the keeper refused a request: {}", refused.why());
         answered(false);
       }
       case KeeperMessage.HandOver asked -> {
@@ -262,7 +270,9 @@ final class KeeperLink implements Keeping {
   }
 
   private void disconnected(KeeperChannel gone) {
-    LOG.warn("the keeper is gone: this host serves on, but nobody could go on after it");
+    LOG.warn(
+        "lost the connection to the keeper: this host keeps serving, but its devices"
+            + " fail if it exits before a keeper is back");
     lock.lock();
     try {
       channel = null;
@@ -270,7 +280,7 @@ final class KeeperLink implements Keeping {
       unanswered.clear();
       gone.close();
     } catch (PosixException e) {
-      LOG.error("the keeper's connection was not closed", e);
+      LOG.error("could not close the connection to the keeper", e);
     } finally {
       lock.unlock();
     }
@@ -287,7 +297,7 @@ final class KeeperLink implements Keeping {
       for (KeptAttachment kept : deposited.values()) {
         var unused = sendDeposit(fresh, kept);
       }
-      LOG.info("another keeper holds {} attachments", deposited.size());
+      LOG.info("reconnected to a keeper and sent it {} attachments", deposited.size());
     } catch (PosixException e) {
       LOG.debug("no keeper: {}", e.getMessage());
       hangUp();
@@ -305,7 +315,7 @@ final class KeeperLink implements Keeping {
         channel.end();
       }
     } catch (PosixException e) {
-      LOG.warn("the keeper's connection was not ended", e);
+      LOG.warn("could not shut down the connection to the keeper", e);
     }
   }
 
@@ -320,13 +330,13 @@ final class KeeperLink implements Keeping {
         done = sendDeposit(channel, kept);
       }
     } catch (PosixException e) {
-      LOG.warn("{} was not deposited", kept.attachment(), e);
+      LOG.warn("could not send the descriptors of {} to the keeper", kept.attachment(), e);
       hangUp();
     } finally {
       lock.unlock();
     }
     if (!isDone(done)) {
-      LOG.warn("no keeper holds {} yet: its device would die with this host", kept.attachment());
+      LOG.warn("no keeper holds {} yet: its device fails if this host exits", kept.attachment());
     }
   }
 
@@ -341,13 +351,13 @@ final class KeeperLink implements Keeping {
         unanswered.add(done);
       }
     } catch (PosixException e) {
-      LOG.warn("{} was not taken from the keeper", attachment, e);
+      LOG.warn("could not remove {} from the keeper", attachment, e);
     } finally {
       lock.unlock();
     }
     // Until then nobody reads the answer, and other volumes wait to go on.
     if (listening && !isDone(done)) {
-      LOG.warn("the keeper does not say that it let {} go", attachment);
+      LOG.warn("the keeper did not confirm that it released {}", attachment);
     }
   }
 

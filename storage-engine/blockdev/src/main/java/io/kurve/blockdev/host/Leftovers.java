@@ -80,7 +80,7 @@ public final class Leftovers {
       }
       if (!links.clearLeftover(leftover)) {
         LOG.warn(
-            "{} is bound to {}, which answers: it stays",
+            "not clearing {}: its backing file {} is still served",
             leftover.device(),
             leftover.backingFile());
         continue;
@@ -90,7 +90,8 @@ public final class Leftovers {
       for (MountTable.Mount mount : MountTable.own().mounts()) {
         if (mount.source().equals(leftover.device().toString())) {
           LOG.warn(
-              "{} is still mounted at {} and answers EIO: unmount it (umount {}), then it is gone",
+              "{} is still mounted at {} and returns EIO: unmount it (umount {}) to"
+                  + " remove the device",
               leftover.device(),
               mount.point(),
               mount.point());

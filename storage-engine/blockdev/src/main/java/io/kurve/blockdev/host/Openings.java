@@ -70,7 +70,8 @@ public final class Openings {
       return opening.get(deadline.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       if (!(e.getCause() instanceof KurveException known)) {
-        throw new IllegalStateException("a volume broke its word on how it fails", e.getCause());
+        throw new IllegalStateException(
+            "a volume failed with an unexpected exception", e.getCause());
       }
       if (isAnswer(known.code())) {
         end(note);
@@ -103,7 +104,7 @@ public final class Openings {
   private void giveUp(Note note, BlockVolume volume) {
     var unused =
         givingUp
-            .start(volume.attachment() + ", which nobody waits for", volume::close)
+            .start(volume.attachment() + " (opened after its attach timed out)", volume::close)
             .thenRun(() -> end(note));
   }
 
@@ -119,7 +120,7 @@ public final class Openings {
       all.add(
           givingUp
               .start(
-                  "what a killed host wanted of volume " + note.volumeName(),
+                  "a killed host's unfinished attach of volume " + note.volumeName(),
                   () -> giveUp(note, host, metadata))
               .thenRun(() -> end(note)));
     }
@@ -176,7 +177,7 @@ public final class Openings {
     try {
       notes.end(note);
     } catch (IOException e) {
-      LOG.warn("the note of request {} could not be removed", note.requestId(), e);
+      LOG.warn("the record of attach request {} could not be removed", note.requestId(), e);
     }
   }
 }

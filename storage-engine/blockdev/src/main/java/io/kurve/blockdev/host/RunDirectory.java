@@ -54,7 +54,7 @@ public final class RunDirectory implements AutoCloseable {
       throw new KurveException(
           ErrorCode.IN_USE,
           "another volume host runs in " + directory,
-          "stop it, or give this one a run directory of its own");
+          "stop the other volume host, or give this one its own run directory");
     }
     // As the kernel names it in mountinfo and sysfs.
     return new RunDirectory(mounts.toRealPath(), channel);

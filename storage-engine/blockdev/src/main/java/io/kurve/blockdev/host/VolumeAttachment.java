@@ -82,7 +82,7 @@ final class VolumeAttachment {
       }
       if (state instanceof Serving serving) {
         LOG.warn(
-            "volume {}: {} answers every request with EIO from now on: {}",
+            "volume {}: {} fails every request with EIO from now on: {}",
             volumeName,
             serving.device().loop().path(),
             why);

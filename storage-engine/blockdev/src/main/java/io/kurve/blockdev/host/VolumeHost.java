@@ -167,9 +167,9 @@ public final class VolumeHost implements VolumeHostService {
     }
     for (VolumeAttachment left : all()) {
       try {
-        abort(left, "its volume host ended");
+        abort(left, "the volume host shut down");
       } catch (IOException e) {
-        LOG.warn("what waits for volume {} was not ended", left.volumeName(), e);
+        LOG.warn("could not abort the pending requests of volume {}", left.volumeName(), e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
@@ -216,11 +216,11 @@ public final class VolumeHost implements VolumeHostService {
     try {
       if (!devices.handOver(device, patience)) {
         LOG.warn(
-            "volume {} is handed over with requests under way: the kernel sends them again",
+            "volume {} is handed over with requests in flight: the kernel resends them",
             volumeName);
       }
     } catch (InterruptedException e) {
-      throw new IllegalStateException("nobody interrupts a hand-over", e);
+      throw new IllegalStateException("a hand-over was unexpectedly interrupted", e);
     }
   }
 
@@ -242,7 +242,8 @@ public final class VolumeHost implements VolumeHostService {
     try {
       opened(inherited, making.make(why -> failed(inherited, why)));
       if (!putIfAbsent(inherited).equals(inherited)) {
-        throw new IllegalStateException("volume " + volumeName + " was kept twice");
+        throw new IllegalStateException(
+            "volume " + volumeName + " was received twice from the keeper");
       }
     } finally {
       inherited.endOperation();
@@ -255,8 +256,8 @@ public final class VolumeHost implements VolumeHostService {
       LOG.info("volume {} detached", attachment.volumeName());
     } else {
       LOG.warn(
-          "volume {} stays attached and answers EIO from now on: no other process can take its"
-              + " device over",
+          "volume {} stays attached and returns EIO from now on: no other process can"
+              + " take over its device",
           attachment.volumeName(),
           failure);
     }
@@ -361,7 +362,8 @@ public final class VolumeHost implements VolumeHostService {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (KurveException e) {
-      LOG.warn("the link of volume {} still leads to its dead device", attachment.volumeName(), e);
+      LOG.warn(
+          "the link of volume {} still points to its failed device", attachment.volumeName(), e);
     }
   }
 
@@ -370,7 +372,8 @@ public final class VolumeHost implements VolumeHostService {
     try {
       devices.removeLink(device);
     } catch (IOException | KurveException e) {
-      LOG.warn("the link of volume {} still leads to its dead device", attachment.volumeName(), e);
+      LOG.warn(
+          "the link of volume {} still points to its failed device", attachment.volumeName(), e);
     }
   }
 
@@ -401,7 +404,7 @@ public final class VolumeHost implements VolumeHostService {
         attachment.keptAfterAll();
         throw e;
       }
-      attachment.failed("taking its device down failed: " + e.getMessage());
+      attachment.failed("removing the device failed: " + e.getMessage());
       attachment.keptAfterAll();
       throw e;
     }
@@ -411,8 +414,8 @@ public final class VolumeHost implements VolumeHostService {
           ErrorCode.UNAVAILABLE,
           "the device of volume "
               + attachment.volumeName()
-              + " is gone, but its attachment could not be given up yet",
-          "this host goes on trying; see `kurve cluster status` for what is missing");
+              + " is removed, but its attachment could not be released yet",
+          "this host keeps retrying; see `kurve cluster status` for what is missing");
     }
   }
 
@@ -430,9 +433,9 @@ public final class VolumeHost implements VolumeHostService {
     } catch (IOException e) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
-          "%s of volume %s stays attached, what was written to it last could not be written out: %s"
+          "%s of volume %s stays attached because the final flush failed: %s"
               .formatted(device.loop().path(), attachment.volumeName(), e.getMessage()),
-          "detach it again, or by force and lose that",
+          "detach again, or detach by force and lose the cached writes",
           e);
     }
   }
@@ -463,14 +466,15 @@ public final class VolumeHost implements VolumeHostService {
       forget(attachment);
       if (!mountPoints.isEmpty()) {
         LOG.warn(
-            "{} of volume {} is still mounted at {} and answers EIO; it goes when it is unmounted",
+            "{} of volume {} is still mounted at {} and returns EIO; the device is"
+                + " removed when it is unmounted",
             released.loop().path(),
             attachment.volumeName(),
             String.join(", ", mountPoints));
       }
       if (!closeVolume(released.volume(), FORCED_CLOSE_DEADLINE)) {
         LOG.warn(
-            "{} of volume {} is not given up yet: the cluster does not answer; trying goes on",
+            "{} of volume {} is not released yet: the cluster does not answer; retrying",
             released.volume().attachment(),
             attachment.volumeName());
       }
@@ -498,7 +502,7 @@ public final class VolumeHost implements VolumeHostService {
               + " is "
               + users.describeOr(""),
           users.mountPoints().isEmpty()
-              ? "stop what uses it, then detach"
+              ? "stop whatever uses the device, then detach"
               : "unmount it (umount " + users.mountPoints().getFirst() + "), then detach");
     }
   }
@@ -516,10 +520,10 @@ public final class VolumeHost implements VolumeHostService {
           ErrorCode.DEADLINE_EXCEEDED,
           "the size of volume "
               + attachment.volumeName()
-              + " could not be learned within "
+              + " could not be fetched within "
               + OPERATION_DEADLINE.toSeconds()
               + " s",
-          "see whether an MDS is up, then resize again",
+          "check that an MDS is running, then resize again",
           e);
     } finally {
       attachment.endOperation();
@@ -643,7 +647,10 @@ public final class VolumeHost implements VolumeHostService {
     } catch (RejectedExecutionException e) {
       result.completeExceptionally(
           new KurveException(
-              ErrorCode.OVERLOAD, "too many operations wait on this volume host", "try again", e));
+              ErrorCode.OVERLOAD,
+              "too many operations are queued on this volume host",
+              "try again",
+              e));
     }
     return result;
   }
@@ -663,8 +670,8 @@ public final class VolumeHost implements VolumeHostService {
       result.completeExceptionally(
           new KurveException(
               ErrorCode.UNAVAILABLE,
-              what + " was interrupted: the volume host is going down",
-              "try again when it is back",
+              what + " was interrupted: the volume host is shutting down",
+              "try again when the volume host is back",
               e));
     } catch (RuntimeException e) { // a task's top level: the caller gets it
       result.completeExceptionally(e);
@@ -679,7 +686,7 @@ public final class VolumeHost implements VolumeHostService {
       if (e.getCause() instanceof KurveException known) {
         throw known;
       }
-      throw new IllegalStateException("a volume broke its word on how it fails", e.getCause());
+      throw new IllegalStateException("a volume failed with an unexpected exception", e.getCause());
     }
   }
 }

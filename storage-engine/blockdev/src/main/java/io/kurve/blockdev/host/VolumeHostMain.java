@@ -34,7 +34,7 @@ public final class VolumeHostMain {
       System.err.println("kurve volume-host: " + refusal.oneLine());
       System.exit(ExitCode.of(refusal.code()).number());
     } catch (IOException failed) {
-      System.err.println("kurve volume-host: it can't start: " + failed);
+      System.err.println("kurve volume-host: can't start: " + failed);
       System.exit(ExitCode.of(failed).number());
     }
     new CountDownLatch(1).await();
@@ -64,7 +64,7 @@ public final class VolumeHostMain {
 
   private static Error halt(String what, Throwable cause) {
     Logger log = LoggerFactory.getLogger(VolumeHostMain.class);
-    log.error("halting, since going on could lose data: {}", what, cause);
+    log.error("halting, because continuing could lose data: {}", what, cause);
     Runtime.getRuntime().halt(EXIT_FAULT);
     throw new AssertionError("halted", cause);
   }

@@ -226,7 +226,8 @@ final class VolumeHostProcess implements AutoCloseable {
         asked.get(ASK_AGAIN.toMillis(), TimeUnit.MILLISECONDS);
       } catch (PosixException | TimeoutException | ExecutionException e) {
         LOG.warn(
-            "not stopping before a keeper holds the devices: they would die ({})", e.toString());
+            "not stopping until a keeper holds the devices, because they would fail ({})",
+            e.toString());
       }
     }
     handOver(host);
@@ -247,7 +248,7 @@ final class VolumeHostProcess implements AutoCloseable {
       }
       asked.get(SUCCESSOR.toMillis(), TimeUnit.MILLISECONDS);
     } catch (PosixException | TimeoutException | ExecutionException e) {
-      LOG.warn("no successor is ready: I/O stands still until one is", e);
+      LOG.warn("no replacement volume host is ready: I/O stalls until one is", e);
     }
   }
 
@@ -258,7 +259,8 @@ final class VolumeHostProcess implements AutoCloseable {
     if (other.isPresent()) {
       List<AttachmentId> theirs = leftovers.attachments();
       LOG.warn(
-          "{} was a host's of cluster {}: its attachments {} are not given up here",
+          "{} was used by a volume host of another cluster, {}: its attachments {} are"
+              + " not released by this host",
           run.mounts(),
           other.get(),
           theirs);
@@ -288,9 +290,11 @@ final class VolumeHostProcess implements AutoCloseable {
           CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
               .get(PREDECESSOR_DEADLINE.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      LOG.warn("attachments of a killed host are not given up yet: their volumes stay held");
+      LOG.warn(
+          "attachments of a killed host are not released yet: their volumes still count"
+              + " as attached");
     } catch (ExecutionException e) {
-      LOG.warn("attachments of a killed host were not given up", e);
+      LOG.warn("could not release the attachments of a killed host", e);
     }
   }
 

@@ -56,7 +56,8 @@ final class Deposits {
   void closeAll() {
     all.values()
         .forEach(deposit -> {
-          LOG.warn("nobody goes on with {}", deposit.kept().attachment());
+          LOG.warn(
+              "no volume host takes over {}: closing its descriptors", deposit.kept().attachment());
           close(deposit.descriptors());
         });
     all.clear();
@@ -72,7 +73,7 @@ final class Deposits {
       try {
         posix.close(descriptor);
       } catch (PosixException e) {
-        LOG.error("descriptor {} was not closed", descriptor, e);
+        LOG.error("could not close descriptor {}", descriptor, e);
       }
     }
   }

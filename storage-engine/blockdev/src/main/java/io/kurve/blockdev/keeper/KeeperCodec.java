@@ -92,25 +92,25 @@ public final class KeeperCodec {
   public static KeeperMessage decode(byte[] message) {
     ByteBuffer bytes = ByteBuffer.wrap(message);
     if (message.length < HEADER_BYTES + CRC_BYTES || bytes.getInt(0) != MAGIC) {
-      throw broken("no message of a keeper");
+      throw broken("data that is not a keeper message");
     }
     int version = bytes.getShort(4);
     if (version != VERSION) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
           "the other end speaks version " + version + " of the keeper's protocol, not " + VERSION,
-          "restart the older of keeper and volume host in the newer version");
+          "upgrade the keeper or the volume host, whichever is older, and restart it");
     }
     int end = message.length - CRC_BYTES;
     CRC32C crc = new CRC32C();
     crc.update(message, 0, end);
     if (bytes.getInt(end) != (int) crc.getValue()) {
-      throw broken("a damaged message of a keeper");
+      throw broken("a damaged keeper message");
     }
     try {
       return body(bytes.getShort(6), bytes.slice(HEADER_BYTES, end - HEADER_BYTES));
     } catch (BufferUnderflowException | IllegalArgumentException e) {
-      throw broken("a message of a keeper that ends too early or makes no sense");
+      throw broken("a truncated or malformed keeper message");
     }
   }
 
@@ -127,7 +127,7 @@ public final class KeeperCodec {
       case REPLACE -> new KeeperMessage.Replace();
       case DONE -> new KeeperMessage.Done();
       case REFUSED -> new KeeperMessage.Refused(text(body));
-      default -> throw broken("a message of kind " + kind);
+      default -> throw broken("a message of unknown kind " + kind);
     };
   }
 
@@ -177,6 +177,8 @@ public final class KeeperCodec {
 
   private static KurveException broken(String what) {
     return new KurveException(
-        ErrorCode.INTERNAL, what + " came over its socket", "see who else uses that socket");
+        ErrorCode.INTERNAL,
+        what + " arrived on the keeper's socket",
+        "check which other process uses the socket");
   }
 }

@@ -152,7 +152,7 @@ final class KeeperCore {
       return List.of(new Action.Refuse(pid, "the keeper is stopping"));
     }
     if ((next.isPresent() && next.getAsLong() != pid) || isActive(pid)) {
-      return List.of(new Action.Refuse(pid, "another volume host is to come next"));
+      return List.of(new Action.Refuse(pid, "another volume host is already waiting to take over"));
     }
     next = OptionalLong.of(pid);
     nextWaits = true;
@@ -219,7 +219,7 @@ final class KeeperCore {
   /** An operator wants another process in the active one's place. */
   List<Action> replace() {
     if (stopping || active.isEmpty() || next.isPresent()) {
-      return List.of(new Action.NotReplaced("a volume host is coming or going already"));
+      return List.of(new Action.NotReplaced("a volume host is already starting or stopping"));
     }
     return isSupervised() ? askHandOver() : List.of(new Action.Start());
   }
@@ -263,7 +263,7 @@ final class KeeperCore {
       nextWaits = false;
       shortLives++;
       List<Action> told =
-          List.of(new Action.NotReplaced("the new volume host ended, code " + code));
+          List.of(new Action.NotReplaced("the new volume host exited with code " + code));
       if (!everServed && !isSupervised()) {
         return List.of(new Action.End(code));
       }

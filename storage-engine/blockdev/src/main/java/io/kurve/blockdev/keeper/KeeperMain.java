@@ -63,7 +63,9 @@ public final class KeeperMain {
       Optional<KeeperChannel.Received> answer = channel.receive();
       if (answer.isEmpty()) {
         throw new KurveException(
-            ErrorCode.UNAVAILABLE, "the keeper ended", "see its log, and start it again");
+            ErrorCode.UNAVAILABLE,
+            "the keeper closed the connection",
+            "see the keeper's log, and start the keeper again");
       }
       if (answer.get().message() instanceof KeeperMessage.Refused refused) {
         throw new KurveException(

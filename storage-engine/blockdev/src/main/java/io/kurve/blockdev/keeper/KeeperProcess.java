@@ -103,7 +103,7 @@ final class KeeperProcess {
       lock.unlock();
     }
     if (hostLives) {
-      LOG.info("a volume host of an earlier keeper lives: waiting for what it has");
+      LOG.info("a volume host of an earlier keeper is still running: waiting for its attachments");
       daemon("stranger", this::watchStranger);
     }
     daemon("socket", this::watchSocket);
@@ -122,7 +122,9 @@ final class KeeperProcess {
     if (tryLock(channel) == null) {
       channel.close();
       throw new KurveException(
-          ErrorCode.IN_USE, "another keeper has " + file, "stop it, or leave it be");
+          ErrorCode.IN_USE,
+          "another keeper holds the lock " + file,
+          "stop the other keeper, or keep using it");
     }
     return channel;
   }
@@ -180,7 +182,7 @@ final class KeeperProcess {
               ? end.get()
               : end.get(STOP.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      LOG.warn("the volume host did not end within {}", STOP, e);
+      LOG.warn("the volume host did not exit within {}", STOP, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -240,7 +242,7 @@ final class KeeperProcess {
         try {
           connection.channel().close();
         } catch (PosixException e) {
-          LOG.error("the connection of process {} was not closed", connection.pid(), e);
+          LOG.error("could not close the connection of process {}", connection.pid(), e);
         }
         return List.of();
       });
@@ -279,8 +281,9 @@ final class KeeperProcess {
       core.deposited();
       return new KeeperMessage.Done();
     } catch (PosixException e) {
-      LOG.error("{} can't be held", kept.attachment(), e);
-      return new KeeperMessage.Refused(kept.attachment() + " can't be held: " + e.getMessage());
+      LOG.error("can't hold the descriptors of {}", kept.attachment(), e);
+      return new KeeperMessage.Refused(
+          "can't hold the descriptors of " + kept.attachment() + ": " + e.getMessage());
     }
   }
 
@@ -321,7 +324,7 @@ final class KeeperProcess {
       case Action.Start start -> startHost();
       case Action.StartLater later -> {
         LOG.warn(
-            "the volume host ended again shortly after its start: the next one starts in {} ms",
+            "the volume host exited again shortly after its start: the next one starts in {} ms",
             later.delay().toMillis());
         schedule(later.delay(), core::startDue);
       }
@@ -349,7 +352,7 @@ final class KeeperProcess {
           perform(new Action.End(0));
         } else {
           LOG.warn(
-              "not stopping before a volume host serves: {} devices would die",
+              "not stopping until a volume host is serving, because {} devices would fail",
               deposits.all().size());
         }
       }
@@ -367,7 +370,8 @@ final class KeeperProcess {
       return due;
     }
     LOG.warn(
-        "volume host {} gets more time: this kernel does not send again what it would leave", pid);
+        "volume host {} gets more time to hand over: this kernel can't resend unanswered requests",
+        pid);
     schedule(PATIENT_HAND_OVER.minus(HAND_OVER), () -> core.tookTooLong(pid));
     return List.of();
   }
@@ -396,7 +400,7 @@ final class KeeperProcess {
   }
 
   private void give(long pid) {
-    LOG.info("volume host {} gets {} attachments", pid, deposits.all().size());
+    LOG.info("sending volume host {} its {} attachments", pid, deposits.all().size());
     KeeperChannel channel = hosts.get(pid);
     if (channel == null) {
       return; // it has ended
@@ -409,7 +413,7 @@ final class KeeperProcess {
       channel.sendWaiting(new KeeperMessage.AllGiven());
     } catch (PosixException e) {
       // It would take what it did not get for leftovers, and clear them away.
-      LOG.error("volume host {} does not take what it is given", pid, e);
+      LOG.error("could not send the attachments to volume host {}", pid, e);
       kill(pid);
     }
   }
@@ -482,7 +486,7 @@ final class KeeperProcess {
   }
 
   private List<Action> ended(long pid, int code) {
-    LOG.info("volume host {} ended, code {}", pid, code);
+    LOG.info("volume host {} exited with code {}", pid, code);
     return core.ended(pid, code, System.nanoTime());
   }
 

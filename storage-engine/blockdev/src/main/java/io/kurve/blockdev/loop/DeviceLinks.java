@@ -94,7 +94,7 @@ public final class DeviceLinks {
       for (Path link : links) {
         if (!link.equals(own) && leadsTo(link, device)) {
           Files.delete(link);
-          LOG.warn("removed {}, which led to the device that is {} now", link, own);
+          LOG.warn("removed the stale link {}: its device now belongs to {}", link, own);
         }
       }
     }
@@ -159,7 +159,7 @@ public final class DeviceLinks {
         remove(link, device);
       }
     } catch (NotDirectoryException e) {
-      LOG.warn("{} is no directory: no link of a volume can be in it", directory);
+      LOG.warn("{} is not a directory, so it has no volume links to remove", directory);
     }
   }
 
@@ -171,16 +171,16 @@ public final class DeviceLinks {
     if (!Files.isSymbolicLink(link)) {
       throw new KurveException(
           ErrorCode.ALREADY_EXISTS,
-          link + " is there and is no link",
-          "move it away, or give the volume host another link directory");
+          link + " exists and is not a symbolic link",
+          "move it elsewhere, or give the volume host another link directory");
     }
     Path target = Files.readSymbolicLink(link);
     Matcher name = LOOP.matcher(target.toString());
     if (!name.matches()) {
       throw new KurveException(
           ErrorCode.ALREADY_EXISTS,
-          link + " is there and leads to " + target + ", which is no loop device",
-          "move it away, or give the volume host another link directory");
+          link + " exists and points to " + target + ", which is not a loop device",
+          "move it elsewhere, or give the volume host another link directory");
     }
     int number = Integer.parseInt(name.group(1));
     Optional<Path> backing = LoopDevices.backingFile(number);
@@ -193,7 +193,7 @@ public final class DeviceLinks {
     }
     DeadDevices.Outcome outcome = dead.clearIfDead(loop);
     if (fenced.test(backing.get())) {
-      LOG.warn("{} led to {}, whose host lost the volume", link, target);
+      LOG.warn("{} pointed to {}, whose attachment is fenced", link, target);
       return;
     }
     switch (outcome) {
@@ -201,15 +201,15 @@ public final class DeviceLinks {
       case STILL_USED ->
           throw new KurveException(
               ErrorCode.IN_USE,
-              "%s leads to %s, which a dead volume host left and which is still %s"
+              "%s points to %s, which a dead volume host left and which is still %s"
                   .formatted(link, target, DeviceUsers.of(loop).describeOr("in use")),
-              "unmount it");
+              "unmount the device");
       case SERVED ->
           throw new KurveException(
               ErrorCode.IN_USE,
-              "%s leads to %s, a device of another host on this machine (file %s)"
+              "%s points to %s, a device of another host on this machine (file %s)"
                   .formatted(link, target, backing.get()),
-              "detach it there, or give this volume host another link directory");
+              "detach the volume on that host, or give this volume host another link directory");
     }
   }
 }

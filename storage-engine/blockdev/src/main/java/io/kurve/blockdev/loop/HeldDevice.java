@@ -56,7 +56,7 @@ public final class HeldDevice implements AutoCloseable {
     throw new KurveException(
         ErrorCode.FENCED,
         path + " is not the device of " + attachment + " any more",
-        "attach the volume anew");
+        "attach the volume again");
   }
 
   public Path path() {

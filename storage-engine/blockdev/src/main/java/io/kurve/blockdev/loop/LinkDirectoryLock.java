@@ -47,8 +47,14 @@ final class LinkDirectoryLock implements AutoCloseable {
     if (!locked) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
-          "another volume host has " + directory + " locked for " + DEADLINE.toSeconds() + " s",
-          "`fuser " + directory.resolve(".lock") + "` names it; end it if it hangs");
+          "another volume host has held the lock on "
+              + directory
+              + " for "
+              + DEADLINE.toSeconds()
+              + " s",
+          "`fuser "
+              + directory.resolve(".lock")
+              + "` shows the process; stop that process if it hangs");
     }
     return new LinkDirectoryLock(channel);
   }

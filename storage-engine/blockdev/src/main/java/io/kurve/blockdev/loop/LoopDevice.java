@@ -115,12 +115,12 @@ public final class LoopDevice {
     if (!writing.waitFor(deadline.toMillis(), TimeUnit.MILLISECONDS)) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
-          "what is cached of "
+          "the cached writes of "
               + name()
-              + " could not be written within "
+              + " could not be flushed within "
               + deadline.toSeconds()
               + " s",
-          "wait until the volume answers again, or detach it by force and lose that");
+          "wait until the volume answers again, or detach it by force and lose the cached writes");
     }
     requireWritten(writing);
   }
@@ -140,7 +140,8 @@ public final class LoopDevice {
       writeOut = null;
     }
     if (ended.exitValue() != 0) {
-      throw new IOException("what is cached of " + name() + " was not written: " + said(ended));
+      throw new IOException(
+          "the cached writes of " + name() + " could not be flushed: " + said(ended));
     }
   }
 
@@ -265,7 +266,7 @@ public final class LoopDevice {
     return new KurveException(
         ErrorCode.IN_USE,
         name() + " is in use: " + users().describeOr(nothingKnown),
-        "unmount or close it, then detach");
+        "unmount or close the device, then detach");
   }
 
   /**
@@ -304,7 +305,10 @@ public final class LoopDevice {
     long end = System.nanoTime() + CLEAR_DEADLINE.toNanos();
     while (LoopDevices.backingFile(number).isPresent()) {
       if (System.nanoTime() - end > 0) {
-        throw new IOException(name() + " did not let its file go, though nobody else had it open");
+        throw new IOException(
+            name()
+                + " did not release its backing file, although no other process had the"
+                + " device open");
       }
       Thread.sleep(POLL);
     }
@@ -321,7 +325,8 @@ public final class LoopDevice {
   private <T> T using(Use<T> use) throws IOException {
     OwnedDescriptor held = descriptor;
     if (!held.enter()) {
-      throw new KurveException(ErrorCode.NOT_FOUND, name() + " was given up", "attach again");
+      throw new KurveException(
+          ErrorCode.NOT_FOUND, name() + " was released", "attach the volume again");
     }
     try {
       return use.with(held.number());

@@ -57,7 +57,7 @@ public final class LoopDevices {
     }
     throw new KurveException(
         ErrorCode.UNAVAILABLE,
-        "every free loop device was taken by somebody else, " + ATTEMPTS + " times in a row",
+        "every free loop device was taken by another process, " + ATTEMPTS + " times in a row",
         "try again");
   }
 
@@ -80,7 +80,7 @@ public final class LoopDevices {
         || !device.isDirect()) {
       throw new KurveException(
           ErrorCode.INTERNAL,
-          device.path() + " is not the device that serves " + backingFile + " directly",
+          device.path() + " is not bound to " + backingFile + " with direct I/O",
           "detach and attach again");
     }
     return device;
@@ -126,14 +126,14 @@ public final class LoopDevices {
       if (e.is(Errno.ENOENT) || e.is(Errno.ENODEV) || e.is(Errno.ENXIO)) {
         throw new KurveException(
             ErrorCode.UNSUPPORTED,
-            "no loop devices here: " + e.getMessage(),
+            "loop devices are not available: " + e.getMessage(),
             "load the module (modprobe loop), or give the container /dev/loop-control",
             e);
       }
       if (e.is(Errno.EPERM) || e.is(Errno.EACCES)) {
         throw new KurveException(
             ErrorCode.UNSUPPORTED,
-            "no loop devices here: " + e.getMessage(),
+            "loop devices are not available: " + e.getMessage(),
             "run the volume host as root, with CAP_SYS_ADMIN",
             e);
       }
@@ -194,8 +194,8 @@ public final class LoopDevices {
       device.release(() -> {});
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
-          device.path() + " would not do direct I/O on " + backingFile,
-          "its writes could be lost after they were acknowledged; see dmesg for the driver's"
+          device.path() + " could not enable direct I/O on " + backingFile,
+          "without direct I/O, acknowledged writes could be lost; see dmesg for the driver's"
               + " reason");
     }
   }

@@ -30,7 +30,8 @@ final class WriteBackShare {
     } catch (IOException e) {
       LOG.warn(
           "a file system on {} may stall while memory is short, if chunkservers run on this machine:"
-              + " its share of the dirty pages can't be limited (Linux 6.2, and /sys to write to)",
+              + " its share of the dirty pages can't be limited (that needs Linux 6.2 and a"
+              + " writable /sys)",
           device,
           e);
     }

@@ -89,7 +89,7 @@ public final class OwnedDescriptor {
     try {
       posix.close(number);
     } catch (PosixException e) {
-      LOG.error("descriptor {} of {} ({}) was not closed", number, attachment, role, e);
+      LOG.error("could not close descriptor {} of {} ({})", number, attachment, role, e);
     }
   }
 }

@@ -29,7 +29,10 @@ public final class ProcessProtection {
     try {
       posix.becomeIoFlusher();
     } catch (PosixException e) {
-      LOG.warn("running without priority for memory ({}): needs CAP_SYS_RESOURCE", e.getMessage());
+      LOG.warn(
+          "running without PR_SET_IO_FLUSHER, so memory reclaim may wait for this host's"
+              + " own devices ({}): needs CAP_SYS_RESOURCE",
+          e.getMessage());
     }
     try {
       posix.lockMemory();

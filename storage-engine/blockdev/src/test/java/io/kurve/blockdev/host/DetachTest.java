@@ -329,7 +329,7 @@ class DetachTest {
       volume.resume();
       awaitWriteOutEnded(device);
 
-      assertThatThrownBy(() -> hasty.detach("demo")).hasMessageContaining("was not written");
+      assertThatThrownBy(() -> hasty.detach("demo")).hasMessageContaining("could not be flushed: ");
       assertThat(hasty.host.list().toCompletableFuture().join()).hasSize(1);
       hasty.detach("demo");
     }

@@ -177,8 +177,8 @@ class HandOverTest {
       assertThat(Files.readString(directory.resolve("fio.out"))).contains("Input/output error");
       Serving second = awaitOther(first.pid());
       assertThat(Files.readString(directory.resolve("keeper.out")))
-          .contains("volume demo: " + first.device() + " answers EIO: the volume host before was")
-          .contains("this kernel does not send again what it left");
+          .contains("volume demo: " + first.device() + " returns EIO: the previous volume host was")
+          .contains("this kernel can't resend its unanswered requests");
       HostFixture.run("dd", "if=" + second.device(), "of=/dev/null", "bs=4k", "count=1");
     } finally {
       end(keeper);

@@ -31,7 +31,7 @@ class DirectFlagTest {
       assertThatThrownBy(() -> loops.configure(new AttachmentId(1), file, 4096))
           .isInstanceOfSatisfying(
               KurveException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.UNSUPPORTED))
-          .hasMessageContaining("would not do direct I/O");
+          .hasMessageContaining("could not enable direct I/O");
 
       assertThat(loops.boundBelow(directory)).isEmpty();
       assertThat(descriptors.all()).isEmpty();
