@@ -46,7 +46,7 @@ final class StartIT {
   @Test
   void aStoreOfAStoppedChunkserverIsCheckedAndClean() throws Exception {
     Result checked = Shell.kurve("store", "check", disk(1).toString()).ok();
-    assertThat(checked.out()).contains("clean").contains("records of the log");
+    assertThat(checked.out()).contains("clean").contains("log records");
     assertThat(Shell.kurve("store", "inspect", disk(1).toString()).ok().out())
         .contains("closed cleanly");
   }
@@ -164,7 +164,7 @@ final class StartIT {
     try {
       for (int again = 0; again < 2; again++) {
         assertThat(failedUp(8))
-            .contains("chunkserver-3 ended while it started")
+            .contains("chunkserver-3 exited during startup")
             .contains("not a Kurve store");
         assertThat(
                 Shell.run(
@@ -186,7 +186,7 @@ final class StartIT {
     Path metadata = playground.directory().resolve("mds-1/metadata");
     Path hidden = metadata.resolveSibling("hidden");
     Files.move(metadata, hidden);
-    assertThat(failedUp(8)).contains("mds-1 ended while it started");
+    assertThat(failedUp(8)).contains("mds-1 exited during startup");
     Shell.run("rm", "-rf", metadata.toString()).ok();
     Files.move(hidden, metadata);
 

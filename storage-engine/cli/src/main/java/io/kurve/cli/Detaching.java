@@ -29,7 +29,7 @@ public final class Detaching {
     Connections.await(host.detach(volume, force), LIMIT, whom);
     for (String point : mounts) {
       progress.accept(
-          "%s is still mounted at %s: all use of it ends with I/O errors from now on, and what was not synced is lost; umount %s"
+          "%s is still mounted at %s: all I/O to it fails from now on, and unsynced writes are lost; umount %s"
               .formatted(volume, point, point));
     }
   }
@@ -45,13 +45,14 @@ public final class Detaching {
             "see `kurve volume info " + volume + "`")
         : new KurveException(
             ErrorCode.NOT_FOUND,
-            "volume %s is not attached on %s: host %s has it since %s"
+            "volume %s is not attached on %s: host %s has had it attached since %s"
                 .formatted(
                     volume,
                     where,
                     holders.getFirst().host(),
                     Moment.toHuman(holders.getFirst().since())),
-            "detach it there; if that host is dead, take it away from it with `kurve volume detach "
+            "detach the volume on that host; if the host is dead, fence its attachment with `kurve"
+                + " volume detach "
                 + volume
                 + " --force`");
   }
@@ -65,7 +66,7 @@ public final class Detaching {
           .flatMap(device -> device.mounts().stream())
           .toList();
     } catch (KurveException e) {
-      progress.accept("whether " + volume + " is mounted can't be told: " + e.text());
+      progress.accept("can't determine whether " + volume + " is mounted: " + e.text());
       return List.of();
     }
   }

@@ -27,11 +27,11 @@ public final class Fencing {
             .toList();
     for (Attachment holder : holders) {
       progress.accept(
-          "fencing what host "
+          "fencing the attachment of host "
               + holder.host()
-              + " has had open of "
+              + ", which has had "
               + volume
-              + " since "
+              + " attached since "
               + Moment.toHuman(holder.since())
               + " ...");
       Connections.await(volumes.fence(holder.id()), LIMIT, "the MDS");

@@ -63,7 +63,7 @@ final class GrpcConnections implements Connections {
       return Settings.playgroundOf(file)
           .map(directory ->
               config.withCureWhenAway(
-                  "start what is missing with `kurve playground up --dir "
+                  "start the missing processes with `kurve playground up --dir "
                       + ShellWord.of(directory)
                       + "`"))
           .orElse(config);

@@ -47,7 +47,7 @@ public final class KurveCli {
       description = {
         "Replicated block volumes: every byte on three disks.",
         "",
-        "Start with `kurve playground`: a whole cluster on this machine."
+        "Start with `kurve playground`: a complete cluster on this machine."
       },
       synopsisSubcommandLabel = "COMMAND",
       mixinStandardHelpOptions = true,
@@ -58,8 +58,8 @@ public final class KurveCli {
         "Servers: kurve mds, kurve chunkserver, kurve volume-host and kurve keeper, each with"
             + " --help.",
         "In Kubernetes also: kurve operator, kurve csi and kurve disk-agent.",
-        "A cluster is found by --cluster FILE, by --dir D of a playground, or by this folder's"
-            + " kurve.yaml."
+        "Select a cluster with --cluster FILE, with --dir D for a playground, or with a"
+            + " kurve.yaml in the current folder."
       })
   private static final class Root {}
 

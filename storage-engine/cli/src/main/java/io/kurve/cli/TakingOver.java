@@ -30,7 +30,7 @@ public final class TakingOver {
           ErrorCode.INVALID_ARGUMENT,
           "volume "
               + volume
-              + " is shared: hosts have it beside each other, and none takes it over",
+              + " is shared: several hosts can attach it at once, so it can't be taken over",
           "attach it without --take-over");
     }
     Set<AttachmentId> holders = new TreeSet<>();
@@ -42,7 +42,7 @@ public final class TakingOver {
                   + volume
                   + " over from host "
                   + holder.host()
-                  + ", which has it since "
+                  + ", which has had it attached since "
                   + Moment.toHuman(holder.since())
                   + " ("
                   + holder.id()

@@ -22,18 +22,21 @@ final class Wording {
           new KurveException(
               ErrorCode.UNSUPPORTED,
               "no permission for " + denied.getFile(),
-              "run this as its owner, or as root",
+              "run the command as the file's owner, or as root",
               denied);
       case NoSuchFileException missing ->
           new KurveException(
-              ErrorCode.NOT_FOUND, missing.getFile() + " is not there", "check the path", missing);
+              ErrorCode.NOT_FOUND,
+              missing.getFile() + " does not exist",
+              "check the path",
+              missing);
       case IOException full when String.valueOf(full.getMessage()).contains(NO_SPACE) ->
           new KurveException(
               ErrorCode.NO_SPACE,
               "a file could not be written: " + full.getMessage(),
-              "make room",
+              "free some disk space",
               full);
-      default -> new KurveException(ErrorCode.INTERNAL, "a fault in Kurve itself: " + e, "", e);
+      default -> new KurveException(ErrorCode.INTERNAL, "internal error in Kurve: " + e, "", e);
     };
   }
 
@@ -50,7 +53,7 @@ final class Wording {
     if (e instanceof UnmatchedArgumentException unmatched && !unmatched.isUnknownOption()) {
       String word = unmatched.getUnmatched().getFirst();
       return e.getCommandLine().getSubcommands().isEmpty()
-          ? "there is no place for '" + word + "'"
+          ? "unexpected argument '" + word + "'"
           : "there is no command '" + word + "'";
     }
     return String.valueOf(e.getMessage()).replace('\n', ' ');

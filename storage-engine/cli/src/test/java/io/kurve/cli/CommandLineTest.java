@@ -157,7 +157,7 @@ class CommandLineTest {
     "--size=513, a multiple of 512",
     "--size=2MiB, up to 1MiB",
     "--volume-size=0, --volume-size is 0",
-    "--op=trim, 'none of randread, randwrite, read, write'",
+    "--op=trim, 'not one of randread, randwrite, read, write'",
     "--flavour=mint, --flavour"
   })
   void aMeasurementThatCantBeIsRefusedInOneLine(String option, String why) {
@@ -226,12 +226,12 @@ class CommandLineTest {
   @Test
   void whatHasNoClusterSaysWhatIsMissing() {
     assertThat(run("volume", "list", "--dir", folder.resolve("no").toString())).isEqualTo(3);
-    assertThat(said()).contains(folder.resolve("no") + " has no playground — make one with");
+    assertThat(said()).contains(folder.resolve("no") + " has no playground — create one with");
     assertThat(run("volume", "list", "--cluster", folder.toString())).isEqualTo(3);
     assertThat(said()).contains(folder + " is a folder — name the cluster's file");
     assertThat(run("cluster", "status")).isEqualTo(3);
     assertThat(said())
-        .contains("no cluster is here")
+        .contains("no cluster found")
         .contains("`kurve playground`", "--dir D", "--cluster FILE");
   }
 
@@ -410,7 +410,7 @@ class CommandLineTest {
             disk(1, "disk-1", 12, false), disk(2, "disk-2", 3, true), disk(3, "disk-3", 0, false));
     assertThat(cluster("disk", "replace", "disk-1", "disk-1")).isEqualTo(2);
     assertThat(cluster("disk", "replace", "disk-1", "disk-2")).isEqualTo(2);
-    assertThat(said()).contains("disk-2 is online, draining: it can't take the place of disk-1");
+    assertThat(said()).contains("disk-2 is online, draining: it can't replace disk-1");
     assertThat(fake.changes).isEmpty();
     assertThat(cluster("disk", "replace", "disk-1", "disk-3")).isZero();
     assertThat(cluster("disk", "remove", "cs-3")).isZero();
@@ -426,7 +426,7 @@ class CommandLineTest {
             disk(3, "disk-3", 0, true),
             disk(4, "disk-3", 4, false));
     assertThat(cluster("disk", "drain", "disk-1")).isZero();
-    assertThat(out.toString(StandardCharsets.UTF_8)).contains("replicas of 12 copysets move");
+    assertThat(out.toString(StandardCharsets.UTF_8)).contains("replicas of 12 copysets are moving");
     assertThat(cluster("disk", "undrain", "cs-3")).isZero();
     assertThat(fake.changes).containsExactly("drain cs-1", "undrain cs-3");
     assertThat(cluster("disk", "drain", "disk-3")).isEqualTo(2);
@@ -584,7 +584,7 @@ class CommandLineTest {
   void aSharedVolumeSaysWhichBlockSizeItGets() {
     assertThat(cluster("volume", "create", "v", "--size=64MiB", "--shared", "--block-size=512"))
         .isZero();
-    assertThat(said()).contains("v gets a block size of 4096, not 512: it is shared");
+    assertThat(said()).contains("v gets a block size of 4096, not 512, because it is shared");
     assertThat(cluster("volume", "create", "w", "--size=64MiB", "--shared")).isZero();
     assertThat(said()).doesNotContain("4096");
   }
@@ -602,7 +602,7 @@ class CommandLineTest {
     fake.disks = List.of(disk(1, "disk-1", 1, false), disk(2, "disk-2", 1, false));
     assertThat(cluster("recover", "--lost=disk-2", "-o", "json")).isZero();
     assertThat(fake.changes).containsExactly("recover without [cs-2]", "recover without [cs-2]");
-    assertThat(said()).contains("waits for a leader of copyset-1");
+    assertThat(said()).contains("waiting for a leader of copyset-1");
     assertThat(json().get("findings")).hasSize(1);
     assertThat(cluster("recover", "--lost=disk-3")).isEqualTo(3);
   }

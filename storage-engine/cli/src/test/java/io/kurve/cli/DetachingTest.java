@@ -30,7 +30,8 @@ class DetachingTest {
     Detaching.detach(new Host(), "demo", true, "host-1", said::add);
     assertThat(calls).containsExactly("list", "detach demo true");
     assertThat(said).hasSize(1);
-    assertThat(said.getFirst()).contains("demo", "mounted at /mnt", "I/O errors", "umount /mnt");
+    assertThat(said.getFirst())
+        .contains("demo", "mounted at /mnt", "all I/O to it fails", "umount /mnt");
   }
 
   @Test
@@ -48,7 +49,7 @@ class DetachingTest {
     Detaching.detach(new Host(), "demo", true, "host-1", said::add);
     assertThat(calls).containsExactly("list", "detach demo true");
     assertThat(said)
-        .containsExactly("whether demo is mounted can't be told: loop3 can't be looked at");
+        .containsExactly("can't determine whether demo is mounted: loop3 can't be looked at");
   }
 
   @Test
@@ -61,7 +62,7 @@ class DetachingTest {
         .isEqualTo("volume v is not attached anywhere — see `kurve volume info v`");
     fake.attached("v", "bench");
     assertThat(Detaching.notHere(fake.volumes(), "v", "any host").oneLine())
-        .contains("host bench has it since 2026-11-01T10:00:00Z")
+        .contains("host bench has had it attached since 2026-11-01T10:00:00Z")
         .contains("`kurve volume detach v --force`");
   }
 

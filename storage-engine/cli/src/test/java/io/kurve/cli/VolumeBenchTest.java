@@ -72,7 +72,7 @@ class VolumeBenchTest {
     Result result = bench.onOwnVolume(plan(new WarmUp.UntilSteady(1, 2)));
     assertThat(said)
         .containsSequence(
-            "warming up until it gets no faster, 2 s at most ...", "measuring for 1 s ...");
+            "warming up until throughput stops rising, 2 s at most ...", "measuring for 1 s ...");
     assertThat(result.seconds()).isBetween(0.9, 1.9);
   }
 

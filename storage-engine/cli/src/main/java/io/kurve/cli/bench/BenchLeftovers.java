@@ -65,9 +65,10 @@ final class BenchLeftovers {
       }
       Connections.await(
           volumes.delete(use.volume().id(), Optional.of(Duration.ZERO)), LIMIT, "the MDS");
-      progress.accept("deleted " + name + ", which a measurement that was killed had left");
+      progress.accept("deleted " + name + ", which a killed benchmark left behind");
     } catch (KurveException e) {
-      progress.accept(name + ", left by a measurement that was killed, stays: " + e.oneLine());
+      progress.accept(
+          "could not delete " + name + ", which a killed benchmark left behind: " + e.oneLine());
     }
   }
 }

@@ -94,7 +94,7 @@ public final class ChainPart {
         long start = now;
         writeFully(leader, message.clear());
         if (!readFully(leader, ack.clear())) {
-          throw new EOFException("the chain's leader ended");
+          throw new EOFException("the leader process of the bare chain exited");
         }
         now = System.nanoTime();
         if (start >= begin) {

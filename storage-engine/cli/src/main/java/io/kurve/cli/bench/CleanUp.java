@@ -119,6 +119,6 @@ final class CleanUp implements AutoCloseable {
   }
 
   private static KurveException ended() {
-    return new KurveException(ErrorCode.UNAVAILABLE, "the measurement was interrupted", "");
+    return new KurveException(ErrorCode.UNAVAILABLE, "the benchmark was interrupted", "");
   }
 }

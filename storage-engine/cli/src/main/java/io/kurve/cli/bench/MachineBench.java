@@ -167,7 +167,7 @@ public final class MachineBench {
           measure(_ -> {
             ChainPart.writeFully(near, request.clear());
             if (!ChainPart.readFully(near, answer.clear())) {
-              throw new IOException("the echo ended");
+              throw new IOException("the loopback echo server closed the connection");
             }
           });
       near.shutdownOutput();

@@ -189,7 +189,7 @@ public final class VolumeBench {
       throw new KurveException(
           ErrorCode.IN_USE,
           name + " is attached to " + use.attachments().getFirst().host(),
-          "detach it first with `kurve volume detach " + name + "`, or leave --volume away");
+          "detach it first with `kurve volume detach " + name + "`, or omit --volume");
     }
     refuseData(use.volume(), overwrite);
     try (CleanUp cleanUp = new CleanUp(progress)) {
@@ -202,7 +202,7 @@ public final class VolumeBench {
       throw new KurveException(
           ErrorCode.IN_USE,
           volume.name() + " holds data",
-          "pass --overwrite if it may be lost, or leave --volume away");
+          "pass --overwrite if the data may be overwritten, or omit --volume");
     }
   }
 
@@ -243,7 +243,8 @@ public final class VolumeBench {
       }
       case WarmUp.UntilSteady steady -> {
         progress.accept(
-            "warming up until it gets no faster, %d s at most ...".formatted(steady.mostSeconds()));
+            "warming up until throughput stops rising, %d s at most ..."
+                .formatted(steady.mostSeconds()));
         List<Double> rates = new ArrayList<>();
         while (!steady.isOver(rates)) {
           rates.add(run(volume, plan, steady.roundSeconds(), false).iops());
@@ -254,7 +255,7 @@ public final class VolumeBench {
 
   /** What is still in flight here does not matter any more. */
   private static void detach(BlockVolume volume) {
-    volume.abort("the measurement is over");
+    volume.abort("the benchmark has finished");
     Connections.await(volume.close(), CLEAN_UP_LIMIT, "the cluster");
   }
 

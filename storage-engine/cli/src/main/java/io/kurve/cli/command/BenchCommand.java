@@ -34,9 +34,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "bench",
     description = {
-      "Measures Kurve through the embedded client, on a volume of its own that it "
-          + "fills and deletes.",
-      "`kurve bench machine` measures what the machine can do without Kurve, to " + "compare with."
+      "Measures Kurve through the embedded client, on a temporary volume that is filled"
+          + " first and deleted afterwards.",
+      "`kurve bench machine` measures what the machine can do without Kurve, as a baseline."
     },
     synopsisSubcommandLabel = "[COMMAND]",
     mixinStandardHelpOptions = true)
@@ -65,7 +65,7 @@ public final class BenchCommand implements Callable<Integer> {
       defaultValue = "4KiB",
       paramLabel = "SIZE",
       converter = SizeConverter.class,
-      description = "of one request, a multiple of 512 bytes up to 1MiB (default: 4KiB)")
+      description = "size of one request, a multiple of 512 bytes up to 1MiB (default: 4KiB)")
   ByteSize size = new ByteSize(Geometry.BLOCK_BYTES);
 
   @Option(
@@ -73,8 +73,8 @@ public final class BenchCommand implements Callable<Integer> {
       defaultValue = "32",
       paramLabel = "N",
       description =
-          "requests in flight (default: 32); those of read and write take the volume's "
-              + "next blocks in turn, in one order for all of them")
+          "requests in flight (default: 32); with read and write, all requests share one"
+              + " sequential stream")
   int depth = 32;
 
   @Option(
@@ -88,31 +88,31 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--warm-up",
       paramLabel = "SECONDS",
       description =
-          "how long to run the same requests before those that count, since servers "
-              + "compile while they are new (default: until it gets no faster, 45 at most)")
+          "how long to run the workload before measuring, so that new servers finish JIT"
+              + " compilation (default: until throughput stops rising, at most 45)")
   @Nullable Integer warmUpSeconds;
 
   @Option(
       names = "--volume-size",
       paramLabel = "SIZE",
       converter = SizeConverter.class,
-      description = "of the volume made for it (default: 1GiB, or less if there is no room)")
+      description = "size of the temporary volume (default: 1GiB, or less if free space is short)")
   @Nullable ByteSize volumeSize;
 
   @Option(
       names = "--cold",
       description =
-          "drop the page cache before measuring (root); read then ends at the volume's "
-              + "end at the latest")
+          "drop the page cache before measuring (needs root); --op read then makes at"
+              + " most one pass over the volume")
   boolean cold;
 
   @Option(
       names = "--volume",
       paramLabel = "V",
-      description = "measure this volume instead; refused when attached, or with data in it")
+      description = "measure this volume instead; refused if the volume is attached or holds data")
   @Nullable String volume;
 
-  @Option(names = "--overwrite", description = "with --volume: its data may be lost")
+  @Option(names = "--overwrite", description = "with --volume: allow overwriting the volume's data")
   boolean overwrite;
 
   public BenchCommand(Session session) {
@@ -141,7 +141,7 @@ public final class BenchCommand implements Callable<Integer> {
                     .row("bytes/s", new ByteSize(Math.round(result.bytesPerS())))
                     .row("p50", Math.round(result.p50Us()) + " µs")
                     .row("p99", Math.round(result.p99Us()) + " µs")
-                    .row("CPU a request", Math.round(result.cpuUsPerOp()) + " µs")
+                    .row("CPU per request", Math.round(result.cpuUsPerOp()) + " µs")
                     .row("errors", result.errors())
                     .toString());
     return 0;
@@ -160,7 +160,9 @@ public final class BenchCommand implements Callable<Integer> {
       session
           .console()
           .progress(
-              "there is no room for " + new ByteSize(plan.volumeBytes()) + ": half of it ...");
+              "not enough free space for "
+                  + new ByteSize(plan.volumeBytes())
+                  + ": trying half the size ...");
       return onOwnVolume(bench, plan.onLess());
     }
   }
@@ -216,22 +218,22 @@ public final class BenchCommand implements Callable<Integer> {
   @Command(
       name = "machine",
       description =
-          "Measures this machine without Kurve: the bare chain (the least that a write "
-              + "costs which is durable on two of three disks), one synced append, a loopback "
-              + "round trip, the raw disk.",
+          "Measures this machine without Kurve: the bare chain (the minimum cost of a"
+              + " write that is durable on two of three disks), one synced append, a loopback"
+              + " round trip and the raw disk.",
       mixinStandardHelpOptions = true)
   int machine(
       @Option(
               names = "--folder",
               defaultValue = ".",
               paramLabel = "DIR",
-              description = "a folder on the disk to measure (default: this one)")
+              description = "a folder on the disk to measure (default: the current folder)")
           Path folder,
       @Option(
               names = "--seconds",
               defaultValue = "5",
               paramLabel = "N",
-              description = "how long to measure each thing (default: 5)")
+              description = "how long to run each measurement (default: 5)")
           int secondsEach,
       @Mixin OutputOption output)
       throws IOException, InterruptedException {

@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kurve cluster …}. */
 @Command(
     name = "cluster",
-    description = "Shows how the cluster is, and sets what holds for all volumes.",
+    description = "Shows the cluster's health and manages cluster-wide settings.",
     synopsisSubcommandLabel = "COMMAND",
     mixinStandardHelpOptions = true)
 public final class ClusterCommand {
@@ -48,10 +48,10 @@ public final class ClusterCommand {
   @Command(
       name = "status",
       description = {
-        "Says whether the cluster is healthy; if not, every reason with its cure.",
-        "ok: all is well. degraded: something is missing, all volumes work.",
-        "stalled: some volume waits for a quorum, or no MDS answers.",
-        "It ends with 7 when no MDS answers, else with 0."
+        "Shows whether the cluster is healthy; if not, lists each reason and what to do.",
+        "ok: no problems. degraded: there is a problem, but all volumes work.",
+        "stalled: a volume is waiting for a quorum, or no MDS answers.",
+        "Exits with 7 when no MDS answers, otherwise with 0."
       },
       mixinStandardHelpOptions = true)
   int status(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
@@ -68,13 +68,13 @@ public final class ClusterCommand {
       if (ExitCode.of(e.code()) != ExitCode.UNAVAILABLE) {
         throw e;
       }
-      Reason away =
+      Reason unreachable =
           new Reason(
               "MDS_UNREACHABLE",
               "MDS",
-              e.text() + "; nobody else can say how the disks are",
+              e.text() + "; without an MDS, the state of the disks is unknown",
               e.cure());
-      show(new ClusterStatus(file.cluster(), Health.STALLED, List.of(away), 0, 0), output);
+      show(new ClusterStatus(file.cluster(), Health.STALLED, List.of(unreachable), 0, 0), output);
       return ExitCode.UNAVAILABLE.number();
     }
   }
@@ -107,9 +107,9 @@ public final class ClusterCommand {
   @Command(
       name = "policy",
       description = {
-        "Shows what holds for all volumes; with options, changes it first.",
-        "A change takes nothing away: volumes that exist stay, and what lies in the recycle "
-            + "bin keeps the time that it was given."
+        "Shows the policy for all volumes; with options, changes the policy first.",
+        "A change removes nothing: existing volumes stay, and volumes in the recycle bin"
+            + " keep their retention time."
       },
       mixinStandardHelpOptions = true)
   int policy(
@@ -117,13 +117,14 @@ public final class ClusterCommand {
               names = "--overcommit",
               paramLabel = "F",
               description =
-                  "the sizes of all volumes together may be F times what the pool holds, "
-                      + "such as 1 or 1.5")
+                  "limit the total size of all volumes to F times the pool's capacity,"
+                      + " such as 1 or 1.5")
           @Nullable String overcommit,
       @Option(
               names = "--retention",
               paramLabel = "TIME",
-              description = "how long deleted volumes can be had back, such as 24h; 0: not at all",
+              description =
+                  "how long deleted volumes can be restored, such as 24h; 0 destroys them at once",
               converter = TimeSpanConverter.class)
           @Nullable Duration retention,
       @Mixin ClusterOptions cluster,
@@ -160,7 +161,7 @@ public final class ClusterCommand {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
           String.valueOf(e.getMessage()),
-          "such as --overcommit 1.5",
+          "for example, --overcommit 1.5",
           e);
     }
   }
@@ -168,9 +169,9 @@ public final class ClusterCommand {
   @Command(
       name = "confirm-clock",
       description = {
-        "Says that the clock of the MDS's machine is right.",
-        "When it jumps by more than a minute, deleted volumes are kept also when their time in "
-            + "the recycle bin is over, until somebody has had a look at it."
+        "Confirms that the clock of the MDS's machine is correct.",
+        "After the clock jumps by more than a minute, deleted volumes stay in the recycle"
+            + " bin beyond their retention time until you run this command."
       },
       mixinStandardHelpOptions = true)
   int confirmClock(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
@@ -183,15 +184,17 @@ public final class ClusterCommand {
         .result(
             output.json(),
             Map.of("confirmed", true),
-            () -> "deleted volumes are destroyed again when their time is over");
+            () ->
+                "clock confirmed: deleted volumes are again destroyed when their"
+                    + " retention time expires");
     return 0;
   }
 
   @Command(
       name = "make-key",
       description = {
-        "Makes the key of a new cluster, in a new file that only its owner can read.",
-        "Every process of the cluster needs a copy. A playground makes its own."
+        "Creates the key of a new cluster, in a new file that only its owner can read.",
+        "Every process of the cluster needs a copy. A playground creates its own key."
       },
       mixinStandardHelpOptions = true)
   int makeKey(
@@ -212,26 +215,29 @@ public final class ClusterCommand {
   @Command(
       name = "ok-to-stop",
       description = {
-        "Asks for the permit to stop a server: 0 is yes, 11 is not now, with the reason.",
-        "Only one server has it at a time, and only if every volume can be written to without "
-            + "that one. It ends when the server's chunkservers have been started again and lack "
-            + "nothing; until then they are not rebuilt elsewhere. Who asks again keeps it.",
+        "Requests the permit to stop a server. Exits with 0 if the permit is granted, or"
+            + " with 11 and the reason if not.",
+        "Only one server holds the permit at a time, and only if every volume stays"
+            + " writable without that server. The permit ends when the server's chunkservers"
+            + " have restarted and caught up; until then their replicas are not rebuilt"
+            + " elsewhere. Repeating the request renews the permit.",
         "Meanwhile the server hands over the copysets that it leads."
       },
       mixinStandardHelpOptions = true)
   int okToStop(
       @Parameters(
               paramLabel = "SERVER",
-              description = "as `kurve disk list` shows it; all disks on it may be stopped")
+              description =
+                  "the server's name in `kurve disk list`; the permit covers all of its disks")
           String server,
       @Option(
               names = "--for",
               paramLabel = "TIME",
               defaultValue = "10m",
-              description = "how long the permit lasts at most, from now on (${DEFAULT-VALUE})",
+              description = "maximum duration of the permit, from now (default: ${DEFAULT-VALUE})",
               converter = TimeSpanConverter.class)
           Duration length,
-      @Option(names = "--give-back", description = "ends the permit: the server is not stopped")
+      @Option(names = "--give-back", description = "return the permit without stopping the server")
           boolean giveBack,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
@@ -254,7 +260,7 @@ public final class ClusterCommand {
                   true,
                   permitted.left().toSeconds(),
                   "",
-                  "%s may be stopped, and no other one for %s or until it is back"
+                  "%s may be stopped; no other server may be stopped for %s or until this server is back"
                       .formatted(server, TimeSpan.toHuman(permitted.left())));
           case StopAnswer.Refused refused ->
               new StopView(server, false, 0, refused.why().name(), "not now: " + refused.text());

@@ -15,13 +15,13 @@ public final class ClusterOptions {
   @Option(
       names = "--dir",
       paramLabel = "D",
-      description = "the folder of a playground (default: ./playground if it is there)")
+      description = "the folder of a playground (default: ./playground if it exists)")
   @Nullable Path directory;
 
   @Option(
       names = "--cluster",
       paramLabel = "FILE",
-      description = "the cluster's kurve.yaml (default: ./kurve.yaml if it is there)")
+      description = "the cluster's kurve.yaml (default: ./kurve.yaml if it exists)")
   @Nullable Path clusterFile;
 
   ClusterFile cluster() {
@@ -35,23 +35,25 @@ public final class ClusterOptions {
   private static KurveException noneHere() {
     return new KurveException(
         ErrorCode.NOT_FOUND,
-        "no cluster is here: there is no ./%s and no playground in ./%s"
+        "no cluster found: there is no ./%s and no playground in ./%s"
             .formatted(ClusterFile.NAME, DEFAULT_PLAYGROUND),
-        "make one with `kurve playground`, or name one: a playground's folder with --dir D, a"
-            + " cluster's file with --cluster FILE");
+        "create one with `kurve playground`, or name a playground's folder with --dir D"
+            + " or a cluster's file with --cluster FILE");
   }
 
   static KurveException noPlayground(Path directory) {
     return new KurveException(
         ErrorCode.NOT_FOUND,
         directory.toAbsolutePath().normalize() + " has no playground",
-        "make one with `kurve playground up`, or name its folder with --dir");
+        "create one with `kurve playground up`, or name its folder with --dir");
   }
 
   private Path file() {
     if (clusterFile != null && directory != null) {
       throw new KurveException(
-          ErrorCode.INVALID_ARGUMENT, "both --cluster and --dir are given", "name one of them");
+          ErrorCode.INVALID_ARGUMENT,
+          "both --cluster and --dir are given",
+          "give only one of them");
     }
     if (clusterFile != null) {
       return clusterFile;

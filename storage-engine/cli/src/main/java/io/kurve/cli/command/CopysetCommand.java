@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kurve copyset …}. */
 @Command(
     name = "copyset",
-    description = "Groups of replicas that lost most of their disks.",
+    description = "Recovers copysets (groups of replicas) that lost a majority of their disks.",
     synopsisSubcommandLabel = "COMMAND",
     mixinStandardHelpOptions = true)
 public final class CopysetCommand {
@@ -34,22 +34,25 @@ public final class CopysetCommand {
   @Command(
       name = "recover",
       description = {
-        "Has copysets go on with the one replica that is left when the others are lost for good.",
-        "Writes that only the lost disks had are gone then, also when the disks come back: their "
-            + "replicas are removed. First try to bring one of the disks back. Be sure that the "
-            + "lost disks' chunkservers do not run anywhere, cut off from the MDS. Without "
-            + "--accept-loss it only says what would be given up."
+        "Restarts copysets from their one surviving replica when the other replicas are"
+            + " permanently lost.",
+        "Writes that only the lost disks held are lost, even if those disks come back:"
+            + " their replicas are removed. First try to bring one of the disks back. Make sure"
+            + " that the chunkservers of the lost disks are not still running, cut off from the"
+            + " MDS. Without --accept-loss, the command only shows what would be lost."
       },
       mixinStandardHelpOptions = true)
   int recover(
       @Parameters(
               paramLabel = "COPYSET",
               arity = "0..*",
-              description = "such as copyset-5 (default: all that have no majority of their disks)")
+              description =
+                  "such as copyset-5 (default: all copysets that lack a majority of their disks)")
           List<String> copysets,
       @Option(
               names = "--accept-loss",
-              description = "do it: what the lost disks alone had is given up")
+              description =
+                  "perform the recovery and discard the writes that only the lost disks held")
           boolean accepted,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
@@ -73,17 +76,17 @@ public final class CopysetCommand {
 
   private static String text(Losses losses, boolean recovered) {
     if (losses.copysets().isEmpty()) {
-      return "each of these copysets has a majority of its disks: nothing is to be recovered";
+      return "each of these copysets has a majority of its disks: there is nothing to recover";
     }
     return String.join("\n", losses.copysets())
         + "\n"
         + (losses.volumes().isEmpty()
-            ? "no volume has data there"
-            : "these volumes may lack what was written last: "
+            ? "no volume has data in these copysets"
+            : "these volumes may be missing their latest writes: "
                 + String.join(", ", losses.volumes()))
         + (recovered
-            ? "\nthey go on within seconds; check the volumes' file systems"
-            : "\nnothing was done; to accept that, give --accept-loss");
+            ? "\nthe copysets resume within seconds; check the volumes' file systems"
+            : "\nnothing was changed; to recover and accept this loss, pass --accept-loss");
   }
 
   private static CopysetId parse(String text) {
@@ -93,7 +96,7 @@ public final class CopysetCommand {
     } catch (IllegalArgumentException notANumber) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
-          "'" + text + "' is no copyset",
+          "'" + text + "' is not a copyset name",
           "name it as `kurve cluster status` does, such as copyset-5",
           notANumber);
     }

@@ -20,11 +20,11 @@ import picocli.CommandLine.Parameters;
 /** {@code kurve disk …}. */
 @Command(
     name = "disk",
-    description = "Shows the cluster's disks, empties, replaces and removes them.",
+    description = "Lists, drains, replaces and removes the cluster's disks.",
     synopsisSubcommandLabel = "COMMAND",
     mixinStandardHelpOptions = true)
 public final class DiskCommand {
-  private static final String WHICH = "its name or number, as `kurve disk list` shows them";
+  private static final String WHICH = "the disk's name or number, as shown by `kurve disk list`";
 
   private final Session session;
 
@@ -97,10 +97,12 @@ public final class DiskCommand {
   @Command(
       name = "drain",
       description = {
-        "Has all that a disk holds moved to disks of other servers, and lets nothing new come.",
-        "It goes on by itself, also when an MDS or a disk ends; `kurve cluster status` shows how "
-            + "far it is, and says so when there is no disk to go to. What the disk holds is "
-            + "served meanwhile. When `kurve disk list` shows it as drained it can be taken away."
+        "Moves all replicas from a disk to disks of other servers, and places no new"
+            + " replicas on the disk.",
+        "The drain runs in the background and survives the failure of an MDS or a disk."
+            + " `kurve cluster status` shows the progress, and reports when no target disk is"
+            + " available. The disk's data stays available meanwhile. When `kurve disk list`"
+            + " shows the disk as drained, you can remove it."
       },
       mixinStandardHelpOptions = true)
   int drain(
@@ -113,8 +115,8 @@ public final class DiskCommand {
   @Command(
       name = "undrain",
       description = {
-        "Lets a disk keep what it holds, and take more.",
-        "Replicas that are on their way go on; later it gets its share again."
+        "Cancels a drain: the disk keeps its replicas and accepts new ones.",
+        "Moves that have started still finish; rebalancing later gives the disk its share again."
       },
       mixinStandardHelpOptions = true)
   int undrain(
@@ -127,15 +129,18 @@ public final class DiskCommand {
   @Command(
       name = "replace",
       description = {
-        "Puts a new disk in the place of an old one, whether that still works or is lost.",
-        "What the old disk held is rebuilt on the new one, or where there is more room, from now "
-            + "on; `kurve cluster status` shows how far it is. Then the old one is off the list "
-            + "as soon as it is away. The new one has joined when `kurve disk list` shows it."
+        "Replaces an old disk, working or lost, with a new disk.",
+        "The old disk's replicas are rebuilt on the new disk, or on disks with more free"
+            + " space; `kurve cluster status` shows the progress. Once the old disk is empty and"
+            + " down, it is dropped from the disk list. The new disk must have joined first:"
+            + " `kurve disk list` then shows it."
       },
       mixinStandardHelpOptions = true)
   int replace(
       @Parameters(paramLabel = "OLD", description = WHICH) String old,
-      @Parameters(paramLabel = "NEW", description = "the disk that has joined instead")
+      @Parameters(
+              paramLabel = "NEW",
+              description = "the replacement disk, which has joined the cluster")
           String successor,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
@@ -145,7 +150,7 @@ public final class DiskCommand {
     if (joining.equals(leaving) || joining.state() != DiskState.ONLINE || joining.draining()) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
-          "%s is %s: it can't take the place of %s"
+          "%s is %s: it can't replace %s"
               .formatted(joining.diskName(), state(joining), leaving.diskName()),
           "start a chunkserver on the new disk, and name it as `kurve disk list` shows it");
     }
@@ -155,10 +160,10 @@ public final class DiskCommand {
   @Command(
       name = "remove",
       description = {
-        "Takes a disk out of the cluster for good, whether it still works or is lost.",
-        "What it held moves to disks of other servers, or is rebuilt there, from now on. When it "
-            + "holds nothing any more and is away, it is off the list. `kurve disk undrain` "
-            + "takes that back."
+        "Permanently removes a disk, working or lost, from the cluster.",
+        "The disk's replicas are moved to disks of other servers, or rebuilt there. Once"
+            + " the disk is empty and down, it is dropped from the disk list. `kurve disk"
+            + " undrain` cancels the removal."
       },
       mixinStandardHelpOptions = true)
   int remove(
@@ -185,8 +190,9 @@ public final class DiskCommand {
                 disk.diskName(), disk.replica().chunkserver().value(), true, disk.copysets()),
             () ->
                 disk.copysets() == 0
-                    ? disk.diskName() + " holds nothing: it is off the list when it is away"
-                    : "replicas of %d copysets move from %s to other disks; `kurve cluster status` tells how far that is"
+                    ? disk.diskName()
+                        + " is empty: it is dropped from the disk list once it is down"
+                    : "replicas of %d copysets are moving from %s to other disks; `kurve cluster status` shows the progress"
                         .formatted(disk.copysets(), disk.diskName()));
     return 0;
   }
@@ -209,9 +215,9 @@ public final class DiskCommand {
                 disk.diskName(), disk.replica().chunkserver().value(), drains, disk.copysets()),
             () ->
                 drains
-                    ? "%s is emptied: replicas of %d copysets move to other disks; `kurve cluster status` tells how far it is"
+                    ? "%s is draining: replicas of %d copysets are moving to other disks; `kurve cluster status` shows the progress"
                         .formatted(disk.diskName(), disk.copysets())
-                    : disk.diskName() + " keeps what it holds, and takes more");
+                    : disk.diskName() + " keeps its replicas and accepts new ones");
     return 0;
   }
 
@@ -232,7 +238,7 @@ public final class DiskCommand {
             .toList();
     if (found.isEmpty()) {
       throw new KurveException(
-          ErrorCode.NOT_FOUND, "there is no disk " + wanted, "`kurve disk list` shows them");
+          ErrorCode.NOT_FOUND, "there is no disk " + wanted, "`kurve disk list` shows all disks");
     }
     if (found.size() > 1) {
       throw new KurveException(
@@ -244,7 +250,7 @@ public final class DiskCommand {
                   found.stream()
                       .map(disk -> disk.replica().chunkserver() + " (" + state(disk) + ")")
                       .collect(Collectors.joining(", "))),
-          "give its number instead, such as " + found.getFirst().replica().chunkserver());
+          "give the disk's number instead, such as " + found.getFirst().replica().chunkserver());
     }
     return found.getFirst();
   }

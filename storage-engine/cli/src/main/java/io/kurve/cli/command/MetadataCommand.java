@@ -18,7 +18,8 @@ import picocli.CommandLine.Parameters;
 /** {@code kurve metadata …}. */
 @Command(
     name = "metadata",
-    description = "Copies a cluster's metadata into a file, and into an empty store.",
+    description =
+        "Exports a cluster's metadata to a file, or imports such a file into an empty store.",
     synopsisSubcommandLabel = "COMMAND",
     mixinStandardHelpOptions = true)
 public final class MetadataCommand {
@@ -52,31 +53,31 @@ public final class MetadataCommand {
     @Option(
         names = "--data-dir",
         paramLabel = "DIR",
-        description = "the embedded metadata store, as `kurve mds` has it")
+        description = "the folder of the embedded metadata store, as for `kurve mds`")
     @Nullable String dataDirectory;
 
     @Option(
         names = "--metastore",
         paramLabel = "etcd:HOST:PORT",
-        description = "the members of an etcd, with commas between them, as `kurve mds` has them")
+        description = "the etcd members, separated by commas, as for `kurve mds`")
     @Nullable String metastore;
 
-    @Option(names = "--etcd-ca", paramLabel = "FILE", description = "as of `kurve mds`")
+    @Option(names = "--etcd-ca", paramLabel = "FILE", description = "as for `kurve mds`")
     @Nullable String etcdCa;
 
-    @Option(names = "--etcd-cert", paramLabel = "FILE", description = "as of `kurve mds`")
+    @Option(names = "--etcd-cert", paramLabel = "FILE", description = "as for `kurve mds`")
     @Nullable String etcdCertificate;
 
-    @Option(names = "--etcd-key", paramLabel = "FILE", description = "as of `kurve mds`")
+    @Option(names = "--etcd-key", paramLabel = "FILE", description = "as for `kurve mds`")
     @Nullable String etcdKey;
 
-    @Option(names = "--etcd-login", paramLabel = "FILE", description = "as of `kurve mds`")
+    @Option(names = "--etcd-login", paramLabel = "FILE", description = "as for `kurve mds`")
     @Nullable String etcdLogin;
 
     @Option(
         names = "--cluster-id",
         paramLabel = "ID",
-        description = "the cluster's UUID; for a playground it is known")
+        description = "the cluster's UUID; not needed for a playground")
     @Nullable String cluster;
 
     List<String> arguments() {
@@ -95,8 +96,8 @@ public final class MetadataCommand {
       if (directory != null) {
         throw new KurveException(
             ErrorCode.INVALID_ARGUMENT,
-            "--dir names a playground, and " + arguments.getFirst() + " another store",
-            "give one of them");
+            "--dir names a playground, and " + arguments.getFirst() + " names another store",
+            "give only one of them");
       }
       return arguments;
     }
@@ -111,13 +112,15 @@ public final class MetadataCommand {
   @Command(
       name = "export",
       description = {
-        "Copies all of a cluster's metadata, as it is at one moment, into a new file.",
-        "It reads the store itself: an MDS may work on it meanwhile, and none has to run. Run it "
-            + "where the store is, or reaches its etcd."
+        "Writes a consistent snapshot of all of a cluster's metadata to a new file.",
+        "The command reads the metadata store directly, so it works with or without a"
+            + " running MDS. Run it on the machine that has the embedded store, or on one that"
+            + " can reach etcd."
       },
       mixinStandardHelpOptions = true)
   int export(
-      @Parameters(paramLabel = "FILE", description = "that is not there yet") Path file,
+      @Parameters(paramLabel = "FILE", description = "the file to create; it must not exist")
+          Path file,
       @Mixin StoreOptions store,
       @Mixin OutputOption output)
       throws IOException {
@@ -137,14 +140,16 @@ public final class MetadataCommand {
   @Command(
       name = "import",
       description = {
-        "Writes such a file into an empty metadata store: the embedded one or an etcd, whichever "
-            + "the file is from.",
-        "Stop the cluster's MDS before, and start them afterwards. If anything has changed since "
-            + "the file was made they notice, and serve nothing."
+        "Imports an exported file into an empty metadata store, embedded or etcd. The"
+            + " file can come from either kind of store.",
+        "Stop every MDS of the cluster before the import, and start them afterwards. If"
+            + " the cluster has changed since the export, the MDS detects the change and refuses"
+            + " to serve."
       },
       mixinStandardHelpOptions = true)
   int importFile(
-      @Parameters(paramLabel = "FILE", description = "made by `kurve metadata export`") Path file,
+      @Parameters(paramLabel = "FILE", description = "a file written by `kurve metadata export`")
+          Path file,
       @Mixin StoreOptions store,
       @Mixin OutputOption output)
       throws IOException {

@@ -15,7 +15,8 @@ public final class PathConverter implements ITypeConverter<Path> {
       throw new TypeConversionException(
           "'"
               + text
-              + "' has letters that no file can have in this locale: use one with UTF-8, such as"
+              + "' has characters that are not valid in a file name in this locale: use a"
+              + " UTF-8 locale, such as"
               + " LC_ALL=C.UTF-8");
     }
   }

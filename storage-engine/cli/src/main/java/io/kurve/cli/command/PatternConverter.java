@@ -18,7 +18,7 @@ final class PatternConverter implements ITypeConverter<BenchPlan.Pattern> {
         .findFirst()
         .orElseThrow(() ->
             new TypeConversionException(
-                "'%s' is none of %s"
+                "'%s' is not one of %s"
                     .formatted(
                         text,
                         String.join(

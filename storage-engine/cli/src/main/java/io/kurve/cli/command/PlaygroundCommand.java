@@ -36,10 +36,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "playground",
     description = {
-      "A whole cluster on this machine, to try Kurve out: one MDS, three "
+      "Runs a complete cluster on this machine, to try Kurve out: one MDS, three "
           + "chunkservers on files, a volume host, and a volume 'demo' as a block device "
-          + "(for that: root, on Linux).",
-      "Without a command: up."
+          + "(the device needs root and Linux).",
+      "The default command is up."
     },
     synopsisSubcommandLabel = "[COMMAND]",
     mixinStandardHelpOptions = true)
@@ -59,7 +59,7 @@ public final class PlaygroundCommand implements Callable<Integer> {
         names = "--dir",
         paramLabel = "D",
         defaultValue = ClusterOptions.DEFAULT_PLAYGROUND,
-        description = "the folder to keep it in (default: ./playground)")
+        description = "the playground's folder (default: ./playground)")
     Path directory = Path.of(ClusterOptions.DEFAULT_PLAYGROUND);
 
     @Option(
@@ -67,38 +67,46 @@ public final class PlaygroundCommand implements Callable<Integer> {
         paramLabel = "SIZE",
         converter = SizeConverter.class,
         description =
-            "of the volume demo, such as 64MiB; without a unit: bytes (default: 4GiB, or "
-                + "half of what the disks hold if that would leave less than 1GiB)")
+            "size of the volume demo, such as 64MiB; without a unit: bytes (default:"
+                + " 4GiB, or half of the disks' capacity if 4GiB would leave less than 1GiB"
+                + " free)")
     @Nullable ByteSize size;
 
     @Option(
         names = "--disk-size",
         paramLabel = "SIZE",
         converter = SizeConverter.class,
-        description = "of each chunkserver's disk (default: 8GiB, at least 512MiB)")
+        description = "size of each chunkserver's disk (default: 8GiB, at least 512MiB)")
     @Nullable ByteSize diskSize;
 
-    @Option(names = "--disks", paramLabel = "N", description = "chunkservers (default: 3)")
+    @Option(
+        names = "--disks",
+        paramLabel = "N",
+        description = "number of chunkservers (default: 3)")
     @Nullable Integer disks;
 
-    @Option(names = "--hosts", paramLabel = "N", description = "volume hosts (default: 1)")
+    @Option(
+        names = "--hosts",
+        paramLabel = "N",
+        description = "number of volume hosts (default: 1)")
     @Nullable Integer hosts;
 
     @Option(
         names = "--copysets",
         paramLabel = "N",
-        description = "groups of replicas that chunks are spread over (default: 16)")
+        description = "number of replica groups that chunks are spread over (default: 16)")
     @Nullable Integer copysets;
 
     @Option(
         names = "--mds",
         paramLabel = "N",
-        description = "MDS, of which one leads (default: 1; more need --etcd)")
+        description =
+            "number of MDS processes, one of them the leader (default: 1; more need --etcd)")
     @Nullable Integer mds;
 
     @Option(
         names = "--etcd",
-        description = "keep the metadata in an etcd, which this machine must have")
+        description = "keep the metadata in etcd, which must be installed on this machine")
     boolean etcd;
 
     @Option(
@@ -106,19 +114,21 @@ public final class PlaygroundCommand implements Callable<Integer> {
         paramLabel = "T",
         converter = TimeSpanConverter.class,
         description =
-            "how long a disk may be gone before what it holds is rebuilt on others, such as 20s "
+            "how long a disk may be down before its replicas are rebuilt on other disks,"
+                + " such as 20s "
                 + "(default: 10m)")
     @Nullable Duration grace;
 
     @Option(
         names = "--base-port",
         paramLabel = "PORT",
-        description = "the first of its ports, all on loopback (default: free ones)")
+        description =
+            "the first of the playground's ports, all on loopback (default: any free range)")
     @Nullable Integer basePort;
 
     @Option(
         names = {"--yes", "-y"},
-        description = "ask nothing (up asks nothing anyway)")
+        description = "no effect: up never asks for confirmation")
     boolean yes;
   }
 
@@ -140,9 +150,10 @@ public final class PlaygroundCommand implements Callable<Integer> {
   @Command(
       name = "up",
       description = {
-        "Makes the playground, or finds it again and starts what does not run.",
-        "Returns when all is ready. When a chunkserver does not start that the others can do "
-            + "without, it attaches the volume all the same, says why, and fails."
+        "Creates the playground, or starts the stopped processes of an existing one.",
+        "Returns when everything is ready. If a chunkserver does not start but the others"
+            + " can serve without it, the command still attaches the volume, reports the cause"
+            + " and exits with an error."
       },
       mixinStandardHelpOptions = true)
   int up(@Mixin Shape shape, @Mixin OutputOption output) throws IOException, InterruptedException {
@@ -183,8 +194,9 @@ public final class PlaygroundCommand implements Callable<Integer> {
                 session
                     .console()
                     .progress(
-                        "interrupted: what was started runs on; `kurve playground up` goes on with"
-                            + " it, `kurve playground down` ends it"),
+                        "interrupted: the processes already started keep running; `kurve"
+                            + " playground up` continues the start, `kurve playground down`"
+                            + " stops them"),
             "interrupted");
     Runtime.getRuntime().addShutdownHook(notice);
     return () -> {
@@ -281,7 +293,7 @@ public final class PlaygroundCommand implements Callable<Integer> {
     String cure =
         dead.isEmpty()
             ? ""
-            : "%nnot running: %s — start what is missing with `kurve playground up`"
+            : "%nnot running: %s — start the missing processes with `kurve playground up`"
                 .formatted(dead);
     return "device: %s%nvolume demo: %s%n%n%s%s".formatted(device, volume, table, cure);
   }
@@ -289,7 +301,7 @@ public final class PlaygroundCommand implements Callable<Integer> {
   @Command(
       name = "down",
       description = {
-        "Ends all processes and takes the devices away; the data stays for the next up.",
+        "Stops all processes and removes the devices; the data stays for the next up.",
         "Refuses while a device is mounted."
       },
       mixinStandardHelpOptions = true)
@@ -301,19 +313,20 @@ public final class PlaygroundCommand implements Callable<Integer> {
         .result(
             output.json(),
             Map.of("down", true),
-            () -> "The playground is down; `kurve playground up` finds its data again.");
+            () -> "The playground is down; `kurve playground up` starts it again with its data.");
     return 0;
   }
 
   @Command(
       name = "destroy",
-      description = "Takes the playground down and removes it with all its data. Asks first.",
+      description =
+          "Takes the playground down and removes it with all its data. Asks for confirmation.",
       mixinStandardHelpOptions = true)
   int destroy(
       @Mixin Folder folder,
       @Option(
               names = {"--yes", "-y"},
-              description = "do not ask")
+              description = "do not ask for confirmation")
           boolean yes,
       @Mixin OutputOption output)
       throws IOException, InterruptedException {
@@ -336,7 +349,7 @@ public final class PlaygroundCommand implements Callable<Integer> {
     session
         .console()
         .progress(
-            "All data of the playground in " + directory + " will be lost. Type yes to go on:");
+            "All data of the playground in " + directory + " will be lost. Type yes to continue:");
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     return "yes".equals(in.readLine());

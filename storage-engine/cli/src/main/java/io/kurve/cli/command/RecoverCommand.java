@@ -21,10 +21,12 @@ import picocli.CommandLine.Option;
 @Command(
     name = "recover",
     description = {
-      "Goes on from an older copy of the metadata, when the newest is lost (METASTORE_BEHIND).",
-      "What was made after the copy is found again on the disks, but for names of volumes; what "
-          + "was destroyed stays so. It says what it found. No volume is attached afterwards: "
-          + "detach them where they were, and attach them anew."
+      "Recovers the cluster from an older copy of the metadata when the latest metadata"
+          + " is lost (METASTORE_BEHIND).",
+      "Anything created after the copy was taken is rediscovered on the disks, except for"
+          + " volume names; destroyed volumes stay destroyed. The command reports what it found."
+          + " Afterwards no volume is attached: detach each volume on its host, then attach it"
+          + " again."
     },
     mixinStandardHelpOptions = true)
 public final class RecoverCommand implements Callable<Integer> {
@@ -40,8 +42,8 @@ public final class RecoverCommand implements Callable<Integer> {
       names = "--lost",
       paramLabel = "DISK",
       description =
-          "a disk that is lost for good, by name or number, as `kurve disk list` shows it; can be"
-              + " given several times. It may never come back")
+          "a permanently lost disk, by name or number, as shown by `kurve disk list`; can"
+              + " be repeated. The disk must never come back")
   List<String> lost = List.of();
 
   public RecoverCommand(Session session) {
@@ -68,8 +70,8 @@ public final class RecoverCommand implements Callable<Integer> {
             new RecoveryView(true, findings),
             () ->
                 findings.isEmpty()
-                    ? "the metadata store is whole: nothing was missing"
-                    : "the metadata store is whole again:\n  " + String.join("\n  ", findings));
+                    ? "the metadata store is complete: nothing was missing"
+                    : "the metadata store is complete again:\n  " + String.join("\n  ", findings));
     return 0;
   }
 
@@ -85,13 +87,14 @@ public final class RecoverCommand implements Callable<Integer> {
       }
       if (!progress.waitsFor().equals(told)) {
         told = progress.waitsFor();
-        session.console().progress("recovering: it waits for " + told.get() + " ...");
+        session.console().progress("recovering: waiting for " + told.get() + " ...");
       }
       if (Instant.now().isAfter(end)) {
         throw new KurveException(
             ErrorCode.UNAVAILABLE,
-            "the recovery waits for " + told.orElse(""),
-            "it goes on by itself; `kurve recover` tells what came of it");
+            "the recovery is still waiting for " + told.orElse(""),
+            "the recovery continues in the background; run `kurve recover` again to see"
+                + " the result");
       }
       TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
     }

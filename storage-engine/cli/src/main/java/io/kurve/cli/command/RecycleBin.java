@@ -75,9 +75,9 @@ final class RecycleBin {
         Map.of("name", name, "deleted", true, "left_s", kept.map(DeletedView::leftS).orElse(0L)),
         () ->
             kept.map(one ->
-                    "volume %s deleted; it can be had back for %s with `kurve volume undelete %s`"
+                    "volume %s deleted; it can be restored within %s with `kurve volume undelete %s`"
                         .formatted(name, TimeSpan.toHuman(Duration.ofSeconds(one.leftS())), name))
-                .orElse("volume " + name + " deleted; its space comes back in the background"));
+                .orElse("volume " + name + " deleted; its space is reclaimed in the background"));
   }
 
   void undelete(String name, @Nullable Long id, String newName, OutputOption output) {
@@ -85,7 +85,7 @@ final class RecycleBin {
     console.result(
         output.json(),
         VolumeView.of(volume, List.of()),
-        () -> "volume " + volume.name() + " of " + human(volume.sizeBytes()) + " is back");
+        () -> "volume " + volume.name() + " of " + human(volume.sizeBytes()) + " is restored");
   }
 
   void purge(String name, @Nullable Long id, OutputOption output) {
@@ -93,7 +93,7 @@ final class RecycleBin {
     console.result(
         output.json(),
         Map.of("name", name, "purged", true),
-        () -> "volume " + name + " is destroyed; its space comes back in the background");
+        () -> "volume " + name + " is destroyed; its space is reclaimed in the background");
   }
 
   private List<DeletedView> deleted() {
@@ -135,9 +135,9 @@ final class RecycleBin {
     return new KurveException(
         ErrorCode.NOT_FOUND,
         going
-            ? "volume " + name + " is being destroyed: it can't be had back"
+            ? "volume " + name + " is being destroyed: it can't be restored"
             : "no deleted volume has the name " + name,
-        "see with `kurve volume list --deleted` what can be had back");
+        "`kurve volume list --deleted` shows the volumes that can be restored");
   }
 
   private static String human(long bytes) {

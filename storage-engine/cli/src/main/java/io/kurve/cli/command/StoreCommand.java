@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kurve store …}. */
 @Command(
     name = "store",
-    description = "Makes the store of a new chunkserver, or looks into that of a stopped one.",
+    description = "Formats the store of a new chunkserver, or inspects the store of a stopped one.",
     synopsisSubcommandLabel = "COMMAND",
     mixinStandardHelpOptions = true)
 public final class StoreCommand {
@@ -80,7 +80,7 @@ public final class StoreCommand {
   @Command(
       name = "format",
       description = {
-        "Makes a new, empty store of a block device or file, for a chunkserver of a cluster.",
+        "Formats a block device or file as a new, empty store for a chunkserver of a cluster.",
         "Refuses a disk that holds anything."
       },
       mixinStandardHelpOptions = true)
@@ -90,13 +90,13 @@ public final class StoreCommand {
               names = "--cluster-id",
               required = true,
               paramLabel = "ID",
-              description = "the cluster's id; of a new cluster any UUID")
+              description = "the cluster's id; for a new cluster, any UUID")
           String cluster,
       @Option(
               names = "--size",
               paramLabel = "SIZE",
               converter = SizeConverter.class,
-              description = "makes a new file of this size first")
+              description = "first create a new file of this size")
           @Nullable ByteSize size,
       @Mixin OutputOption output)
       throws IOException {
@@ -105,8 +105,8 @@ public final class StoreCommand {
       if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
         throw new KurveException(
             ErrorCode.ALREADY_EXISTS,
-            path + " is there already",
-            "leave --size away to format it as it is, or name a new file");
+            path + " already exists",
+            "omit --size to format the existing file, or name a new file");
       }
       new Preallocation().createFile(path, size);
     }
@@ -132,7 +132,7 @@ public final class StoreCommand {
       return ClusterId.parse(text);
     } catch (IllegalArgumentException e) {
       throw new KurveException(
-          ErrorCode.INVALID_ARGUMENT, "'" + text + "' is no cluster id", "give a UUID", e);
+          ErrorCode.INVALID_ARGUMENT, "'" + text + "' is not a cluster id", "give a UUID", e);
     }
   }
 
@@ -165,9 +165,10 @@ public final class StoreCommand {
       name = "check",
       description = {
         "Verifies every checksum of a device or file: superblocks, log, checkpoints, "
-            + "headers, blocks. The torn end that a crash leaves of a log is no damage.",
-        "Blocks are those of the last checkpoint's chunks: later ones are in the log only.",
-        "Ends with 10 when it found damage."
+            + "headers, blocks. A torn log tail left by a crash does not count as damage.",
+        "The blocks checked are those of the chunks in the last checkpoint; later writes"
+            + " are only in the log.",
+        "Exits with 10 if damage is found."
       },
       mixinStandardHelpOptions = true)
   int check(
@@ -283,7 +284,7 @@ public final class StoreCommand {
     StoreCheck.Counts counts = check.store().counts();
     StringBuilder text =
         new StringBuilder(
-            "%s: %d blocks, %s checked, %d damaged; %d records of the log%n"
+            "%s: %d blocks, %s checked, %d damaged; %d log records%n"
                 .formatted(
                     path,
                     counts.blocksChecked(),

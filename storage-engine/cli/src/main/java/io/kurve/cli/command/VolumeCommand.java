@@ -58,9 +58,9 @@ public final class VolumeCommand {
   @Command(
       name = "create",
       description = {
-        "Makes a volume; it takes space only where it is written.",
-        "Its size is rounded up to a multiple of 16 MiB. All volumes together may have what "
-            + "the pool holds, times its overcommit (1.0 unless it was made with another)."
+        "Creates a volume; it takes space only where it is written.",
+        "Its size is rounded up to a multiple of 16 MiB. The total size of all volumes is"
+            + " limited to the pool's capacity times the overcommit factor (1.0 by default)."
       },
       mixinStandardHelpOptions = true)
   int create(
@@ -76,11 +76,14 @@ public final class VolumeCommand {
       @Option(
               names = "--block-size",
               paramLabel = "512|4096",
-              description = "the logical block size of its devices, for ever (default: 512)")
+              description =
+                  "the logical block size of the volume's devices; can't be changed later"
+                      + " (default: 512)")
           @Nullable Integer blockBytes,
       @Option(
               names = "--shared",
-              description = "several hosts may attach it at once; its block size is 4096")
+              description =
+                  "let several hosts attach the volume at once; sets the block size to 4096")
           boolean shared,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
@@ -90,7 +93,7 @@ public final class VolumeCommand {
       session
           .console()
           .progress(
-              "%s gets a block size of %d, not %d: it is shared"
+              "%s gets a block size of %d, not %d, because it is shared"
                   .formatted(name, SHARED_BLOCK_BYTES, blockBytes));
     }
     Volume volume =
@@ -113,7 +116,7 @@ public final class VolumeCommand {
       description = "Shows all volumes, or those in the recycle bin.",
       mixinStandardHelpOptions = true)
   int list(
-      @Option(names = "--deleted", description = "those that are deleted and can be had back")
+      @Option(names = "--deleted", description = "show the deleted volumes that can be restored")
           boolean deleted,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
@@ -146,7 +149,7 @@ public final class VolumeCommand {
 
   @Command(
       name = "info",
-      description = "Shows one volume and who has it attached.",
+      description = "Shows one volume and the hosts that it is attached to.",
       mixinStandardHelpOptions = true)
   int info(
       @Parameters(paramLabel = "NAME") String name,
@@ -177,7 +180,8 @@ public final class VolumeCommand {
       name = "resize",
       description = {
         "Makes a volume larger, attached or not. In a playground its devices grow with it; "
-            + "elsewhere with --socket on each host that has it, or when it is attached again.",
+            + "elsewhere, run this command with --socket on each host that has the volume"
+            + " attached, or attach the volume again.",
         "The size is rounded up to a multiple of 16 MiB. A volume never becomes smaller."
       },
       mixinStandardHelpOptions = true)
@@ -225,16 +229,18 @@ public final class VolumeCommand {
     }
     return grown
         ? has + "; grow its file system with resize2fs or xfs_growfs"
-        : has + "; its devices have not grown yet: say the same with --socket on their hosts";
+        : has
+            + "; its devices have not grown yet: repeat this command with --socket on each"
+            + " host that has the volume attached";
   }
 
   @Command(
       name = "delete",
       description = {
-        "Deletes a volume, if nobody has it attached.",
-        "It lies in the recycle bin for as long as the cluster's policy says (24h; in a "
-            + "playground 0) and can be had back with undelete. What lies there counts against "
-            + "the capacity."
+        "Deletes a volume that is not attached.",
+        "The volume stays in the recycle bin for the cluster's retention time (24h by"
+            + " default; 0 in a playground) and can be restored with undelete. Volumes in the"
+            + " recycle bin count against the capacity."
       },
       mixinStandardHelpOptions = true)
   int delete(
@@ -242,7 +248,8 @@ public final class VolumeCommand {
       @Option(
               names = "--retention",
               paramLabel = "TIME",
-              description = "keep it for another time, such as 30m or 7d; 0 destroys it at once",
+              description =
+                  "override the retention time, such as 30m or 7d; 0 destroys the volume at once",
               converter = TimeSpanConverter.class)
           @Nullable Duration retention,
       @Mixin ClusterOptions cluster,
@@ -254,16 +261,19 @@ public final class VolumeCommand {
   @Command(
       name = "undelete",
       description = {
-        "Takes a volume back out of the recycle bin, with all its data.",
-        "If several deleted volumes had the name, --id says which one. If another volume "
-            + "has it by now, --as gives this one a new name."
+        "Restores a volume from the recycle bin, with all its data.",
+        "If several deleted volumes had the name, select one with --id. If another volume"
+            + " now has the name, give the restored volume a new name with --as."
       },
       mixinStandardHelpOptions = true)
   int undelete(
       @Parameters(paramLabel = "NAME") String name,
-      @Option(names = "--id", paramLabel = "N", description = "its number, see list --deleted")
+      @Option(names = "--id", paramLabel = "N", description = "the volume's id; see list --deleted")
           @Nullable Long id,
-      @Option(names = "--as", paramLabel = "NEWNAME", description = "its name from now on")
+      @Option(
+              names = "--as",
+              paramLabel = "NEWNAME",
+              description = "the name of the restored volume")
           @Nullable String newName,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
@@ -274,13 +284,13 @@ public final class VolumeCommand {
   @Command(
       name = "purge",
       description = {
-        "Destroys a deleted volume for ever, before its time in the recycle bin is over.",
-        "Its space comes back in the background."
+        "Permanently destroys a deleted volume before its retention time expires.",
+        "Its space is reclaimed in the background."
       },
       mixinStandardHelpOptions = true)
   int purge(
       @Parameters(paramLabel = "NAME") String name,
-      @Option(names = "--id", paramLabel = "N", description = "its number, see list --deleted")
+      @Option(names = "--id", paramLabel = "N", description = "the volume's id; see list --deleted")
           @Nullable Long id,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
@@ -291,12 +301,13 @@ public final class VolumeCommand {
   @Command(
       name = "attach",
       description = {
-        "Makes a volume a block device on a host.",
+        "Attaches a volume to a host as a block device.",
         "In a playground the hosts are host-1, host-2, …",
-        "Refuses while another host has it and is alive. If that one is dead or cut off, its "
-            + "lease runs out 10 s after it was last heard of, and then attach takes the volume "
-            + "over; with --take-over at once. Whoever loses it gets only I/O errors, for ever, "
-            + "before anything is written here; what it had not written and synced is lost."
+        "Refuses while the volume is attached to another live host. If that host is dead"
+            + " or cut off, its lease expires 10 s after the last renewal, and attach then takes"
+            + " the volume over; --take-over does so at once. The previous host is fenced before"
+            + " anything is written here: its device returns only I/O errors from then on, and"
+            + " its unsynced writes are lost."
       },
       mixinStandardHelpOptions = true)
   int attach(
@@ -310,7 +321,9 @@ public final class VolumeCommand {
           @Nullable Path socket,
       @Option(
               names = "--take-over",
-              description = "from whoever has it now, alive or not; not for shared volumes")
+              description =
+                  "take the volume over from its current host, alive or not; not for"
+                      + " shared volumes")
           boolean takeOver,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output)
@@ -331,11 +344,10 @@ public final class VolumeCommand {
   @Command(
       name = "detach",
       description = {
-        "Takes a volume's block device away. Refuses while it is mounted.",
-        "With --force everything that waits ends with an I/O error first; the device "
-            + "goes as soon as nobody holds it: unmount it then. If the host that has it is "
-            + "dead, out of reach or silent, --force takes the volume away from it: should it live, "
-            + "it gets only I/O errors."
+        "Removes a volume's block device. Refuses while the device is mounted.",
+        "With --force, all pending requests first fail with an I/O error, and the device"
+            + " is removed once it is no longer in use, so unmount it afterwards. If the"
+            + " volume's host is dead, unreachable or unresponsive, --force fences the attachment: if the host still runs, its device returns only I/O errors."
       },
       mixinStandardHelpOptions = true)
   int detach(
@@ -384,7 +396,7 @@ public final class VolumeCommand {
       throw new KurveException(
           ErrorCode.NOT_FOUND,
           "there is no socket " + socket,
-          "name that of a volume host that runs on this machine: api.sock in its --run-dir");
+          "name the socket of a volume host that runs on this machine: api.sock in its --run-dir");
     }
     return session.connections().cluster(options.cluster()).volumeHost(socket);
   }

@@ -38,7 +38,7 @@ public record ClusterFile(List<HostAndPort> mds, ClusterId cluster, Path key) {
           ErrorCode.NOT_FOUND,
           Files.isDirectory(file)
               ? file + " is a folder"
-              : file + (Files.exists(file) ? " is no file" : " does not exist"),
+              : file + (Files.exists(file) ? " is not a regular file" : " does not exist"),
           "name the cluster's file with --cluster FILE, or a playground's folder with --dir D");
     }
     ObjectMapper mapper =
@@ -55,11 +55,14 @@ public record ClusterFile(List<HostAndPort> mds, ClusterId cluster, Path key) {
     } catch (UnrecognizedPropertyException e) {
       throw invalid(file, "has an unknown key '" + e.getPropertyName() + "'", e);
     } catch (JsonMappingException e) {
-      throw invalid(file, doubled(e).orElseGet(() -> "is not such a file: " + misplaced(e)), e);
+      throw invalid(
+          file, doubled(e).orElseGet(() -> "is not a valid cluster file: " + misplaced(e)), e);
     } catch (JsonProcessingException e) {
       throw invalid(
           file,
-          doubled(e).orElseGet(() -> "is not such a file: " + where(e) + " can't be read as YAML"),
+          doubled(e)
+              .orElseGet(
+                  () -> "is not a valid cluster file: " + where(e) + " can't be read as YAML"),
           e);
     } catch (IOException e) {
       throw new KurveException(
@@ -89,25 +92,25 @@ public record ClusterFile(List<HostAndPort> mds, ClusterId cluster, Path key) {
     }
     return e.getPath().isEmpty()
         ? "it has no keys"
-        : "the value of '%s' in %s is of another kind"
+        : "the value of '%s' in %s has the wrong type"
             .formatted(e.getPath().getFirst().getFieldName(), where(e));
   }
 
   private static Optional<String> doubled(JsonProcessingException e) {
     return String.valueOf(e.getOriginalMessage()).startsWith("Duplicate field")
-        ? Optional.of("has the key of " + where(e) + " twice")
+        ? Optional.of("has a duplicate key in " + where(e))
         : Optional.empty();
   }
 
   private static String where(JsonProcessingException e) {
-    return e.getLocation() == null ? "it" : "line " + e.getLocation().getLineNr();
+    return e.getLocation() == null ? "the file" : "line " + e.getLocation().getLineNr();
   }
 
   private static List<HostAndPort> addresses(Path file, List<String> texts) {
     try {
       return texts.stream().map(HostAndPort::parse).toList();
     } catch (IllegalArgumentException e) {
-      throw invalid(file, "has a wrong address in 'mds': " + e.getMessage(), e);
+      throw invalid(file, "has an invalid address in 'mds': " + e.getMessage(), e);
     }
   }
 
@@ -115,7 +118,7 @@ public record ClusterFile(List<HostAndPort> mds, ClusterId cluster, Path key) {
     try {
       return ClusterId.parse(text);
     } catch (IllegalArgumentException e) {
-      throw invalid(file, "has the 'cluster' '" + text + "', which is no UUID", e);
+      throw invalid(file, "has an invalid value in 'cluster': '" + text + "' is not a UUID", e);
     }
   }
 

@@ -51,7 +51,7 @@ final class Attachments {
   private PlaygroundLock lock() throws IOException {
     return PlaygroundLock.take(
         file.resolveSibling(file.getFileName() + ".lock"),
-        "works on " + file.getParent(),
+        "is working on " + file.getParent(),
         Duration.ofSeconds(10));
   }
 

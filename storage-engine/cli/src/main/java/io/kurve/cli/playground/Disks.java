@@ -31,8 +31,9 @@ final class Disks {
     if (Files.isSymbolicLink(file) && !Files.exists(file)) {
       throw new KurveException(
           ErrorCode.NOT_FOUND,
-          file + " is a link to " + Files.readSymbolicLink(file) + ", and nothing is there",
-          "mount what it is on; or remove the link, and a new disk gets the data from the others");
+          file + " is a link to " + Files.readSymbolicLink(file) + ", which does not exist",
+          "mount the file system that holds the target, or remove the link to rebuild"
+              + " the data on a new disk from the other disks");
     }
     return !Files.exists(file);
   }

@@ -83,7 +83,7 @@ final class EtcdServer {
             new KurveException(
                 ErrorCode.UNSUPPORTED,
                 "--etcd needs the program etcd, which is not on the PATH",
-                "install it (apt-get install " + PACKAGE + "), or leave --etcd away"));
+                "install it (apt-get install " + PACKAGE + "), or omit --etcd"));
   }
 
   static boolean isEtcd(List<String> commandLine) {

@@ -24,7 +24,7 @@ final class FinalLogLines {
     return last(REFUSAL, out)
         .or(() -> error(log))
         .or(() -> last(Pattern.compile("(?<why>[^\\s].*)"), out))
-        .orElse("it said nothing");
+        .orElse("the process printed nothing");
   }
 
   /** With the exception that the log has on the next line. */

@@ -121,12 +121,13 @@ public final class FolderWatch {
     Optional<String> reason = reason();
     if (reason.isPresent()) {
       if (!reason.get().equals(said)) {
-        LOG.warn("{} is gone, but {}: serving on until then", settings, reason.get());
+        LOG.warn(
+            "{} is gone, but {}: this process keeps serving meanwhile", settings, reason.get());
         said = reason.get();
       }
       return false;
     }
-    LOG.error("{} is gone: the playground was removed, this process ends", settings);
+    LOG.error("{} is gone: the playground was removed, so this process exits", settings);
     end.run();
     return true;
   }
@@ -135,7 +136,7 @@ public final class FolderWatch {
     try {
       return need.now();
     } catch (IOException e) {
-      return Optional.of("who needs this process can't be told: " + e.getMessage());
+      return Optional.of("it is unknown whether this process is still needed: " + e.getMessage());
     }
   }
 }

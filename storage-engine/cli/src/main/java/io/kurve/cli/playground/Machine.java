@@ -96,7 +96,7 @@ public final class Machine {
         ErrorCode.IN_USE,
         device + " is " + String.join(", ", users.claims()),
         users.mountPoints().isEmpty()
-            ? "take it out of that first"
+            ? "stop using the device first"
             : "umount " + users.mountPoints().getFirst() + " first");
   }
 
@@ -114,7 +114,9 @@ public final class Machine {
     Files.createDirectories(LINKS);
     PlaygroundLock lock =
         PlaygroundLock.take(
-            LINKS.resolve(".playground.lock"), "starts one on this machine", Duration.ZERO);
+            LINKS.resolve(".playground.lock"),
+            "is starting a playground on this machine",
+            Duration.ZERO);
     try {
       refuseSecond(layout);
       return lock;
@@ -148,9 +150,9 @@ public final class Machine {
       throw new KurveException(
           ErrorCode.IN_USE,
           "another playground of this machine runs in " + other.get(),
-          "end it first (`kurve playground down --dir "
+          "stop it first (`kurve playground down --dir "
               + ShellWord.of(other.get())
-              + "`): a machine can have one with devices at a time");
+              + "`): only one playground per machine can have block devices");
     }
   }
 
@@ -164,7 +166,7 @@ public final class Machine {
       for (LostDevices.Claimed lost : LostDevices.of(run).claimed()) {
         for (String point : lost.users().mountPoints()) {
           lines.add(
-              "%s is mounted on %s, which is dead and gives only I/O errors: umount %s, then mount the new device"
+              "%s is mounted on %s, which has failed and returns only I/O errors: umount %s, then mount the new device"
                   .formatted(point, lost.device(), point));
         }
       }

@@ -253,7 +253,7 @@ public final class Playground {
     if (Machine.noDevices().isEmpty()
         && running.isPresent()
         && !ServerProcess.isOfRoot(running.get())) {
-      progress.accept("ending " + host.name() + ", which runs without root ...");
+      progress.accept("stopping " + host.name() + ", which runs without root ...");
       process(roles.keeperOf(host)).stop(HOST_STOP_PATIENCE);
       process(host).stop(HOST_STOP_PATIENCE);
     }
@@ -396,7 +396,7 @@ public final class Playground {
     if (process(spec).find().isEmpty()) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
-          host + " does not run",
+          host + " is not running",
           "start it with `kurve playground up --dir " + ShellWord.of(layout.directory()) + "`");
     }
     Set<AttachmentId> losers =
@@ -445,7 +445,7 @@ public final class Playground {
       attachments.remove(volume);
       return;
     }
-    throw Detaching.notHere(cluster().volumes(), volume, "a host of this playground that runs");
+    throw Detaching.notHere(cluster().volumes(), volume, "any running host of this playground");
   }
 
   /** Lets every device of a volume take over its new size. */
@@ -563,7 +563,7 @@ public final class Playground {
           spec.name()
               + " could not detach: "
               + e.text()
-              + "; ending it: what was written and not synced may be lost");
+              + "; stopping the host anyway: unsynced writes may be lost");
     }
   }
 

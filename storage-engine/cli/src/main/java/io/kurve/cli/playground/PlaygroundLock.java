@@ -26,7 +26,7 @@ final class PlaygroundLock implements Closeable {
    * @throws KurveException IN_USE
    */
   static PlaygroundLock take(Layout layout) throws IOException {
-    return take(layout.lockFile(), "works on " + layout.directory(), Duration.ZERO);
+    return take(layout.lockFile(), "is working on " + layout.directory(), Duration.ZERO);
   }
 
   /**
@@ -52,7 +52,9 @@ final class PlaygroundLock implements Closeable {
     }
     if (!locked) {
       throw new KurveException(
-          ErrorCode.IN_USE, "another playground command " + work, "wait until it has ended");
+          ErrorCode.IN_USE,
+          "another playground command " + work,
+          "wait until that command has finished");
     }
     return new PlaygroundLock(channel);
   }

@@ -93,7 +93,7 @@ public final class PlaygroundMaker {
       if (meanwhile.isPresent()) {
         return refuseOther(meanwhile.get(), wanted);
       }
-      progress.accept("making a playground in " + layout.directory() + " ...");
+      progress.accept("creating a playground in " + layout.directory() + " ...");
       Files.deleteIfExists(layout.destroyingFile());
       settings.write(layout.directory());
     }
@@ -110,8 +110,8 @@ public final class PlaygroundMaker {
     if (Files.exists(layout.destroyingFile())) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          "the playground in " + layout.directory() + " is half destroyed",
-          "finish it with `kurve playground destroy --dir "
+          "the playground in " + layout.directory() + " is partly destroyed",
+          "finish destroying it with `kurve playground destroy --dir "
               + ShellWord.of(layout.directory())
               + " --yes`");
     }
@@ -182,9 +182,9 @@ public final class PlaygroundMaker {
           ErrorCode.ALREADY_EXISTS,
           "the playground in "
               + layout.directory()
-              + " was made with "
+              + " was created with "
               + String.join(" and ", differences),
-          "leave these options away, or make another one with --dir");
+          "omit these options, or create another playground with --dir");
     }
   }
 
@@ -255,7 +255,7 @@ public final class PlaygroundMaker {
     if (mds > 1 && !wanted.etcd()) {
       throw invalid(
           "--mds " + mds + " needs --etcd: the embedded metadata store is for one MDS",
-          "give --etcd too, or leave --mds away");
+          "give --etcd too, or omit --mds");
     }
     if (wanted.etcd()) {
       var _ = EtcdServer.program();
@@ -296,7 +296,7 @@ public final class PlaygroundMaker {
     }
     ByteSize half = new ByteSize(capacity.bytes() / 2).roundUpTo(Geometry.VOLUME_GRANULE_BYTES);
     progress.accept(
-        "the volume gets %s, half of what disks of %s hold; --size sets another"
+        "the volume gets %s, half of the capacity of disks of %s; use --size for another size"
             .formatted(half.toExact(), disk.toExact()));
     return half.bytes();
   }
@@ -326,8 +326,8 @@ public final class PlaygroundMaker {
     if (!Files.isDirectory(layout.directory())) {
       throw new KurveException(
           ErrorCode.ALREADY_EXISTS,
-          layout.directory() + " is no folder",
-          "name a folder with --dir; it is made if it is missing");
+          layout.directory() + " is not a folder",
+          "name a folder with --dir; a missing folder is created");
     }
     try (Stream<Path> files = Files.list(layout.directory())) {
       Optional<Path> stranger = files.filter(file -> !isOurLeftover(file)).findFirst();
@@ -335,7 +335,9 @@ public final class PlaygroundMaker {
       if (stranger.isPresent() && !Files.exists(Settings.file(layout.directory()))) {
         throw new KurveException(
             ErrorCode.ALREADY_EXISTS,
-            layout.directory() + " is not empty and no playground: " + stranger.get().getFileName(),
+            layout.directory()
+                + " is not a playground and is not empty: it contains "
+                + stranger.get().getFileName(),
             "name another folder with --dir");
       }
     }
@@ -377,7 +379,7 @@ public final class PlaygroundMaker {
         throw new KurveException(
             ErrorCode.NOT_FOUND,
             "the key of the cluster, " + layout.keyFile() + ", is gone",
-            "restore it: nobody can prove to belong to this cluster without it");
+            "restore the key file: no process can authenticate to this cluster without it");
       }
       Path unfinished = layout.keyFile().resolveSibling(layout.keyFile().getFileName() + ".new");
       Files.deleteIfExists(unfinished);

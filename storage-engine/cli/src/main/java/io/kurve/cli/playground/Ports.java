@@ -27,8 +27,8 @@ final class Ports {
     }
     throw new KurveException(
         ErrorCode.UNAVAILABLE,
-        "no " + count + " free ports in a row between " + FIRST + " and " + LAST,
-        "name the first with --base-port");
+        "no " + count + " consecutive free ports between " + FIRST + " and " + LAST,
+        "choose the first port with --base-port");
   }
 
   static void requireFree(int base, int count) {
@@ -42,9 +42,9 @@ final class Ports {
     return new KurveException(
         ErrorCode.IN_USE,
         "port " + port + " is in use by another program",
-        "end that program (ss -ltnp 'sport = :"
+        "stop that program (ss -ltnp 'sport = :"
             + port
-            + "' names it), or make a playground with --base-port in another folder");
+            + "' names it), or create a playground with --base-port in another folder");
   }
 
   private static int firstBusy(int base, int count) {

@@ -91,12 +91,12 @@ final class ServerProcess {
   /** A volume host that a playground in this folder has started, and that lives. */
   static Optional<String> livingHost(Layout layout) {
     return living(layout, Roles.VOLUME_HOST)
-        .map(pid -> "its volume host, process " + pid + ", serves on");
+        .map(pid -> "its volume host, process " + pid + ", is still serving");
   }
 
   static Optional<String> livingKeeper(Layout layout) {
     return living(layout, Roles.KEEPER)
-        .map(pid -> "its keeper, process " + pid + ", decides for it");
+        .map(pid -> "its keeper, process " + pid + ", is still running");
   }
 
   private static Optional<Long> living(Layout layout, String role) {
@@ -311,7 +311,7 @@ final class ServerProcess {
       if (!isAlive(handle)) {
         throw new KurveException(
             whyItEnded(),
-            name + " ended while it started: " + lastWords(),
+            name + " exited during startup: " + finalLogLine(),
             "see `kurve playground logs "
                 + name
                 + " --dir "
@@ -321,7 +321,7 @@ final class ServerProcess {
       if (Instant.now().isAfter(end)) {
         throw new KurveException(
             ErrorCode.DEADLINE_EXCEEDED,
-            name + " is not ready after " + limit.toSeconds() + " s: " + lastWords(),
+            name + " is not ready after " + limit.toSeconds() + " s: " + finalLogLine(),
             "see `kurve playground logs "
                 + name
                 + " --dir "
@@ -374,7 +374,10 @@ final class ServerProcess {
       if (!hasEnded(asked.get(), Instant.now().plus(KILL_PATIENCE))) {
         throw new KurveException(
             ErrorCode.IN_USE,
-            name + " (pid " + asked.get().pid() + ") does not end: it waits in the kernel",
+            name
+                + " (pid "
+                + asked.get().pid()
+                + ") does not exit: the process is blocked in the kernel",
             "run the command again; see " + layout.logFile(name));
       }
     }
@@ -397,7 +400,7 @@ final class ServerProcess {
     return handle.isAlive() && !startOf(handle).equals(ENDED);
   }
 
-  private String lastWords() throws IOException {
+  private String finalLogLine() throws IOException {
     return FinalLogLines.of(
         lines(layout.outFile(name), 0), lines(layout.logFile(name), logBytesBefore));
   }

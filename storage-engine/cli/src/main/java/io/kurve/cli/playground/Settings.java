@@ -58,7 +58,10 @@ public record Settings(
       int version = Integer.parseInt(text(properties, "version"));
       if (version < VERSION || version > VERSION_WITH_MDS) {
         throw new IllegalArgumentException(
-            "version " + version + ", this software knows up to " + VERSION_WITH_MDS);
+            "version "
+                + version
+                + ", but this release supports versions up to "
+                + VERSION_WITH_MDS);
       }
       boolean withMds = version == VERSION_WITH_MDS;
       return Optional.of(
@@ -102,7 +105,7 @@ public record Settings(
     try {
       return ClusterId.parse(text);
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException("'cluster' is '" + text + "', which is no UUID", e);
+      throw new IllegalArgumentException("'cluster' is '" + text + "', which is not a UUID", e);
     }
   }
 

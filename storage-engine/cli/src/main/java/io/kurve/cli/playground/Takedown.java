@@ -60,8 +60,7 @@ final class Takedown {
       if (!isDetached(host, service, volume, wanted)) {
         claims.refuse();
         if (wanted) {
-          progress.accept(
-              volume + " is detached by force: what was written to it and not synced may be lost");
+          progress.accept(volume + " is detached by force: its unsynced writes may be lost");
         }
         detach(host, service, volume, true);
       }
@@ -106,16 +105,21 @@ final class Takedown {
         if (waited.compareTo(patience) > 0) {
           throw new KurveException(
               ErrorCode.IN_USE,
-              "what is cached of %s is not written after %d s: %s"
+              "the cached writes of %s are not flushed after %d s: %s"
                   .formatted(volume, waited.toSeconds(), e.text()),
-              "see `kurve cluster status` and run it again, or lose that with"
+              "see `kurve cluster status` and run the command again, or discard the cached"
+                  + " writes with"
                   + " `kurve volume detach "
                   + volume
                   + " --force`",
               e);
         }
         progress.accept(
-            "writing what is cached of " + volume + ", " + waited.toSeconds() + " s so far ...");
+            "flushing the cached writes of "
+                + volume
+                + ", "
+                + waited.toSeconds()
+                + " s so far ...");
         Thread.sleep(PAUSE);
       }
     }

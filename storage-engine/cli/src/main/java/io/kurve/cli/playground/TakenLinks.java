@@ -36,7 +36,9 @@ final class TakenLinks {
     if (!Files.isSymbolicLink(link)) {
       if (Files.exists(link, LinkOption.NOFOLLOW_LINKS)) {
         throw new KurveException(
-            ErrorCode.ALREADY_EXISTS, link + " is there and is no link", "move it away");
+            ErrorCode.ALREADY_EXISTS,
+            link + " exists and is not a symbolic link",
+            "move it elsewhere");
       }
       return;
     }
@@ -53,9 +55,9 @@ final class TakenLinks {
           ErrorCode.IN_USE,
           "%s is the device of another volume host of this machine, which runs in %s"
               .formatted(link, run.get()),
-          "end that playground first (`kurve playground down --dir "
+          "stop that playground first (`kurve playground down --dir "
               + ShellWord.of(run.get().resolve("../..").normalize())
-              + "`): a machine can have one with devices at a time");
+              + "`): only one playground per machine can have block devices");
     }
   }
 }

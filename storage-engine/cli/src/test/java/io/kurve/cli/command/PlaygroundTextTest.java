@@ -30,6 +30,7 @@ class PlaygroundTextTest {
         .doesNotContain("missing");
     ProcessStatus dead = chunkserver("chunkserver-2", null);
     assertThat(PlaygroundCommand.text(new PlaygroundStatus(null, null, List.of(first, dead))))
-        .endsWith("not running: chunkserver-2 — start what is missing with `kurve playground up`");
+        .endsWith(
+            "not running: chunkserver-2 — start the missing processes with `kurve playground up`");
   }
 }

@@ -36,17 +36,17 @@ class ClusterFileTest {
       delimiter = '|',
       value = {
         "mds: ['a:1']\\ncluster: ID\\nkey: k\\ncolour: red | unknown key 'colour'",
-        "mds: ['a:1']\\ncluster: ID\\nkey: k\\nkey: other | the key of line 4 twice",
+        "mds: ['a:1']\\ncluster: ID\\nkey: k\\nkey: other | a duplicate key in line 4",
         "cluster: ID\\nkey: k | lacks the key 'mds'",
         "mds: ['a:1']\\nkey: k | lacks the key 'cluster'",
         "mds: ['a:1']\\ncluster: ID | lacks the key 'key'",
         "mds: ['a']\\ncluster: ID\\nkey: k | in 'mds': 'a'",
-        "mds: ['a:1']\\ncluster: 7\\nkey: k | the 'cluster' '7', which is no UUID",
-        "mds: a:1\\ncluster: ID\\nkey: k | the value of 'mds' in line 1 is of another kind",
+        "mds: ['a:1']\\ncluster: 7\\nkey: k | invalid value in 'cluster': '7' is not a UUID",
+        "mds: a:1\\ncluster: ID\\nkey: k | the value of 'mds' in line 1 has the wrong type",
         "mds: [ | line 1 can't be read as YAML",
-        "{ | is not such a file",
-        "[] | is not such a file",
-        "'' | is not such a file",
+        "{ | is not a valid cluster file",
+        "[] | is not a valid cluster file",
+        "'' | is not a valid cluster file",
       })
   void anythingElseIsOneErrorThatNamesFileAndCause(String text, String why) throws IOException {
     Path file = write(text.replace("\\n", "\n").replace("ID", ID));

@@ -39,6 +39,6 @@ class FinalLogLinesTest {
                 List.of("Error: Could not find or load main class X", "\tat nowhere", ""),
                 List.of(INFO)))
         .isEqualTo("Error: Could not find or load main class X");
-    assertThat(FinalLogLines.of(List.of(), List.of(INFO))).isEqualTo("it said nothing");
+    assertThat(FinalLogLines.of(List.of(), List.of(INFO))).isEqualTo("the process printed nothing");
   }
 }

@@ -167,7 +167,7 @@ class PlaygroundMakerTest {
         .contains("thesis");
     assertThat(Files.readString(mine)).isEqualTo("mine");
     assertThat(refused(ErrorCode.ALREADY_EXISTS, new Layout(mine), wanted(64 * MIB, 512 * MIB)))
-        .contains("no folder");
+        .contains("not a folder");
   }
 
   @Test
@@ -277,7 +277,7 @@ class PlaygroundMakerTest {
     Settings made = make(wanted(64 * MIB, 512 * MIB));
     PlaygroundMaker.complete(layout(), made);
     Files.createFile(layout().destroyingFile());
-    assertThatThrownBy(() -> make(wanted(null, null))).hasMessageContaining("half destroyed");
+    assertThatThrownBy(() -> make(wanted(null, null))).hasMessageContaining("partly destroyed");
     PlaygroundMaker.remove(layout());
     assertThat(layout().directory()).doesNotExist();
     Files.createDirectories(layout().directory());

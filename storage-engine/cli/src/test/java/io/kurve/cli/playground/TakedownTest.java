@@ -34,7 +34,7 @@ class TakedownTest {
     refusals.addAll(List.of(ErrorCode.UNAVAILABLE, ErrorCode.DEADLINE_EXCEEDED));
     detachAll(true);
     assertThat(calls).containsExactly("detach", "detach", "detach");
-    assertThat(progress).hasSize(2).allMatch(line -> line.contains("writing what is cached"));
+    assertThat(progress).hasSize(2).allMatch(line -> line.contains("flushing the cached writes"));
   }
 
   @Test
@@ -71,7 +71,7 @@ class TakedownTest {
     refusals.add(ErrorCode.UNAVAILABLE);
     detachAll(true);
     assertThat(calls).containsExactly("detach", "detach by force");
-    assertThat(progress).last().asString().contains("by force", "not synced", "lost");
+    assertThat(progress).last().asString().contains("by force", "unsynced writes", "lost");
   }
 
   @Test

@@ -50,6 +50,7 @@ class TakenLinksTest {
   @Test
   void whatIsNoLinkIsNamed() throws IOException {
     Files.createFile(links.resolve("demo"));
-    assertThatThrownBy(() -> refuse(List.of(), "/home/second")).hasMessageContaining("no link");
+    assertThatThrownBy(() -> refuse(List.of(), "/home/second"))
+        .hasMessageContaining("not a symbolic link");
   }
 }
