@@ -56,7 +56,7 @@ public final class Kurve {
       System.err.println("kurve " + role + ": " + refusal.oneLine());
       System.exit(ExitCode.of(refusal.code()).number());
     } catch (IOException failed) {
-      System.err.println("kurve " + role + ": it can't start: " + failed);
+      System.err.println("kurve " + role + ": can't start: " + failed);
       System.exit(ExitCode.of(failed).number());
     }
   }

@@ -52,7 +52,7 @@ final class TrainingRun {
     this.folder = folder;
   }
 
-  /** The exit code of the last command that was rehearsed. */
+  /** The highest exit code of the commands that were run. */
   static int run(Path folder) throws IOException {
     return new TrainingRun(folder).run();
   }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The launcher's rehearsal, with a Java that only notes how it was called. */
+/** The launcher's training run, with a Java that only notes how it was called. */
 @Timeout(120)
 final class LauncherTest {
   private static final Path ROOT = Path.of("..");
@@ -34,7 +34,7 @@ final class LauncherTest {
 
   private record Ended(int exit, String out, String err) {}
 
-  /** A tree that is built, and was not rehearsed. */
+  /** A tree that is built, and has had no training run. */
   @BeforeEach
   void build() throws IOException {
     home = Files.createDirectories(folder.resolve("dist/target/kurve"));
@@ -65,8 +65,8 @@ final class LauncherTest {
 
   private static final String JAR = "kurve-dist-1.jar";
 
-  /** What Java does when it rehearses, and when it is to load the notes. */
-  private void java(String rehearsal, String load) throws IOException {
+  /** What Java does in the training run, and when it is to load the AOT cache. */
+  private void java(String trainingRun, String load) throws IOException {
     program(
         folder.resolve("jdk/bin/java"),
         """
@@ -75,13 +75,13 @@ final class LauncherTest {
         done
         case "$*" in
           -version) echo 'openjdk version "25.0.1" 2026-01-01' >&2 ;;
-          *" rehearse "*) echo "rehearse $$" >>'CALLS'; REHEARSAL ;;
+          *" rehearse "*) echo "rehearse $$" >>'CALLS'; TRAINING_RUN ;;
           *AOTMode=on*) LOAD ;;
           *) echo "$* $LC_ALL" >>'CALLS' ;;
         esac
         """
             .replace("CALLS", calls.toString())
-            .replace("REHEARSAL", rehearsal)
+            .replace("TRAINING_RUN", trainingRun)
             .replace("LOAD", load));
   }
 
@@ -129,12 +129,13 @@ final class LauncherTest {
   }
 
   @Test
-  void whatIsInterruptedWhileItRehearsesDoesNotRun() throws Exception {
+  void aCommandInterruptedDuringTheTrainingRunDoesNotRun() throws Exception {
     java("exec sleep 600", "true");
     for (String signal : List.of("INT", "TERM")) {
       Files.deleteIfExists(calls);
       Process launcher = start();
-      Conditions.await("it rehearses", Duration.ofSeconds(60), () -> calls.toFile().length() > 0);
+      Conditions.await(
+          "the training run starts", Duration.ofSeconds(60), () -> calls.toFile().length() > 0);
       ProcessHandle java =
           ProcessHandle.of(Long.parseLong(calls().getFirst().split(" ")[1])).orElseThrow();
       String whom = signal.equals("INT") ? "-" + launcher.pid() : "" + launcher.pid();
@@ -165,7 +166,7 @@ final class LauncherTest {
   @Test
   void notesThatDoNotLoadAreNotUsed() throws Exception {
     java("echo half >\"$notes\"", "exit 1");
-    assertThat(run().err()).contains("the rehearsal failed", "remove " + home);
+    assertThat(run().err()).contains("the training run failed", "remove " + home);
     assertThat(calls().get(1)).endsWith("volume delete demo C.UTF-8").doesNotContain("AOTCache");
     assertThat(run()).isEqualTo(new Ended(0, "", ""));
   }
@@ -181,7 +182,7 @@ final class LauncherTest {
     assertThat(calls().get(2)).startsWith("rehearse");
     assertThat(calls().get(3)).contains("-XX:AOTCache=" + notes);
 
-    // Made by a clock that is ahead: what is rehearsed now is older still.
+    // Made by a clock that is ahead: a cache written now is older still.
     Files.setLastModifiedTime(jar, FileTime.from(Instant.now().plusSeconds(3600)));
     assertThat(run().exit()).isZero();
     assertThat(calls().get(4)).startsWith("rehearse");
@@ -197,7 +198,7 @@ final class LauncherTest {
     assertThat(refused.out()).isEmpty();
     assertThat(refused.err().lines()).hasSize(1);
     assertThat(refused.err())
-        .startsWith("kurve: it must be built, and ")
+        .startsWith("kurve: Kurve must be built, but ")
         .contains("can't write in " + folder.resolve("dist/target"))
         .contains("run `./kurve --help` once as the owner of " + folder.resolve("dist/target"));
 
@@ -219,7 +220,7 @@ final class LauncherTest {
     Ended failed = run("volume", "list", "-o", "json");
     assertThat(failed.exit()).isEqualTo(1);
     assertThat(failed.err())
-        .contains("no room\nkurve: the build failed — the lines above say where\n")
+        .contains("no room\nkurve: the build failed — see Maven's errors above\n")
         .doesNotContain("\u001b");
     assertThat(new ObjectMapper().readTree(failed.out()).at("/error/code").asText())
         .isEqualTo("INTERNAL");
@@ -237,13 +238,13 @@ final class LauncherTest {
   }
 
   @Test
-  void withLittleRoomThereIsNoRehearsalAndOneLine() throws Exception {
+  void withLittleFreeSpaceTheTrainingRunIsSkippedWithOneLine() throws Exception {
     program(
         folder.resolve("df"), "printf 'Filesystem 1024-blocks Used Available\\n/ 9 9 3000000\\n'");
     Ended first = run();
     assertThat(first.exit()).isZero();
     assertThat(first.err().lines()).hasSize(1);
-    assertThat(first.err()).contains("no rehearsal").contains("3 GiB free");
+    assertThat(first.err()).contains("skipping the training run").contains("3 GiB free");
     assertThat(calls()).hasSize(1);
     assertThat(calls().getFirst()).endsWith("volume delete demo C.UTF-8");
     assertThat(run()).isEqualTo(new Ended(0, "", ""));

@@ -87,7 +87,7 @@ final class PlaygroundIT {
   /** The launcher goes on without it, but it fails only where a cluster on small disks does. */
   @Test
   @Order(0)
-  void theRehearsalAfterTheBuildEndedWell() {
+  void theTrainingRunAfterTheBuildSucceeded() {
     Path home = Shell.ROOT.resolve("dist/target/kurve");
     assertThat(home.resolve("kurve.aot"))
         .as("see %s", home.resolve("rehearsal.log"))
