@@ -15,6 +15,8 @@ import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.kurve.mds.record.RecordKind;
+import io.kurve.mds.record.StoredRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.Socket;
@@ -124,16 +126,20 @@ final class ArchitectureTest {
               "the embedded store takes etcd's place behind the port in io.kurve.core.metastore");
 
   @ArchTest
-  static final ArchRule protobufStopsAtTheDoor =
+  static final ArchRule protobufStaysInEncodings =
       noClasses()
           .that()
           .resideOutsideOfPackages(
               "io.kurve.protocol..", "io.kurve.consensus.jraft..", "io.kurve.csi..")
+          .and()
+          .doNotImplement(StoredRecord.class)
+          .and()
+          .doNotBelongToAnyOf(RecordKind.class)
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("com.google.protobuf..", "io.kurve.protocol.v1..")
           .because(
-              "protobuf is a wire format, not a domain; jraft's and CSI's messages need it too");
+              "protobuf encodes messages and stored records; the rest of the code uses plain types");
 
   @ArchTest
   static final ArchRule commandLineLibrariesStayInCli =
@@ -298,6 +304,30 @@ final class ArchitectureTest {
           .should()
           .beFreeOfCycles()
           .because("a room that needs its user is in the wrong place");
+
+  @ArchTest
+  static final ArchRule featuresOfTheMdsFormNoCycles =
+      slices()
+          .matching("io.kurve.mds.(*)..")
+          .should()
+          .beFreeOfCycles()
+          .because("a feature reads the tables of the features below it only (ADR 006)");
+
+  @ArchTest
+  static final ArchRule theCodecAndTheImageKnowNoFeature =
+      noClasses()
+          .that()
+          .resideInAnyPackage("io.kurve.mds.record..", "io.kurve.mds.state..")
+          .should()
+          .dependOnClassesThat()
+          .resideOutsideOfPackages(
+              "io.kurve.mds.record..",
+              "io.kurve.mds.state..",
+              "io.kurve.core..",
+              "com.google.protobuf..",
+              "java..",
+              "org.jspecify..")
+          .because("a new feature adds a package and changes no shared class (ADR 006)");
 
   @ArchTest
   static final ArchRule namesSayWhatThingsAre =

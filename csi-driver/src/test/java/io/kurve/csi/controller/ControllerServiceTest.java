@@ -23,8 +23,8 @@ import io.kurve.csi.v1.Mode;
 import io.kurve.csi.v1.OneVolume;
 import io.kurve.csi.v1.Unpublishing;
 import io.kurve.csi.v1.VolumeEntry;
+import io.kurve.testkit.volume.TestVolume;
 import java.lang.reflect.Proxy;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -103,17 +103,12 @@ class ControllerServiceTest {
   }
 
   private static Volume volume(long id, String name, long sizeBytes, Volume.State state) {
-    return new Volume(
-        new VolumeId(id),
-        name,
-        sizeBytes,
-        512,
-        false,
-        1,
-        state,
-        Instant.EPOCH,
-        Optional.empty(),
-        0);
+    return TestVolume.builder()
+        .id(new VolumeId(id))
+        .name(name)
+        .sizeBytes(sizeBytes)
+        .state(state)
+        .build();
   }
 
   private VolumeUse use(Predicate<Volume> which) {

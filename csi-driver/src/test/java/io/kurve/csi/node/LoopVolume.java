@@ -19,6 +19,7 @@ import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.metadata.VolumeHostService.DeviceState;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
+import io.kurve.testkit.volume.TestVolume;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -100,17 +101,13 @@ final class LoopVolume implements Clusters, AutoCloseable {
     switch (call) {
       case "provisioned" -> {
         Volume volume =
-            new Volume(
-                HANDLE.volume(),
-                "v",
-                BYTES,
-                512,
-                false,
-                1,
-                Volume.State.ACTIVE,
-                Instant.EPOCH,
-                formatted,
-                mappedBytes);
+            TestVolume.builder()
+                .id(HANDLE.volume())
+                .name("v")
+                .sizeBytes(BYTES)
+                .formatted(formatted)
+                .mappedBytes(mappedBytes)
+                .build();
         return new Provisioned(
             new VolumeUse(volume, List.copyOf(admitted), Optional.empty(), Optional.empty()),
             Optional.empty(),

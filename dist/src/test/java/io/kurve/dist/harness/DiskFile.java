@@ -4,14 +4,12 @@ import io.kurve.client.BlockVolume;
 import io.kurve.client.Flight;
 import io.kurve.core.disk.Disk;
 import io.kurve.core.id.AttachmentId;
-import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Volume;
+import io.kurve.testkit.volume.TestVolume;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
-import java.time.Instant;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -51,17 +49,7 @@ final class DiskFile implements BlockVolume {
 
   @Override
   public Volume volume() {
-    return new Volume(
-        new VolumeId(1),
-        disk.name(),
-        disk.sizeBytes(),
-        512,
-        false,
-        1,
-        Volume.State.ACTIVE,
-        Instant.EPOCH,
-        Optional.empty(),
-        0);
+    return TestVolume.builder().name(disk.name()).sizeBytes(disk.sizeBytes()).build();
   }
 
   @Override

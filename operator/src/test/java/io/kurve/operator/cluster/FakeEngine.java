@@ -28,6 +28,7 @@ import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.testkit.volume.TestVolume;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
@@ -203,17 +204,11 @@ final class FakeEngine implements Engine {
   Provisioned made(NewVolume wanted) {
     orders.add("create " + wanted.name());
     Volume volume =
-        new Volume(
-            new VolumeId(orders.size()),
-            wanted.name(),
-            wanted.sizeBytes(),
-            512,
-            false,
-            1,
-            Volume.State.ACTIVE,
-            Instant.EPOCH,
-            Optional.empty(),
-            0);
+        TestVolume.builder()
+            .id(new VolumeId(orders.size()))
+            .name(wanted.name())
+            .sizeBytes(wanted.sizeBytes())
+            .build();
     return new Provisioned(
         new VolumeUse(volume, List.of(), Optional.empty(), Optional.empty()),
         Optional.empty(),

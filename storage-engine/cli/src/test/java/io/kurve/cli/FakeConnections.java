@@ -21,6 +21,7 @@ import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.InBin;
 import io.kurve.core.metadata.VolumeHostService;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.testkit.volume.TestVolume;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -218,18 +219,7 @@ final class FakeConnections implements Connections, Connections.Cluster {
             "ask for at most 1MiB");
       }
       changes.add("create " + wanted);
-      Volume made =
-          new Volume(
-              new VolumeId(++lastVolume),
-              wanted.name(),
-              wanted.sizeBytes(),
-              wanted.logicalBlockBytes(),
-              wanted.shared(),
-              1,
-              Volume.State.ACTIVE,
-              now,
-              Optional.empty(),
-              0);
+      Volume made = TestVolume.from(wanted).id(new VolumeId(++lastVolume)).created(now).build();
       volumes.put(wanted.name(), made);
       return CompletableFuture.completedFuture(made);
     }
@@ -330,34 +320,13 @@ final class FakeConnections implements Connections, Connections.Cluster {
     }
 
     private Volume resized(Volume volume, long sizeBytes) {
-      Volume grown =
-          new Volume(
-              volume.id(),
-              volume.name(),
-              sizeBytes,
-              volume.logicalBlockBytes(),
-              volume.shared(),
-              volume.sequence(),
-              volume.state(),
-              volume.created(),
-              volume.formatted(),
-              volume.mappedBytes());
+      Volume grown = TestVolume.from(volume).sizeBytes(sizeBytes).build();
       volumes.put(volume.name(), grown);
       return grown;
     }
 
     private static Volume in(Volume.State state, Volume volume) {
-      return new Volume(
-          volume.id(),
-          volume.name(),
-          volume.sizeBytes(),
-          volume.logicalBlockBytes(),
-          volume.shared(),
-          volume.sequence(),
-          state,
-          volume.created(),
-          volume.formatted(),
-          volume.mappedBytes());
+      return TestVolume.from(volume).state(state).build();
     }
 
     @Override

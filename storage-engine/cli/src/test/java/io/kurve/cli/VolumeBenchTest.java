@@ -15,7 +15,7 @@ import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.Health;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.Volume;
-import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.testkit.volume.TestVolume;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ class VolumeBenchTest {
   }
 
   private void leave(String name) {
-    var unused = fake.volumes().create(name, new NewVolume(name, 16 * MIB, 4096, false));
+    var unused = fake.volumes().create(name, TestVolume.request(name, 16 * MIB));
   }
 
   @Test
@@ -191,17 +191,7 @@ class VolumeBenchTest {
   }
 
   private static Volume written(Volume volume) {
-    return new Volume(
-        volume.id(),
-        volume.name(),
-        volume.sizeBytes(),
-        volume.logicalBlockBytes(),
-        volume.shared(),
-        volume.sequence(),
-        volume.state(),
-        volume.created(),
-        volume.formatted(),
-        16 * MIB);
+    return TestVolume.from(volume).mappedBytes(16 * MIB).build();
   }
 
   @Test

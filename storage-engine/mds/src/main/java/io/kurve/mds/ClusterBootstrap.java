@@ -7,14 +7,15 @@ import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.metastore.Outcome;
 import io.kurve.core.metastore.Transaction;
+import io.kurve.mds.cluster.ClusterRecord;
+import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.cluster.IdCounterRecord;
+import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.record.Keys;
 import io.kurve.mds.record.RecordCodec;
 import io.kurve.mds.record.StoredRecord;
-import io.kurve.mds.record.StoredRecord.ClusterRecord;
-import io.kurve.mds.record.StoredRecord.IdCounterRecord;
-import io.kurve.mds.record.StoredRecord.IdKind;
-import io.kurve.mds.record.StoredRecord.PolicyRecord;
+import io.kurve.mds.volume.PolicyRecord;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -87,7 +88,8 @@ public final class ClusterBootstrap {
         })
         .thenApply(entry ->
             entry.map(found -> {
-              if (RecordCodec.decode(found.key(), found.value()) instanceof ClusterRecord cluster) {
+              if (ClusterTable.codec().decode(found.key(), found.value())
+                  instanceof ClusterRecord cluster) {
                 return cluster;
               }
               throw new KurveException(

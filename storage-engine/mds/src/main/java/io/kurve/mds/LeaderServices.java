@@ -5,26 +5,34 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.MdsTerm;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
+import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.EventLoop;
+import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.cluster.Ids;
+import io.kurve.mds.cluster.RevisionsRecord;
 import io.kurve.mds.health.Inspection;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.Timings;
 import io.kurve.mds.leadership.WriteGate;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.RevisionsRecord;
 import io.kurve.mds.recovery.LostMajorities;
 import io.kurve.mds.recovery.Recovery;
+import io.kurve.mds.recovery.RecoveryService;
+import io.kurve.mds.repair.LeaderTransfers;
+import io.kurve.mds.repair.MaintenanceService;
 import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.mds.repair.StopPermits;
 import io.kurve.mds.state.Image;
+import io.kurve.mds.topology.CopysetRecord;
+import io.kurve.mds.topology.Drains;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.Heartbeats;
 import io.kurve.mds.topology.MetastoreBehind;
 import io.kurve.mds.topology.PoolBootstrap;
 import io.kurve.mds.topology.Registry;
+import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentLeases;
 import io.kurve.mds.volume.AttachmentTakeover;
 import io.kurve.mds.volume.Attachments;
@@ -34,7 +42,9 @@ import io.kurve.mds.volume.Publications;
 import io.kurve.mds.volume.Purge;
 import io.kurve.mds.volume.RecycleBin;
 import io.kurve.mds.volume.SegmentAllocator;
+import io.kurve.mds.volume.VolumeTable;
 import io.kurve.mds.volume.Volumes;
+import io.kurve.protocol.control.MdsServices;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -65,7 +75,7 @@ final class LeaderServices {
   private final Recovery recovery;
   private final LostMajorities lostMajorities;
   private final StopPermits permits;
-  private final Services services;
+  private final MdsServices services;
   private boolean loaded;
   private boolean lookingForOlderCopy;
   private @Nullable KurveException ended;
@@ -74,10 +84,11 @@ final class LeaderServices {
       MdsPorts ports,
       Timings timings,
       RepairPolicy repair,
+      HostAndPort address,
       MetaStore.Leadership leadership,
       RevisionsRecord revisions,
       Listener listener) {
-    Image image = new Image();
+    Image image = Tables.newImage();
     WriteGate gate =
         new WriteGate(
             ports.loop(),
@@ -92,7 +103,8 @@ final class LeaderServices {
             new MdsTerm(revisions.base() + leadership.term()),
             ports,
             gate,
-            new LeaderContext.Book(image),
+            image,
+            new Ids(image.table(ClusterTable.class)),
             timings);
     this.detector = new FailureDetector(context);
     this.behind = new MetastoreBehind(context);
@@ -102,8 +114,11 @@ final class LeaderServices {
     this.purge = new Purge(context, detector, ports.commands(), grants);
     this.bin = new RecycleBin(context, purge, this::isNewestForMost);
     this.pool = new PoolBootstrap(context, ports.commands());
-    Volumes volumes = new Volumes(context, leases, fencing, purge, bin, behind, this::allocator);
-    Heartbeats heartbeats = new Heartbeats(context, detector, behind);
+    Drains drains = new Drains(context);
+    Volumes volumes =
+        new Volumes(context, leases, fencing, purge, bin, behind, drains, this::allocator);
+    Heartbeats heartbeats =
+        new Heartbeats(context, detector, behind, new LeaderTransfers(context)::of);
     this.permits = new StopPermits(context, detector);
     this.moves =
         new Moves(context, detector, heartbeats, behind, ports.commands(), repair, permits);
@@ -126,33 +141,21 @@ final class LeaderServices {
             behind,
             new Attachments.Ground(this::allocator, detector::placement));
     this.services =
-        new Services(
+        new MdsServices(
             attachments,
             volumes,
             new Registry(context, detector, heartbeats, behind, this::registered),
             new Inspection(
                 context,
+                address,
                 detector,
                 behind,
                 pool,
                 new Inspection.Work(moves, permits, leases, fencing, purge, bin, recovery)),
-            recovery,
-            lostMajorities,
-            permits,
-            new Publications(context, volumes),
-            context.term());
+            new RecoveryService(recovery, lostMajorities),
+            new MaintenanceService(permits, drains),
+            new Publications(context, volumes));
   }
-
-  record Services(
-      Attachments metadata,
-      Volumes volumes,
-      Registry registry,
-      Inspection inspection,
-      Recovery recovery,
-      LostMajorities lostMajorities,
-      StopPermits permits,
-      Publications publications,
-      MdsTerm term) {}
 
   interface Listener {
     void deposed(String why);
@@ -176,7 +179,7 @@ final class LeaderServices {
     }
   }
 
-  Services services() {
+  MdsServices services() {
     return services;
   }
 
@@ -242,7 +245,7 @@ final class LeaderServices {
   private void tellAddresses() {
     Map<ReplicaId, Addresses> known = new TreeMap<>();
     context
-        .image()
+        .table(TopologyTable.class)
         .chunkservers()
         .values()
         .forEach(disk -> known.put(disk.replica(), disk.addresses()));
@@ -273,8 +276,8 @@ final class LeaderServices {
           "serving in {} at revision {}: {} volumes, {} disks",
           context.term(),
           context.image().revision(),
-          context.image().volumes().size(),
-          context.image().chunkservers().size());
+          context.table(VolumeTable.class).volumes().size(),
+          context.table(TopologyTable.class).chunkservers().size());
       tellAddresses();
       pool.kick();
       if (!lookingForOlderCopy) {

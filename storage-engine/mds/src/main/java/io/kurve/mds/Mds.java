@@ -2,24 +2,20 @@ package io.kurve.mds;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.metadata.ChunkserverRegistry;
-import io.kurve.core.metadata.ClusterInspection;
-import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.HostAndPort;
-import io.kurve.core.metadata.Maintenance;
-import io.kurve.core.metadata.MetadataService;
-import io.kurve.core.metadata.Provisioning;
-import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.EventLoop;
+import io.kurve.mds.cluster.RevisionsRecord;
 import io.kurve.mds.leadership.Election;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.OtherLeader;
 import io.kurve.mds.leadership.Timings;
-import io.kurve.mds.record.StoredRecord.RevisionsRecord;
 import io.kurve.mds.repair.RepairPolicy;
+import io.kurve.protocol.control.MdsMethods;
+import io.kurve.protocol.control.MdsServices;
+import io.kurve.protocol.control.Precondition;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -31,17 +27,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An MDS process's core: stands for election, reigns when elected, and is the one door through
- * which all requests come in and all answers go out.
+ * An MDS process's core: stands for election, and checks its leadership before and after every
+ * request.
  *
  * <pre>
  *   any thread                 |  the loop
- *   request ---- bounded ------|-> leading? refusing? gathered? --> the reign's service
+ *   request ---- bounded ------|-> leading? refusing? gathered? --> the term's service
  *   answer <-------------------|-- leadership still held by own clock? <-- reply
  * </pre>
  *
- * That last check is on every answer, reads too: a process that was stopped past its lease tells
- * nobody what was true before.
+ * The second check covers reads too, so a process that was paused past its lease returns no stale
+ * answer.
  */
 public final class Mds implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Mds.class);
@@ -57,7 +53,7 @@ public final class Mds implements AutoCloseable {
   private final HostAndPort address;
   private final Election election;
   private final OtherLeader other;
-  private final Doors doors = new Doors(this);
+  private final MdsServices services = MdsMethods.guard(this::serve);
   private final AtomicInteger underWay = new AtomicInteger();
   private @Nullable LeaderServices leaderServices;
   private final CompletableFuture<Void> inPlace = new CompletableFuture<>();
@@ -113,7 +109,7 @@ public final class Mds implements AutoCloseable {
         .execute(() -> {
           stopped = true;
           CompletionStage<?> givenBack = election.close();
-          endReign("this MDS stops");
+          endTerm("this MDS stops");
           var _ = givenBack.thenRun(() -> over.complete(null));
         });
     return over;
@@ -139,36 +135,9 @@ public final class Mds implements AutoCloseable {
     }
   }
 
-  HostAndPort address() {
-    return address;
-  }
-
-  public MetadataService metadata() {
-    return doors.metadata();
-  }
-
-  public VolumeAdmin volumes() {
-    return doors.volumes();
-  }
-
-  public ChunkserverRegistry registry() {
-    return doors.registry();
-  }
-
-  public ClusterRecovery recovery() {
-    return doors.recovery();
-  }
-
-  public Provisioning provisioning() {
-    return doors.provisioning();
-  }
-
-  public Maintenance maintenance() {
-    return doors.maintenance();
-  }
-
-  public ClusterInspection inspection() {
-    return doors.inspection();
+  /** Any thread may call the services; every call passes the leader check. */
+  public MdsServices services() {
+    return services;
   }
 
   /** Ends when for the first time it serves, or stands by for another that leads. */
@@ -182,23 +151,8 @@ public final class Mds implements AutoCloseable {
     return now.isEmpty() ? Optional.empty() : Optional.of("waits for " + now);
   }
 
-  /** What a request needs before it may be looked at. */
-  enum Needs {
-    /** Only a leader: the cluster's status is told also when all else is refused. */
-    LEADER,
-    /**
-     * As below for its answer; but it is looked at in any case, because it says what its sender has
-     * seen.
-     */
-    HEARD,
-    /** A leader that knows as much as the chunkservers that it has heard of. */
-    TRUSTED,
-    /** As above, and all chunkservers have had the time to be heard of. */
-    GATHERED
-  }
-
-  <T> CompletionStage<T> serve(
-      String operation, Needs needs, Function<LeaderServices.Services, CompletionStage<T>> call) {
+  private <T> CompletionStage<T> serve(
+      String operation, Precondition needs, Function<MdsServices, CompletionStage<T>> call) {
     CompletableFuture<T> answer = new CompletableFuture<>();
     if (underWay.incrementAndGet() > MAX_REQUESTS) {
       underWay.decrementAndGet();
@@ -223,14 +177,15 @@ public final class Mds implements AutoCloseable {
   private record Request<T>(String operation, long startedNanos, CompletableFuture<T> answer) {}
 
   private <T> void enter(
-      Request<T> request, Needs needs, Function<LeaderServices.Services, CompletionStage<T>> call) {
+      Request<T> request, Precondition needs, Function<MdsServices, CompletionStage<T>> call) {
     LeaderServices now = leaderServices;
-    Optional<KurveException> refusal = refusal(now, needs == Needs.HEARD ? Needs.LEADER : needs);
+    Optional<KurveException> refusal =
+        refusal(now, needs == Precondition.REPORT ? Precondition.LEADER : needs);
     if (now == null || refusal.isPresent()) {
       refuse(request, refusal.orElseGet(this::notLeader));
       return;
     }
-    if (needs == Needs.GATHERED && !now.gathered()) {
+    if (needs == Precondition.READY && !now.gathered()) {
       EventLoop.Timer _ = ports.loop().schedule(GATHERING_POLL, () -> enter(request, needs, call));
       return;
     }
@@ -257,11 +212,11 @@ public final class Mds implements AutoCloseable {
         });
   }
 
-  private Optional<KurveException> refusal(@Nullable LeaderServices asked, Needs needs) {
+  private Optional<KurveException> refusal(@Nullable LeaderServices asked, Precondition needs) {
     if (asked == null) {
       return Optional.of(notLeader());
     }
-    if (needs != Needs.LEADER || asked.ended()) {
+    if (needs != Precondition.LEADER || asked.ended()) {
       Optional<KurveException> refusal = asked.refusal();
       if (refusal.isPresent()) {
         return refusal;
@@ -270,7 +225,7 @@ public final class Mds implements AutoCloseable {
     if (!election.holds()) {
       return Optional.of(notLeader());
     }
-    return needs == Needs.GATHERED ? asked.recovering() : Optional.empty();
+    return needs == Precondition.READY ? asked.recovering() : Optional.empty();
   }
 
   private KurveException notLeader() {
@@ -311,7 +266,7 @@ public final class Mds implements AutoCloseable {
         error);
   }
 
-  private void endReign(String why) {
+  private void endTerm(String why) {
     if (leaderServices != null) {
       LOG.info("no longer the leader: {}", why);
       leaderServices.end(why);
@@ -329,6 +284,7 @@ public final class Mds implements AutoCloseable {
               ports,
               timings,
               repair,
+              address,
               leadership,
               revisions,
               new LeaderServices.Listener() {
@@ -348,7 +304,7 @@ public final class Mds implements AutoCloseable {
 
     @Override
     public void lost(String why) {
-      endReign(why);
+      endTerm(why);
     }
   }
 }

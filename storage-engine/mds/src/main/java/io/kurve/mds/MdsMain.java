@@ -11,7 +11,6 @@ import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.Timings;
 import io.kurve.protocol.control.ChunkserverCommandsClient;
 import io.kurve.protocol.control.ControlServer;
-import io.kurve.protocol.control.MdsServices;
 import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
@@ -85,18 +84,7 @@ public final class MdsMain {
             arguments.repair(),
             arguments.place().advertised().orElse(arguments.place().listen()),
             new MdsMetrics(registry));
-    ControlServer control =
-        ControlServer.start(
-            arguments.place().listen(),
-            self,
-            new MdsServices(
-                mds.metadata(),
-                mds.volumes(),
-                mds.registry(),
-                mds.inspection(),
-                mds.recovery(),
-                mds.maintenance(),
-                mds.provisioning()));
+    ControlServer control = ControlServer.start(arguments.place().listen(), self, mds.services());
     ObservabilityServer observability =
         ObservabilityServer.start(
             arguments.place().metrics(),

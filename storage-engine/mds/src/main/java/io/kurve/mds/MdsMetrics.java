@@ -1,6 +1,7 @@
 package io.kurve.mds;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.protocol.control.MdsMethods;
 import io.prometheus.client.CollectorRegistry;
 import io.prometheus.client.Counter;
 import io.prometheus.client.Histogram;
@@ -25,7 +26,7 @@ final class MdsMetrics implements RequestObserver {
         Counter.build("kurve_mds_requests_total", "Answered requests by their result")
             .labelNames("operation", "result")
             .register(registry);
-    for (String operation : Doors.OPERATIONS) {
+    for (String operation : MdsMethods.operations()) {
       seconds.labels(operation);
       requests.labels(operation, OK);
     }

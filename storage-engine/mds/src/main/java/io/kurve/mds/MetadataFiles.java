@@ -8,8 +8,8 @@ import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.mds.backup.CopyExport;
 import io.kurve.mds.backup.CopyImport;
-import io.kurve.mds.record.MetadataCopy;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
+import io.kurve.mds.backup.MetadataCopy;
+import io.kurve.mds.volume.VolumeRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -66,7 +66,8 @@ public final class MetadataFiles {
         MetaStore opened = opening.openToRead(folder, FAULTS)) {
       opening.check(opened);
       Instant now = InstantSource.system().instant();
-      MetadataCopy copy = opening.patiently(() -> CopyExport.read(opened, loop, now));
+      MetadataCopy copy =
+          opening.patiently(() -> CopyExport.read(opened, Tables.codec(), loop, now));
       write(file, copy.encode());
       return Summary.of(copy);
     } finally {
@@ -81,7 +82,8 @@ public final class MetadataFiles {
    */
   public static Summary importFrom(List<String> store, Path file) throws IOException {
     MdsArguments.ClusterStore wanted = MdsArguments.store(store);
-    MetadataCopy copy = MetadataCopy.decode(file.toString(), Files.readAllBytes(file));
+    MetadataCopy copy =
+        MetadataCopy.decode(file.toString(), Files.readAllBytes(file), Tables.codec());
     ClusterId cluster = copy.cluster().cluster();
     if (!cluster.equals(wanted.cluster())) {
       throw new KurveException(

@@ -6,7 +6,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.SystemRandom;
-import io.kurve.mds.record.StoredRecord.ClusterRecord;
+import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.metastore.embedded.EmbeddedMetaStore;
 import io.kurve.metastore.etcd.EtcdAccess;
 import io.kurve.metastore.etcd.EtcdMetaStore;

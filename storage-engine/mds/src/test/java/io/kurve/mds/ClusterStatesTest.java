@@ -21,7 +21,8 @@ import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumePolicy;
-import io.kurve.mds.record.StoredRecord.ClusterRecord;
+import io.kurve.mds.cluster.ClusterRecord;
+import io.kurve.testkit.volume.TestVolume;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -34,7 +35,7 @@ class ClusterStatesTest {
   private final TestCluster cluster = TestCluster.started(3, 16);
 
   private ClusterStatus status() {
-    return cluster.await(cluster.mds.inspection().status());
+    return cluster.await(cluster.mds.services().inspection().status());
   }
 
   private List<String> codes() {
@@ -42,7 +43,7 @@ class ClusterStatesTest {
   }
 
   private DiskState state(int disk) {
-    return cluster.await(cluster.mds.inspection().disks()).get(disk - 1).state();
+    return cluster.await(cluster.mds.services().inspection().disks()).get(disk - 1).state();
   }
 
   @Test
@@ -50,8 +51,8 @@ class ClusterStatesTest {
     assertThat(status().health()).isEqualTo(Health.OK);
     assertThat(status().reasons()).isEmpty();
     assertThat(status().capacityBytes()).isEqualTo((512L - 8) * (16 << 20));
-    assertThat(cluster.await(cluster.mds.inspection().copysets())).hasSize(16);
-    assertThat(cluster.await(cluster.mds.inspection().disks()))
+    assertThat(cluster.await(cluster.mds.services().inspection().copysets())).hasSize(16);
+    assertThat(cluster.await(cluster.mds.services().inspection().disks()))
         .allMatch(disk -> disk.copysets() == 16 && disk.leaders() >= 5);
   }
 
@@ -83,7 +84,12 @@ class ClusterStatesTest {
     Opened opened = cluster.open("v", "h");
     assertThat(
             cluster
-                .refusal(cluster.mds.metadata().segment(volume.id(), opened.attachment(), 0, true))
+                .refusal(
+                    cluster
+                        .mds
+                        .services()
+                        .metadata()
+                        .segment(volume.id(), opened.attachment(), 0, true))
                 .code())
         .isEqualTo(ErrorCode.UNAVAILABLE);
   }
@@ -93,15 +99,17 @@ class ClusterStatesTest {
   void aLookUpDoesNotWaitForACopysetWithoutAQuorum() {
     Volume volume = cluster.create("v", GIB);
     Opened first = cluster.open("v", "h");
-    cluster.await(cluster.mds.metadata().segment(volume.id(), first.attachment(), 0, true));
-    cluster.await(cluster.mds.metadata().close("h", first.attachment()));
+    cluster.await(
+        cluster.mds.services().metadata().segment(volume.id(), first.attachment(), 0, true));
+    cluster.await(cluster.mds.services().metadata().close("h", first.attachment()));
     Opened second = cluster.open("v", "h");
     cluster.stop(cluster.disk(1));
     cluster.stop(cluster.disk(2));
     cluster.run(Duration.ofSeconds(4));
     long asked = cluster.loop.nanoTime();
     KurveException refusal =
-        cluster.refusal(cluster.mds.metadata().segment(volume.id(), second.attachment(), 0, false));
+        cluster.refusal(
+            cluster.mds.services().metadata().segment(volume.id(), second.attachment(), 0, false));
     assertThat(refusal.code()).isEqualTo(ErrorCode.UNAVAILABLE);
     assertThat(cluster.loop.nanoTime() - asked).isLessThan(Duration.ofSeconds(1).toNanos());
   }
@@ -132,9 +140,9 @@ class ClusterStatesTest {
     assertThat(codes()).containsExactly("HOST_SILENT");
     assertThat(status().reasons().getFirst().object()).isEqualTo("h");
     assertThat(status().reasons().getFirst().text()).contains("2 volumes", "11 s");
-    cluster.await(cluster.mds.metadata().renew("h", List.of(v)));
+    cluster.await(cluster.mds.services().metadata().renew("h", List.of(v)));
     assertThat(status().reasons().getFirst().text()).contains(" w ").doesNotContain("volumes");
-    cluster.await(cluster.mds.metadata().close("h", w));
+    cluster.await(cluster.mds.services().metadata().close("h", w));
     assertThat(status().reasons()).isEmpty();
   }
 
@@ -157,13 +165,13 @@ class ClusterStatesTest {
     small.disk(2).slots = 2;
     small.until(() -> small.chunkservers.copysets.size() == 4);
     small.run(Duration.ofSeconds(4));
-    ClusterStatus status = small.await(small.mds.inspection().status());
+    ClusterStatus status = small.await(small.mds.services().inspection().status());
     assertThat(status.reasons()).extracting(Reason::code).containsExactly("DISK_TOO_SMALL");
     assertThat(status.reasons().getFirst().text()).contains("disk-2").contains("2 chunks");
     assertThat(status.capacityBytes()).isZero();
     assertThat(
             small.refusal(
-                small.mds.volumes().create("r", new NewVolume("v", 16 << 20, 4096, false))))
+                small.mds.services().volumes().create("r", TestVolume.request("v", 16 << 20))))
         .satisfies(refused -> assertThat(refused.code()).isEqualTo(ErrorCode.NO_SPACE));
   }
 
@@ -172,45 +180,47 @@ class ClusterStatesTest {
     cluster.create("v", 4 * GIB);
     var create =
         cluster.refusal(
-            cluster.mds.volumes().create("r", new NewVolume("w", 4 * GIB, 4096, false)));
+            cluster.mds.services().volumes().create("r", TestVolume.request("w", 4 * GIB)));
     assertThat(create.code()).isEqualTo(ErrorCode.NO_SPACE);
     assertThat(create.text()).contains("8 GiB").contains("8064 MiB");
     assertThat(create.cure()).contains("3968MiB");
     cluster.create("w", 3968L << 20);
-    var resize = cluster.refusal(cluster.mds.volumes().resize("w", 3984L << 20));
+    var resize = cluster.refusal(cluster.mds.services().volumes().resize("w", 3984L << 20));
     assertThat(resize.code()).isEqualTo(ErrorCode.NO_SPACE);
     assertThat(resize.text()).contains("8080 MiB").contains("8064 MiB");
     assertThat(resize.cure())
         .isEqualTo("delete volumes, purge deleted ones, or add disks"); // it has 3968 MiB
-    cluster.await(cluster.mds.volumes().delete(volume("v").id(), Optional.empty()));
+    cluster.await(cluster.mds.services().volumes().delete(volume("v").id(), Optional.empty()));
     assertThat(cluster.create("x", 4 * GIB).sizeBytes()).isEqualTo(4 * GIB);
   }
 
   private Volume volume(String name) {
-    return cluster.await(cluster.mds.volumes().info(name)).volume();
+    return cluster.await(cluster.mds.services().volumes().info(name)).volume();
   }
 
   @Test
   void withOvercommitTheyMayHaveSoManyTimesWhatThePoolHolds() {
     TestCluster thin = TestCluster.started(3, 4, new VolumePolicy(150, Duration.ZERO));
     assertThat(
-            thin.refusal(thin.mds.volumes().create("r", new NewVolume("v", 8 * GIB, 4096, false)))
+            thin.refusal(
+                    thin.mds.services().volumes().create("r", TestVolume.request("v", 8 * GIB)))
                 .cure())
         .as("though the policy would allow more")
         .startsWith("ask for at most 8064MiB, ");
     thin.create("v", 7 * GIB);
     thin.create("w", 4 * GIB);
     var refusal =
-        thin.refusal(thin.mds.volumes().create("r", new NewVolume("x", GIB, 4096, false)));
+        thin.refusal(thin.mds.services().volumes().create("r", TestVolume.request("x", GIB)));
     assertThat(refusal.text()).contains("12 GiB", "8064 MiB", "150 %", "12096 MiB");
     thin.killMdsAndRestart();
     var larger =
-        thin.refusal(thin.mds.volumes().create("r", new NewVolume("y", 8 * GIB, 4096, false)));
+        thin.refusal(thin.mds.services().volumes().create("r", TestVolume.request("y", 8 * GIB)));
     assertThat(larger.text()).contains("larger than the pool");
     assertThat(larger.cure()).startsWith("ask for at most 832MiB, ");
     thin.create("x", 832L << 20);
     assertThat(
-            thin.refusal(thin.mds.volumes().create("s", new NewVolume("y", 16L << 20, 4096, false)))
+            thin.refusal(
+                    thin.mds.services().volumes().create("s", TestVolume.request("y", 16L << 20)))
                 .cure())
         .startsWith("delete volumes");
   }
@@ -220,16 +230,17 @@ class ClusterStatesTest {
     cluster.create("v", GIB);
     var create =
         cluster.refusal(
-            cluster.mds.volumes().create("r", new NewVolume("w", 8 * GIB, 4096, false)));
-    var resize = cluster.refusal(cluster.mds.volumes().resize("v", 8 * GIB));
+            cluster.mds.services().volumes().create("r", TestVolume.request("w", 8 * GIB)));
+    var resize = cluster.refusal(cluster.mds.services().volumes().resize("v", 8 * GIB));
     for (var refusal : List.of(create, resize)) {
       assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE);
       assertThat(refusal.text()).contains("8 GiB").contains("8064 MiB");
     }
     assertThat(create.cure()).startsWith("ask for at most 7040MiB, delete volumes");
     assertThat(resize.cure()).startsWith("ask for at most 8064MiB, delete volumes");
-    assertThat(cluster.await(cluster.mds.volumes().info("v")).volume().sizeBytes()).isEqualTo(GIB);
-    assertThat(cluster.await(cluster.mds.volumes().resize("v", 504L << 24)).sizeBytes())
+    assertThat(cluster.await(cluster.mds.services().volumes().info("v")).volume().sizeBytes())
+        .isEqualTo(GIB);
+    assertThat(cluster.await(cluster.mds.services().volumes().resize("v", 504L << 24)).sizeBytes())
         .isEqualTo(504L << 24);
   }
 
@@ -240,7 +251,11 @@ class ClusterStatesTest {
     List<String> marks = new ArrayList<>();
     for (int segment = 0; segment < 8; segment++) {
       cluster.await(
-          cluster.mds.metadata().segment(volume.id(), opened.attachment(), segment, true));
+          cluster
+              .mds
+              .services()
+              .metadata()
+              .segment(volume.id(), opened.attachment(), segment, true));
       marks.add(String.join(" ", codes()));
     }
     assertThat(marks)
@@ -268,7 +283,7 @@ class ClusterStatesTest {
     young.run(Duration.ofSeconds(8));
     assertThat(
             young
-                .refusal(young.mds.volumes().create("r", new NewVolume("v", GIB, 4096, false)))
+                .refusal(young.mds.services().volumes().create("r", TestVolume.request("v", GIB)))
                 .code())
         .isEqualTo(ErrorCode.UNAVAILABLE);
   }
@@ -350,7 +365,7 @@ class ClusterStatesTest {
     young.addDisk(2, "server-1");
     young.addDisk(3, "server-2");
     young.run(Duration.ofSeconds(8));
-    ClusterStatus status = young.await(young.mds.inspection().status());
+    ClusterStatus status = young.await(young.mds.services().inspection().status());
     assertThat(status.health()).isEqualTo(Health.STALLED);
     assertThat(status.reasons()).extracting(Reason::code).containsExactly("POOL_INCOMPLETE");
     assertThat(status.reasons().getFirst().text()).contains("on 2 of at least 3 servers");
@@ -373,7 +388,8 @@ class ClusterStatesTest {
     Opened opened = uneven.open("v", "h");
     SegmentMap map =
         uneven
-            .await(uneven.mds.metadata().segment(volume.id(), opened.attachment(), 0, true))
+            .await(
+                uneven.mds.services().metadata().segment(volume.id(), opened.attachment(), 0, true))
             .segment()
             .orElseThrow();
     for (CopysetId copyset : new HashSet<>(map.copysets())) {
@@ -385,45 +401,52 @@ class ClusterStatesTest {
   @Test
   void aDeleteThatIsGivenAgainTouchesNoNamesake() {
     VolumeId first = cluster.create("v", GIB).id();
-    cluster.await(cluster.mds.volumes().delete(first, Optional.empty()));
+    cluster.await(cluster.mds.services().volumes().delete(first, Optional.empty()));
     VolumeId namesake = cluster.create("v", GIB).id();
     for (int again = 0; again < 3; again++) {
-      cluster.await(cluster.mds.volumes().delete(first, Optional.empty()));
+      cluster.await(cluster.mds.services().volumes().delete(first, Optional.empty()));
       cluster.run(Duration.ofSeconds(1));
     }
-    assertThat(cluster.await(cluster.mds.volumes().list()))
+    assertThat(cluster.await(cluster.mds.services().volumes().list()))
         .extracting(use -> use.volume().id())
         .containsExactly(namesake);
-    assertThat(cluster.await(cluster.mds.volumes().info("v")).volume().state())
+    assertThat(cluster.await(cluster.mds.services().volumes().info("v")).volume().state())
         .isEqualTo(Volume.State.ACTIVE);
   }
 
   @Test
   void volumesAreRefusedForWhatTheyCantBe() {
-    assertThat(refused(new NewVolume("v", 0, 4096, false))).contains("a size of 0 B");
-    assertThat(refused(new NewVolume("v", -1, 4096, false))).contains("a size of -1 B");
-    assertThat(refused(new NewVolume("v", GIB + 1, 4096, false))).contains("1073741825");
+    assertThat(refused(TestVolume.request("v", 0))).contains("a size of 0 B");
+    assertThat(refused(TestVolume.request("v", -1))).contains("a size of -1 B");
+    assertThat(refused(TestVolume.request("v", GIB + 1))).contains("1073741825");
     assertThat(refused(new NewVolume("v", GIB, 1024, false))).contains("1024");
-    assertThat(refused(new NewVolume("V!", GIB, 4096, false))).contains("V!");
-    assertThat(refused(new NewVolume("x".repeat(500), GIB, 4096, false))).hasSizeLessThan(200);
+    assertThat(refused(TestVolume.request("V!", GIB))).contains("V!");
+    assertThat(refused(TestVolume.request("x".repeat(500), GIB))).hasSizeLessThan(200);
     cluster.create("v", GIB);
     assertThat(
             cluster
                 .refusal(
-                    cluster.mds.volumes().create("other", new NewVolume("v", GIB, 4096, false)))
+                    cluster.mds.services().volumes().create("other", TestVolume.request("v", GIB)))
                 .code())
         .isEqualTo(ErrorCode.ALREADY_EXISTS);
-    assertThat(cluster.refusal(cluster.mds.volumes().resize("v", GIB / 2)).text())
+    assertThat(cluster.refusal(cluster.mds.services().volumes().resize("v", GIB / 2)).text())
         .contains("1 GiB", "512 MiB");
-    assertThat(cluster.refusal(cluster.mds.volumes().info("w")).code())
+    assertThat(cluster.refusal(cluster.mds.services().volumes().info("w")).code())
         .isEqualTo(ErrorCode.NOT_FOUND);
     assertThat(
             cluster
-                .refusal(cluster.mds.volumes().delete(new VolumeId(1L << 40), Optional.empty()))
+                .refusal(
+                    cluster
+                        .mds
+                        .services()
+                        .volumes()
+                        .delete(new VolumeId(1L << 40), Optional.empty()))
                 .code())
         .isEqualTo(ErrorCode.NOT_FOUND);
     assertThat(
-            cluster.refusal(cluster.mds.metadata().open("v", "h", "r", AccessMode.SHARED)).code())
+            cluster
+                .refusal(cluster.mds.services().metadata().open("v", "h", "r", AccessMode.SHARED))
+                .code())
         .isEqualTo(ErrorCode.INVALID_ARGUMENT);
     Opened opened = cluster.open("v", "h");
     assertThat(
@@ -431,22 +454,24 @@ class ClusterStatesTest {
                 .refusal(
                     cluster
                         .mds
+                        .services()
                         .metadata()
                         .segment(opened.volume().id(), opened.attachment(), 1, true))
                 .code())
         .isEqualTo(ErrorCode.INVALID_ARGUMENT);
     assertThat(
             cluster
-                .refusal(cluster.mds.volumes().delete(opened.volume().id(), Optional.empty()))
+                .refusal(
+                    cluster.mds.services().volumes().delete(opened.volume().id(), Optional.empty()))
                 .text())
         .contains("host h has held it since 2026-11-01T");
-    assertThat(cluster.await(cluster.mds.metadata().volume(opened.volume().id())).name())
+    assertThat(cluster.await(cluster.mds.services().metadata().volume(opened.volume().id())).name())
         .isEqualTo("v");
-    assertThat(cluster.await(cluster.mds.metadata().placements(List.of()))).isEmpty();
+    assertThat(cluster.await(cluster.mds.services().metadata().placements(List.of()))).isEmpty();
   }
 
   private String refused(NewVolume volume) {
-    var refusal = cluster.refusal(cluster.mds.volumes().create("r", volume));
+    var refusal = cluster.refusal(cluster.mds.services().volumes().create("r", volume));
     assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
     return refusal.text();
   }

@@ -11,9 +11,9 @@ import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
-import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metastore.Entry;
 import io.kurve.testkit.metastore.InMemoryMetaStore.CommitFault;
+import io.kurve.testkit.volume.TestVolume;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -111,39 +111,50 @@ class EveryTransactionTest {
       cluster.addDisk(i, "server-" + i);
     }
     Volume volume =
-        persist(() -> cluster.mds.volumes().create("c1", new NewVolume("v", GIB, 4096, false)));
+        persist(() -> cluster.mds.services().volumes().create("c1", TestVolume.request("v", GIB)));
     Opened first = persist(() -> open("o1", "host-1"));
     SegmentMapping mapping =
-        persist(() -> cluster.mds.metadata().segment(volume.id(), first.attachment(), 0, true));
+        persist(() ->
+            cluster.mds.services().metadata().segment(volume.id(), first.attachment(), 0, true));
     SegmentMapping again =
-        persist(() -> cluster.mds.metadata().segment(volume.id(), first.attachment(), 0, true));
+        persist(() ->
+            cluster.mds.services().metadata().segment(volume.id(), first.attachment(), 0, true));
     assertThat(again.segment()).isEqualTo(mapping.segment());
-    assertThat(persist(() -> cluster.mds.volumes().resize("v", 2 * GIB)).sizeBytes())
+    assertThat(persist(() -> cluster.mds.services().volumes().resize("v", 2 * GIB)).sizeBytes())
         .isEqualTo(2 * GIB);
-    persist(() -> cluster.mds.volumes().fence(first.attachment()));
+    persist(() -> cluster.mds.services().volumes().fence(first.attachment()));
     everywhere(volume.id(), first, false);
     Opened second = persist(() -> open("o2", "host-2"));
     assertThat(second.attachment().value()).isGreaterThan(first.attachment().value());
-    persist(() -> cluster.mds.metadata().segment(volume.id(), second.attachment(), 0, true));
+    persist(
+        () -> cluster.mds.services().metadata().segment(volume.id(), second.attachment(), 0, true));
     everywhere(volume.id(), second, true);
     TakeOver takeOver = TakeOver.from(List.of(second.attachment()));
     Opened third =
-        persist(
-            () -> cluster.mds.metadata().open("v", "host-3", "o3", AccessMode.EXCLUSIVE, takeOver));
+        persist(() ->
+            cluster
+                .mds
+                .services()
+                .metadata()
+                .open("v", "host-3", "o3", AccessMode.EXCLUSIVE, takeOver));
     everywhere(volume.id(), second, false);
-    persist(() -> cluster.mds.metadata().segment(volume.id(), third.attachment(), 1, true));
+    persist(
+        () -> cluster.mds.services().metadata().segment(volume.id(), third.attachment(), 1, true));
     everywhere(volume.id(), third, true);
-    persist(() -> cluster.mds.metadata().close("host-3", third.attachment()));
+    persist(() -> cluster.mds.services().metadata().close("host-3", third.attachment()));
     Optional<Duration> minute = Optional.of(Duration.ofMinutes(1));
-    persist(() -> cluster.mds.volumes().delete(volume.id(), minute));
-    assertThat(persist(() -> cluster.mds.volumes().undelete(volume.id(), "v")).mappedBytes())
+    persist(() -> cluster.mds.services().volumes().delete(volume.id(), minute));
+    assertThat(
+            persist(() -> cluster.mds.services().volumes().undelete(volume.id(), "v"))
+                .mappedBytes())
         .isEqualTo(2 * GIB);
-    persist(() -> cluster.mds.volumes().delete(volume.id(), Optional.of(Duration.ofSeconds(2))));
+    persist(() ->
+        cluster.mds.services().volumes().delete(volume.id(), Optional.of(Duration.ofSeconds(2))));
     Volume namesake =
-        persist(() -> cluster.mds.volumes().create("c2", new NewVolume("v", GIB, 4096, false)));
+        persist(() -> cluster.mds.services().volumes().create("c2", TestVolume.request("v", GIB)));
     assertThat(namesake.id().value()).isGreaterThan(volume.id().value() + 64);
     settle(volume.id());
-    assertThat(persist(() -> cluster.mds.volumes().list()))
+    assertThat(persist(() -> cluster.mds.services().volumes().list()))
         .extracting(use -> use.volume().id())
         .containsExactly(namesake.id());
     cluster
@@ -159,7 +170,7 @@ class EveryTransactionTest {
   }
 
   private CompletionStage<Opened> open(String request, String host) {
-    return cluster.mds.metadata().open("v", host, request, AccessMode.EXCLUSIVE);
+    return cluster.mds.services().metadata().open("v", host, request, AccessMode.EXCLUSIVE);
   }
 
   private void everywhere(VolumeId volume, Opened opened, boolean admitted) {

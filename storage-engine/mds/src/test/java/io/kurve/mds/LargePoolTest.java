@@ -47,7 +47,7 @@ class LargePoolTest {
     cluster.run(Duration.ofSeconds(4));
     assertThat(cluster.chunkservers.copysets).hasSize(COPYSETS);
     assertThat(new TreeSet<CopysetId>(cluster.chunkservers.copysets.keySet())).hasSize(COPYSETS);
-    List<DiskInfo> disks = cluster.await(cluster.mds.inspection().disks());
+    List<DiskInfo> disks = cluster.await(cluster.mds.services().inspection().disks());
     assertThat(disks).extracting(DiskInfo::copysets).containsOnly(COPYSETS * 3 / 5);
     assertThat(steps).isEqualTo(dyingStep == 0 ? 3 : dyingStep);
   }

@@ -32,13 +32,13 @@ class LostMajoritiesTest {
   private final TestCluster cluster = TestCluster.started(3, 4);
 
   private List<String> codes() {
-    return cluster.await(cluster.mds.inspection().status()).reasons().stream()
+    return cluster.await(cluster.mds.services().inspection().status()).reasons().stream()
         .map(Reason::code)
         .toList();
   }
 
   private Losses recover(Set<CopysetId> copysets, boolean confirmed) {
-    return cluster.await(cluster.mds.recovery().recoverCopysets(copysets, confirmed));
+    return cluster.await(cluster.mds.services().recovery().recoverCopysets(copysets, confirmed));
   }
 
   private boolean all(Predicate<FakeCopyset> condition) {
@@ -49,7 +49,8 @@ class LostMajoritiesTest {
   void rule15ACopysetGoesOnWithTheLastReplicaInAGenerationThatTheOthersAreNotOf() {
     Volume volume = cluster.create("v", 2 * GIB);
     Opened opened = cluster.open("v", "host-1");
-    cluster.await(cluster.mds.metadata().segment(volume.id(), opened.attachment(), 0, true));
+    cluster.await(
+        cluster.mds.services().metadata().segment(volume.id(), opened.attachment(), 0, true));
     assertThat(recover(Set.of(), true).copysets()).as("each has a majority").isEmpty();
     Set<CopysetKey> old = new TreeSet<>(cluster.disk(2).durable.keySet());
     cluster.stop(cluster.disk(2));
@@ -72,7 +73,8 @@ class LostMajoritiesTest {
     cluster.until(() -> all(copyset -> copyset.key.generation().value() == 2));
     cluster.run(Duration.ofSeconds(3));
     assertThat(codes()).doesNotContain("COPYSET_NO_QUORUM", "COPYSET_NO_LEADER");
-    cluster.await(cluster.mds.metadata().segment(volume.id(), opened.attachment(), 1, true));
+    cluster.await(
+        cluster.mds.services().metadata().segment(volume.id(), opened.attachment(), 1, true));
 
     for (int back : List.of(2, 3)) {
       TestCluster.Disk disk = cluster.disk(back);
@@ -87,7 +89,7 @@ class LostMajoritiesTest {
         .filteredOn(line -> line.startsWith("purge replica"))
         .hasSizeGreaterThanOrEqualTo(8);
     cluster.run(Duration.ofSeconds(3));
-    cluster.await(cluster.mds.metadata().renew("host-1", List.of(opened.attachment())));
+    cluster.await(cluster.mds.services().metadata().renew("host-1", List.of(opened.attachment())));
     assertThat(codes()).isEmpty();
   }
 
@@ -101,6 +103,7 @@ class LostMajoritiesTest {
         cluster.await(
             cluster
                 .mds
+                .services()
                 .recovery()
                 .recoverCopysets(Set.of(), false)
                 .handle((losses, _) -> losses != null && losses.copysets().size() == 4)));
@@ -131,7 +134,7 @@ class LostMajoritiesTest {
   void rule15TheLastReplicaIsCopiedAlsoFromADiskThatIsToBeEmptied() {
     goOnWithDiskOne();
     cluster.until(() -> all(copyset -> copyset.key.generation().value() == 2));
-    cluster.await(cluster.mds.volumes().drain(cluster.disk(1).id.orElseThrow(), true));
+    cluster.await(cluster.mds.services().volumes().drain(cluster.disk(1).id.orElseThrow(), true));
     cluster.run(Duration.ofSeconds(3));
     assertThat(codes()).contains("NO_DISK_TO_MOVE_TO");
     bringBack(2);
@@ -163,14 +166,16 @@ class LostMajoritiesTest {
     copyset.mute = true;
     small.stop(small.disk(2));
     small.run(Duration.ofSeconds(12));
-    KurveException refusal = small.refusal(small.mds.recovery().recoverCopysets(Set.of(), true));
+    KurveException refusal =
+        small.refusal(small.mds.services().recovery().recoverCopysets(Set.of(), true));
     assertThat(refusal.code()).isEqualTo(ErrorCode.REFUSED);
     assertThat(refusal.text()).contains("disk-1 is out of service", "disk-3 lacks");
     assertThat(copyset.key.generation().value()).isEqualTo(1);
 
     small.stop(newest);
     small.run(Duration.ofSeconds(12));
-    assertThat(small.await(small.mds.recovery().recoverCopysets(Set.of(), true)).copysets())
+    assertThat(
+            small.await(small.mds.services().recovery().recoverCopysets(Set.of(), true)).copysets())
         .singleElement()
         .asString()
         .contains("continues from the replica on disk-3");
@@ -184,13 +189,13 @@ class LostMajoritiesTest {
     small.until(() -> joined.id.isPresent());
     FakeCopyset copyset = small.chunkservers.copysets.values().iterator().next();
     small.chunkservers.unheard = _ -> copyset.membership.voters().contains(joined.replica());
-    small.await(small.mds.volumes().drain(small.disk(1).id.orElseThrow(), true));
+    small.await(small.mds.services().volumes().drain(small.disk(1).id.orElseThrow(), true));
     small.until(() -> copyset.membership.voters().contains(joined.replica()));
     joined.inDoubt = 10;
     small.stop(small.disk(2));
     small.stop(small.disk(3));
     small.run(Duration.ofSeconds(12));
-    Losses losses = small.await(small.mds.recovery().recoverCopysets(Set.of(), true));
+    Losses losses = small.await(small.mds.services().recovery().recoverCopysets(Set.of(), true));
     assertThat(losses.copysets())
         .hasSize(1)
         .allSatisfy(line ->
@@ -210,7 +215,7 @@ class LostMajoritiesTest {
     small.until(() -> joined.id.isPresent());
     FakeCopyset copyset = small.chunkservers.copysets.values().iterator().next();
     ChunkserverId left = small.disk(1).id.orElseThrow();
-    small.await(small.mds.volumes().drain(left, true));
+    small.await(small.mds.services().volumes().drain(left, true));
     small.until(() -> copyset.membership.voters().contains(joined.replica()));
     // It is heard of, and can't be told to remove what it has.
     small.chunkservers.down.add(left);
@@ -220,7 +225,8 @@ class LostMajoritiesTest {
     }
     small.run(Duration.ofSeconds(12));
     assertThat(copyset.replicas).contains(small.disk(1).replica());
-    assertThat(small.refusal(small.mds.recovery().recoverCopysets(Set.of(), true)).text())
+    assertThat(
+            small.refusal(small.mds.services().recovery().recoverCopysets(Set.of(), true)).text())
         .startsWith("none of the disks");
   }
 
@@ -230,23 +236,24 @@ class LostMajoritiesTest {
     Volume volume = cluster.create("v", 4 * GIB);
     AttachmentId fenced = cluster.open("v", "host-1").attachment();
     for (int segment = 0; segment < 4; segment++) {
-      cluster.await(cluster.mds.metadata().segment(volume.id(), fenced, segment, true));
+      cluster.await(cluster.mds.services().metadata().segment(volume.id(), fenced, segment, true));
     }
     cluster
         .chunkservers
         .copysets
         .values()
         .forEach(copyset -> copyset.oldGrants = Optional.of(Map.copyOf(copyset.grants)));
-    cluster.await(cluster.mds.metadata().close("host-1", fenced));
+    cluster.await(cluster.mds.services().metadata().close("host-1", fenced));
     AttachmentId holder = cluster.open("v", "host-2").attachment();
     for (int segment = 0; segment < 4; segment++) {
-      cluster.await(cluster.mds.metadata().segment(volume.id(), holder, segment, false));
+      cluster.await(cluster.mds.services().metadata().segment(volume.id(), holder, segment, false));
     }
     goOnWithDiskOne();
     List<CopysetId> asked = List.copyOf(cluster.chunkservers.copysets.keySet());
     Set<CopysetKey> learned = new TreeSet<>();
     cluster.until(() -> {
-      for (CopysetPlacement place : cluster.await(cluster.mds.metadata().placements(asked))) {
+      for (CopysetPlacement place :
+          cluster.await(cluster.mds.services().metadata().placements(asked))) {
         FakeCopyset copyset = cluster.chunkservers.copyset(place.copyset().id());
         assertThat(copyset.key).isEqualTo(place.copyset());
         assertThat(copyset.admits(volume.id(), holder)).isTrue();

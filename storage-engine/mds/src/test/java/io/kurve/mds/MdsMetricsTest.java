@@ -3,6 +3,7 @@ package io.kurve.mds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.protocol.control.MdsMethods;
 import io.prometheus.client.CollectorRegistry;
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -28,7 +29,7 @@ class MdsMetricsTest {
 
   @Test
   void theSeriesOfEachCallAreThereBeforeTheFirstOne() {
-    assertThat(Doors.OPERATIONS).allSatisfy(call -> assertThat(count(call, "ok")).isZero());
+    assertThat(MdsMethods.operations()).allSatisfy(call -> assertThat(count(call, "ok")).isZero());
     metrics.answered("open", Duration.ofMillis(1), Optional.empty());
     metrics.answered("open", Duration.ofMillis(1), Optional.of(ErrorCode.NOT_FOUND));
     assertThat(count("open", "ok")).isOne();
@@ -50,6 +51,6 @@ class MdsMetricsTest {
             .map(Method::getName)
             .filter(name -> !name.startsWith("$"))
             .collect(Collectors.toCollection(TreeSet::new));
-    assertThat(Doors.OPERATIONS).containsExactlyInAnyOrderElementsOf(calls);
+    assertThat(MdsMethods.operations()).containsExactlyInAnyOrderElementsOf(calls);
   }
 }

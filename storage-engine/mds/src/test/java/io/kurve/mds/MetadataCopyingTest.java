@@ -8,13 +8,13 @@ import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
-import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metastore.Transaction;
 import io.kurve.mds.backup.CopyExport;
 import io.kurve.mds.backup.CopyImport;
-import io.kurve.mds.record.MetadataCopy;
+import io.kurve.mds.backup.MetadataCopy;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
 import io.kurve.testkit.metastore.InMemoryMetaStore.CommitFault;
+import io.kurve.testkit.volume.TestVolume;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,8 @@ class MetadataCopyingTest {
   private final TestCluster cluster = TestCluster.started(3, 4);
 
   private MetadataCopy export() {
-    return cluster.await(CopyExport.read(cluster.store.connect(), cluster.loop, TestCluster.BIRTH));
+    return cluster.await(
+        CopyExport.read(cluster.store.connect(), Tables.codec(), cluster.loop, TestCluster.BIRTH));
   }
 
   private void loseStore() {
@@ -39,14 +40,19 @@ class MetadataCopyingTest {
   }
 
   private List<String> codes() {
-    return cluster.await(cluster.mds.inspection().status()).reasons().stream()
+    return cluster.await(cluster.mds.services().inspection().status()).reasons().stream()
         .map(Reason::code)
         .toList();
   }
 
   private SegmentMap segment(Volume volume, Opened opened, long index) {
     return cluster
-        .await(cluster.mds.metadata().segment(volume.id(), opened.attachment(), index, true))
+        .await(
+            cluster
+                .mds
+                .services()
+                .metadata()
+                .segment(volume.id(), opened.attachment(), index, true))
         .segment()
         .orElseThrow();
   }
@@ -94,7 +100,7 @@ class MetadataCopyingTest {
     assertThat(codes()).containsExactly("METASTORE_BEHIND");
     assertThat(
             cluster
-                .refusal(cluster.mds.volumes().create("r", new NewVolume("w", GIB, 4096, false)))
+                .refusal(cluster.mds.services().volumes().create("r", TestVolume.request("w", GIB)))
                 .text())
         .contains("copy of revision " + copy.revision());
   }
@@ -151,7 +157,8 @@ class MetadataCopyingTest {
     InMemoryMetaStore other = new InMemoryMetaStore(cluster.loop);
     importInto(other, copy);
     MetadataCopy again =
-        cluster.await(CopyExport.read(other.connect(), cluster.loop, TestCluster.BIRTH));
+        cluster.await(
+            CopyExport.read(other.connect(), Tables.codec(), cluster.loop, TestCluster.BIRTH));
     assertThat(again.records()).containsAll(copy.records());
     assertThat(again.revision()).isGreaterThan(copy.revision());
   }

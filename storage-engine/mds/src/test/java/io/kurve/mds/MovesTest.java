@@ -13,13 +13,12 @@ import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.mds.record.Keys;
-import io.kurve.mds.record.RecordCodec;
 import io.kurve.mds.record.StoredRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.DurableRecord;
-import io.kurve.mds.record.StoredRecord.MoveRecord;
-import io.kurve.mds.record.StoredRecord.MoveStep;
-import io.kurve.mds.record.StoredRecord.RetiredRecord;
+import io.kurve.mds.repair.MoveRecord;
+import io.kurve.mds.repair.MoveStep;
+import io.kurve.mds.repair.RetiredRecord;
+import io.kurve.mds.topology.CopysetRecord;
+import io.kurve.mds.topology.DurableRecord;
 import io.kurve.testkit.metastore.InMemoryMetaStore.CommitFault;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +37,7 @@ class MovesTest {
   private <T extends StoredRecord> List<T> records(Class<T> kind) {
     return cluster.store.contents().stream()
         .filter(entry -> entry.key().startsWith(Keys.ALL) && !entry.key().equals(Keys.GATE))
-        .map(entry -> RecordCodec.decode(entry.key(), entry.value()))
+        .map(entry -> Tables.codec().decode(entry.key(), entry.value()))
         .flatMap(record -> kind.isInstance(record) ? Stream.of(kind.cast(record)) : Stream.of())
         .toList();
   }
@@ -57,7 +56,7 @@ class MovesTest {
   }
 
   private static List<String> codes(TestCluster cluster) {
-    return cluster.await(cluster.mds.inspection().status()).reasons().stream()
+    return cluster.await(cluster.mds.services().inspection().status()).reasons().stream()
         .map(Reason::code)
         .toList();
   }
@@ -76,7 +75,7 @@ class MovesTest {
     assertThat(records(MoveRecord.class)).isEmpty();
     cluster.until(() -> !isMember(dead));
     cluster.until(() -> records(MoveRecord.class).isEmpty());
-    for (CopysetPlacement copyset : cluster.await(cluster.mds.inspection().copysets())) {
+    for (CopysetPlacement copyset : cluster.await(cluster.mds.services().inspection().copysets())) {
       assertThat(copyset.members()).hasSize(3);
       assertThat(copyset.members().stream().map(m -> m.dataAddress().host()).distinct()).hasSize(3);
     }
@@ -181,7 +180,7 @@ class MovesTest {
                 move.joining().chunkserver().equals(returned)
                     && late.copysets().stream()
                         .anyMatch(copyset -> copyset.copyset().id().equals(move.copyset()))));
-    cluster.await(cluster.mds.registry().heartbeat(late));
+    cluster.await(cluster.mds.services().chunkservers().heartbeat(late));
     cluster.until(() -> isVoter(returned));
     cluster.restart(cluster.disk(1));
     cluster.run(Duration.ofSeconds(5));
@@ -204,12 +203,14 @@ class MovesTest {
   void rule09SpaceOnTheNewDiskIsPromisedWhenTheMoveBegins() {
     cluster.create("demo", 2 * GIB);
     var opened =
-        cluster.await(cluster.mds.metadata().open("demo", "host", "r", AccessMode.EXCLUSIVE));
+        cluster.await(
+            cluster.mds.services().metadata().open("demo", "host", "r", AccessMode.EXCLUSIVE));
     for (long segment = 0; segment < 2; segment++) {
       var unused =
           cluster.await(
               cluster
                   .mds
+                  .services()
                   .metadata()
                   .segment(opened.volume().id(), opened.attachment(), segment, true));
     }
@@ -258,7 +259,7 @@ class MovesTest {
     three.run(GRACE.minusSeconds(10));
     assertThat(codes(three)).doesNotContain("NO_DISK_TO_MOVE_TO").contains("DISK_OFFLINE");
     three.run(Duration.ofSeconds(15));
-    assertThat(three.await(three.mds.inspection().status()).reasons())
+    assertThat(three.await(three.mds.services().inspection().status()).reasons())
         .filteredOn(reason -> reason.code().equals("NO_DISK_TO_MOVE_TO"))
         .singleElement()
         .matches(reason ->
@@ -305,7 +306,7 @@ class MovesTest {
     TestCluster three = TestCluster.started(3, 8);
     putInto(three, 1, "server-2");
     assertThat(codes(three)).containsExactly("REPLICAS_SHARE_SERVER", "NO_DISK_TO_MOVE_TO");
-    assertThat(three.await(three.mds.inspection().status()).reasons().getFirst().text())
+    assertThat(three.await(three.mds.services().inspection().status()).reasons().getFirst().text())
         .contains("8 of 8 copysets", "disk-1", "disk-2", "server-2")
         .doesNotContain("disk-3");
     three.addDisk(4, "server-3");
@@ -322,7 +323,7 @@ class MovesTest {
     ChunkserverId failed = cluster.disk(1).id.orElseThrow();
     cluster.disk(1).failure = Optional.of("two failed syncs");
     cluster.run(Duration.ofSeconds(8));
-    List<Reason> reasons = cluster.await(cluster.mds.inspection().status()).reasons();
+    List<Reason> reasons = cluster.await(cluster.mds.services().inspection().status()).reasons();
     assertThat(reasons)
         .filteredOn(reason -> reason.code().equals("REPLICAS_MOVING"))
         .singleElement()
@@ -347,7 +348,7 @@ class MovesTest {
   }
 
   private String progress() {
-    return cluster.await(cluster.mds.inspection().status()).reasons().stream()
+    return cluster.await(cluster.mds.services().inspection().status()).reasons().stream()
         .filter(reason -> reason.code().equals("REPLICAS_MOVING"))
         .map(Reason::text)
         .findFirst()
@@ -366,11 +367,11 @@ class MovesTest {
   }
 
   private void drain(TestCluster where, ChunkserverId disk, boolean drains) {
-    where.await(where.mds.volumes().drain(disk, drains));
+    where.await(where.mds.services().volumes().drain(disk, drains));
   }
 
   private DiskInfo info(ChunkserverId disk) {
-    return cluster.await(cluster.mds.inspection().disks()).stream()
+    return cluster.await(cluster.mds.services().inspection().disks()).stream()
         .filter(found -> found.replica().chunkserver().equals(disk))
         .findFirst()
         .orElseThrow();
@@ -406,12 +407,12 @@ class MovesTest {
     ChunkserverId lost = kill(1);
     cluster.run(Duration.ofSeconds(15));
     assertThat(codes()).contains("DISK_OFFLINE");
-    cluster.await(cluster.mds.maintenance().removeDisk(lost));
-    cluster.await(cluster.mds.maintenance().removeDisk(lost));
+    cluster.await(cluster.mds.services().maintenance().removeDisk(lost));
+    cluster.await(cluster.mds.services().maintenance().removeDisk(lost));
     cluster.until(() -> !isMember(lost));
     cluster.run(Duration.ofSeconds(3));
     assertThat(codes()).isEmpty();
-    assertThat(cluster.await(cluster.mds.inspection().disks())).hasSize(3);
+    assertThat(cluster.await(cluster.mds.services().inspection().disks())).hasSize(3);
     cluster.killMdsAndRestart();
     cluster.run(Duration.ofSeconds(15));
     assertThat(codes()).isEmpty();
@@ -427,7 +428,7 @@ class MovesTest {
   @Test
   void theClusterIsNotWellFromTheMomentOnInWhichADiskIsRemovedUntilItIsRebuilt() {
     ChunkserverId lost = kill(1);
-    cluster.await(cluster.mds.maintenance().removeDisk(lost));
+    cluster.await(cluster.mds.services().maintenance().removeDisk(lost));
     assertThat(codes()).contains("REPLICAS_MOVING");
     while (isMember(lost)) {
       assertThat(codes()).isNotEmpty();
@@ -442,14 +443,14 @@ class MovesTest {
   void aDiskThatIsRemovedStaysOnTheListAsLongAsItWorksOrHoldsSomething() {
     TestCluster three = TestCluster.started(3, 8);
     ChunkserverId disk = three.disk(1).id.orElseThrow();
-    three.await(three.mds.maintenance().removeDisk(disk));
+    three.await(three.mds.services().maintenance().removeDisk(disk));
     three.stop(three.disk(1));
     three.run(Duration.ofSeconds(15));
     assertThat(codes(three)).contains("DISK_OFFLINE", "NO_DISK_TO_MOVE_TO");
-    assertThat(three.await(three.mds.inspection().disks())).hasSize(3);
+    assertThat(three.await(three.mds.services().inspection().disks())).hasSize(3);
     three.addDisk(4, "server-1");
     three.until(() -> codes(three).isEmpty());
-    assertThat(three.await(three.mds.inspection().disks())).hasSize(3);
+    assertThat(three.await(three.mds.services().inspection().disks())).hasSize(3);
   }
 
   @Test
@@ -478,7 +479,7 @@ class MovesTest {
     assertThat(records(MoveRecord.class)).isEmpty();
     cluster.run(Duration.ofMinutes(5));
     assertThat(codes()).as("nothing is wrong with that").isEmpty();
-    assertThat(cluster.await(cluster.mds.inspection().disks()))
+    assertThat(cluster.await(cluster.mds.services().inspection().disks()))
         .extracting(DiskInfo::copysets)
         .containsExactlyInAnyOrder(5, 5, 5, 5, 4);
     cluster.run(Duration.ofMinutes(5));
@@ -521,7 +522,10 @@ class MovesTest {
     drain(three, three.disk(1).id.orElseThrow(), true);
     three.run(Duration.ofSeconds(5));
     assertThat(codes(three)).containsExactly("NO_DISK_TO_MOVE_TO");
-    assertThat(three.refusal(three.mds.volumes().drain(new ChunkserverId(4711), true)).code())
+    assertThat(
+            three
+                .refusal(three.mds.services().volumes().drain(new ChunkserverId(4711), true))
+                .code())
         .isEqualTo(ErrorCode.NOT_FOUND);
   }
 
@@ -650,7 +654,7 @@ class MovesTest {
     MoveRecord move =
         five.store.contents().stream()
             .filter(entry -> entry.key().contains("/move/"))
-            .map(entry -> (MoveRecord) RecordCodec.decode(entry.key(), entry.value()))
+            .map(entry -> (MoveRecord) Tables.codec().decode(entry.key(), entry.value()))
             .findFirst()
             .orElseThrow();
     for (int i = 2; i <= 5; i++) {
@@ -662,7 +666,7 @@ class MovesTest {
     five.until(() ->
         five.store.contents().stream()
             .filter(entry -> entry.key().contains("/copyset/"))
-            .map(entry -> (CopysetRecord) RecordCodec.decode(entry.key(), entry.value()))
+            .map(entry -> (CopysetRecord) Tables.codec().decode(entry.key(), entry.value()))
             .filter(copyset -> copyset.copyset().id().equals(move.copyset()))
             .noneMatch(copyset ->
                 copyset.membership().voters().stream()

@@ -15,7 +15,7 @@ import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
-import io.kurve.mds.record.StoredRecord.ProvisionRecord;
+import io.kurve.mds.volume.ProvisionRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +42,7 @@ class ProvisioningTest {
   private Volume volume = provision(false, Optional.empty());
 
   private Provisioning mds() {
-    return cluster.mds.provisioning();
+    return cluster.mds.services().provisioning();
   }
 
   private Volume provision(boolean shared, Optional<Duration> retention) {
@@ -67,6 +67,7 @@ class ProvisioningTest {
     AccessMode mode = volume.shared() ? AccessMode.SHARED : AccessMode.EXCLUSIVE;
     return cluster
         .mds
+        .services()
         .metadata()
         .open(volume.name(), host, "open-" + ++names, mode, TakeOver.FROM_THE_SILENT);
   }
@@ -74,7 +75,7 @@ class ProvisioningTest {
   private AttachmentId use(String host, Access access) {
     cluster.await(publish(host, access));
     AttachmentId attachment = cluster.await(open(host)).attachment();
-    cluster.await(cluster.mds.metadata().segment(volume.id(), attachment, 0, true));
+    cluster.await(cluster.mds.services().metadata().segment(volume.id(), attachment, 0, true));
     return attachment;
   }
 
@@ -200,7 +201,7 @@ class ProvisioningTest {
     assertThat(cluster.refusal(publish("b", TOGETHER)).text())
         .contains("published to a", "not created as a shared volume");
     assertThat(refusal(publish("a", ALONE))).isEqualTo(ErrorCode.ALREADY_EXISTS);
-    assertThat(refusal(cluster.mds.volumes().delete(volume.id(), Optional.empty())))
+    assertThat(refusal(cluster.mds.services().volumes().delete(volume.id(), Optional.empty())))
         .isEqualTo(ErrorCode.IN_USE);
 
     volume = provision(false, Optional.empty());
@@ -225,7 +226,7 @@ class ProvisioningTest {
   void itsOwnRetentionCountsAndItsRecordGoesWithIt() {
     long room = cluster.await(mds().room());
     volume = provision(false, Optional.of(Duration.ofMinutes(1)));
-    cluster.await(cluster.mds.volumes().delete(volume.id(), Optional.empty()));
+    cluster.await(cluster.mds.services().volumes().delete(volume.id(), Optional.empty()));
     cluster.run(Duration.ofSeconds(30));
     assertThat(cluster.await(mds().room())).isEqualTo(room - volume.sizeBytes());
     assertThat(refusal(mds().provisioned(volume.id()))).isEqualTo(ErrorCode.NOT_FOUND);

@@ -22,10 +22,10 @@ import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.mds.backup.CopyExport;
 import io.kurve.mds.backup.CopyImport;
-import io.kurve.mds.record.MetadataCopy;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.DurableRecord;
+import io.kurve.mds.backup.MetadataCopy;
+import io.kurve.mds.topology.ChunkserverRecord;
+import io.kurve.mds.topology.CopysetRecord;
+import io.kurve.mds.topology.DurableRecord;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
 import java.time.Duration;
 import java.util.List;
@@ -42,7 +42,8 @@ class RecoveryTest {
   private TestCluster cluster = TestCluster.started(3, 4);
 
   private MetadataCopy export() {
-    return cluster.await(CopyExport.read(cluster.store.connect(), cluster.loop, TestCluster.BIRTH));
+    return cluster.await(
+        CopyExport.read(cluster.store.connect(), Tables.codec(), cluster.loop, TestCluster.BIRTH));
   }
 
   private void goBackTo(MetadataCopy copy) {
@@ -57,7 +58,7 @@ class RecoveryTest {
 
   private Set<String> codes() {
     return Set.copyOf(
-        cluster.await(cluster.mds.inspection().status()).reasons().stream()
+        cluster.await(cluster.mds.services().inspection().status()).reasons().stream()
             .map(Reason::code)
             .toList());
   }
@@ -66,7 +67,7 @@ class RecoveryTest {
   private Progress recover(ChunkserverId... lost) {
     for (int i = 0; i < 100; i++) {
       CompletableFuture<Progress> answer =
-          cluster.mds.recovery().recover(Set.of(lost)).toCompletableFuture();
+          cluster.mds.services().recovery().recover(Set.of(lost)).toCompletableFuture();
       cluster.until(answer::isDone);
       if (answer.isCompletedExceptionally()) {
         assertThat(((KurveException) answer.exceptionNow()).code())
@@ -77,14 +78,15 @@ class RecoveryTest {
       cluster.run(Duration.ofMillis(500));
     }
     throw new AssertionError(
-        "the recovery is waiting for " + cluster.await(cluster.mds.inspection().status()));
+        "the recovery is waiting for "
+            + cluster.await(cluster.mds.services().inspection().status()));
   }
 
   /** By a fourth one, which gets all that it had. */
   private TestCluster.Disk replaceDiskOne() {
     TestCluster.Disk joined = cluster.addDisk(4, "server-4");
     cluster.until(() -> joined.id.isPresent());
-    cluster.await(cluster.mds.volumes().drain(cluster.disk(1).id.orElseThrow(), true));
+    cluster.await(cluster.mds.services().volumes().drain(cluster.disk(1).id.orElseThrow(), true));
     cluster.until(() ->
         cluster.chunkservers.copysets.values().stream()
             .allMatch(copyset ->
@@ -97,19 +99,25 @@ class RecoveryTest {
   void whatAnOlderCopyHasPublishedOrBegunCountsNoMore() {
     Volume volume = cluster.create("v", TestCluster.GIB);
     cluster.await(
-        cluster.mds.provisioning().publish(volume.id(), 0, "a", new Access(false, false), 1));
+        cluster
+            .mds
+            .services()
+            .provisioning()
+            .publish(volume.id(), 0, "a", new Access(false, false), 1));
     AttachmentId holder = cluster.open("v", "a").attachment();
     cluster.await(
         cluster
             .mds
+            .services()
             .provisioning()
             .recordFileSystem(volume.id(), holder, new Volume.Formatted("ext4", "0-1"), false));
     MetadataCopy copy = export();
-    cluster.await(cluster.mds.provisioning().unpublish(volume.id(), 1, Optional.empty()));
+    cluster.await(
+        cluster.mds.services().provisioning().unpublish(volume.id(), 1, Optional.empty()));
     goBackTo(copy);
 
     recover();
-    Provisioned now = cluster.await(cluster.mds.provisioning().provisioned(volume.id()));
+    Provisioned now = cluster.await(cluster.mds.services().provisioning().provisioned(volume.id()));
     assertThat(now.publications()).isEmpty();
     assertThat(now.fileSystemBegun()).isFalse();
   }
@@ -117,7 +125,7 @@ class RecoveryTest {
   /** Begins a recovery that has to wait for something. */
   private void order(ChunkserverId... lost) {
     CompletableFuture<Progress> order =
-        cluster.mds.recovery().recover(Set.of(lost)).toCompletableFuture();
+        cluster.mds.services().recovery().recover(Set.of(lost)).toCompletableFuture();
     cluster.until(order::isDone);
     cluster.run(Duration.ofSeconds(10));
     assertThat(codes()).containsExactly("METASTORE_RECOVERING");
@@ -127,7 +135,12 @@ class RecoveryTest {
   private SegmentMap write(Volume volume, Opened opened, long index) {
     SegmentMap map =
         cluster
-            .await(cluster.mds.metadata().segment(volume.id(), opened.attachment(), index, true))
+            .await(
+                cluster
+                    .mds
+                    .services()
+                    .metadata()
+                    .segment(volume.id(), opened.attachment(), index, true))
             .segment()
             .orElseThrow();
     for (int i = 3; i < 64; i += 7) {
@@ -156,11 +169,11 @@ class RecoveryTest {
     Volume doomed = cluster.create("doomed", GIB);
     Opened other = cluster.open("doomed", "host-1");
     write(doomed, other, 0);
-    cluster.await(cluster.mds.metadata().close("host-1", other.attachment()));
+    cluster.await(cluster.mds.services().metadata().close("host-1", other.attachment()));
     MetadataCopy copy = export();
 
     SegmentMap second = write(kept, holder, 2);
-    cluster.await(cluster.mds.volumes().delete(doomed.id(), Optional.of(Duration.ZERO)));
+    cluster.await(cluster.mds.services().volumes().delete(doomed.id(), Optional.of(Duration.ZERO)));
     Volume later = cluster.create("later", 2 * GIB);
     Opened writer = cluster.open("later", "host-2");
     SegmentMap third = write(later, writer, 1);
@@ -189,7 +202,7 @@ class RecoveryTest {
           assertThat(copyset.admits(later.id(), writer.attachment())).isFalse();
         });
 
-    assertThat(cluster.await(cluster.mds.volumes().list()))
+    assertThat(cluster.await(cluster.mds.services().volumes().list()))
         .extracting(use -> use.volume().name())
         .containsExactlyInAnyOrder("kept", name);
     Opened again = cluster.open("kept", "host-1");
@@ -209,16 +222,17 @@ class RecoveryTest {
     Volume volume = cluster.create("v", GIB);
     Opened holder = cluster.open("v", "host-1");
     write(volume, holder, 0);
-    cluster.await(cluster.mds.metadata().close("host-1", holder.attachment()));
-    cluster.await(cluster.mds.volumes().delete(volume.id(), Optional.of(Duration.ofMinutes(10))));
+    cluster.await(cluster.mds.services().metadata().close("host-1", holder.attachment()));
+    cluster.await(
+        cluster.mds.services().volumes().delete(volume.id(), Optional.of(Duration.ofMinutes(10))));
     MetadataCopy copy = export();
-    cluster.await(cluster.mds.volumes().undelete(volume.id(), "v"));
+    cluster.await(cluster.mds.services().volumes().undelete(volume.id(), "v"));
     goBackTo(copy);
     cluster.run(Duration.ofMinutes(15));
     recover();
     cluster.run(Duration.ofMinutes(15));
     assertThat(cluster.chunkservers.log).noneMatch(line -> line.startsWith("purge"));
-    cluster.await(cluster.mds.volumes().undelete(volume.id(), "v"));
+    cluster.await(cluster.mds.services().volumes().undelete(volume.id(), "v"));
     assertThat(cluster.open("v", "host-1").volume().mappedBytes()).isEqualTo(GIB);
   }
 
@@ -230,7 +244,8 @@ class RecoveryTest {
     SegmentMap map = write(volume, first, 0);
     FakeChunkservers.FakeCopyset held = cluster.chunkservers.copyset(map.copysets().getFirst());
     held.mute = true;
-    CompletionStage<Void> closing = cluster.mds.metadata().close("host-1", first.attachment());
+    CompletionStage<Void> closing =
+        cluster.mds.services().metadata().close("host-1", first.attachment());
     cluster.run(Duration.ofSeconds(2));
     MetadataCopy copy = export();
     held.mute = false;
@@ -271,10 +286,12 @@ class RecoveryTest {
     cluster.stop(late);
     goBackTo(copy);
 
-    assertThat(cluster.refusal(cluster.mds.recovery().recover(Set.of())).code())
+    assertThat(cluster.refusal(cluster.mds.services().recovery().recover(Set.of())).code())
         .isEqualTo(ErrorCode.UNAVAILABLE);
     assertThat(
-            cluster.refusal(cluster.mds.recovery().recover(Set.of(late.id.orElseThrow()))).code())
+            cluster
+                .refusal(cluster.mds.services().recovery().recover(Set.of(late.id.orElseThrow())))
+                .code())
         .isEqualTo(ErrorCode.UNAVAILABLE);
 
     cluster.restart(late);
@@ -290,12 +307,17 @@ class RecoveryTest {
     cluster.stop(silent);
     goBackTo(copy);
     cluster.run(UNTIL_OFFLINE);
-    assertThat(cluster.refusal(cluster.mds.recovery().recover(Set.of())).text()).contains("disk-3");
+    assertThat(cluster.refusal(cluster.mds.services().recovery().recover(Set.of())).text())
+        .contains("disk-3");
     ChunkserverId lost = silent.id.orElseThrow();
     assertThat(
             cluster
                 .refusal(
-                    cluster.mds.recovery().recover(Set.of(lost, cluster.disk(1).id.orElseThrow())))
+                    cluster
+                        .mds
+                        .services()
+                        .recovery()
+                        .recover(Set.of(lost, cluster.disk(1).id.orElseThrow())))
                 .text())
         .contains("disk-1")
         .contains("is not lost");
@@ -312,8 +334,8 @@ class RecoveryTest {
     ChunkserverId removed = cluster.disk(1).id.orElseThrow();
     cluster.stop(cluster.disk(1));
     cluster.run(Duration.ofSeconds(15));
-    cluster.await(cluster.mds.maintenance().removeDisk(removed));
-    cluster.until(() -> cluster.await(cluster.mds.inspection().disks()).size() == 3);
+    cluster.await(cluster.mds.services().maintenance().removeDisk(removed));
+    cluster.until(() -> cluster.await(cluster.mds.services().inspection().disks()).size() == 3);
     goBackTo(export());
     recover();
     assertThat(cluster.create("v", GIB).id()).isNotNull();
@@ -333,10 +355,18 @@ class RecoveryTest {
     goBackTo(copy);
     cluster.run(UNTIL_OFFLINE);
     order(second, third);
-    assertThat(cluster.await(cluster.mds.recovery().recoverCopysets(Set.of(), true)).copysets())
+    assertThat(
+            cluster
+                .await(cluster.mds.services().recovery().recoverCopysets(Set.of(), true))
+                .copysets())
         .hasSize(4);
     assertThat(recover().findings()).hasSize(1);
-    assertThat(cluster.await(cluster.mds.volumes().list()).getFirst().volume().mappedBytes())
+    assertThat(
+            cluster
+                .await(cluster.mds.services().volumes().list())
+                .getFirst()
+                .volume()
+                .mappedBytes())
         .isEqualTo(GIB);
   }
 
@@ -354,7 +384,10 @@ class RecoveryTest {
     held.mute = false;
     // Nobody can tell it the order for a while.
     cluster.chunkservers.down.add(cluster.disk(1).id.orElseThrow());
-    assertThat(cluster.await(cluster.mds.recovery().recoverCopysets(Set.of(), true)).copysets())
+    assertThat(
+            cluster
+                .await(cluster.mds.services().recovery().recoverCopysets(Set.of(), true))
+                .copysets())
         .hasSize(4);
     cluster.run(Duration.ofSeconds(3));
     cluster.chunkservers.down.remove(cluster.disk(1).id.orElseThrow());
@@ -378,7 +411,10 @@ class RecoveryTest {
     order(lost);
     cluster.killMdsAndRestart();
     cluster.run(Duration.ofSeconds(4));
-    assertThat(cluster.refusal(cluster.mds.recovery().recoverCopysets(Set.of(), true)).text())
+    assertThat(
+            cluster
+                .refusal(cluster.mds.services().recovery().recoverCopysets(Set.of(), true))
+                .text())
         .startsWith(joined.id.orElseThrow() + " may come back");
     cluster.restart(joined);
     recover();
@@ -412,7 +448,7 @@ class RecoveryTest {
     recover();
     cluster.run(Duration.ofSeconds(5));
     assertThat(cluster.chunkservers.copysets).hasSize(4);
-    assertThat(cluster.await(cluster.mds.volumes().list())).hasSize(1);
+    assertThat(cluster.await(cluster.mds.services().volumes().list())).hasSize(1);
   }
 
   @Test
@@ -420,12 +456,18 @@ class RecoveryTest {
     MetadataCopy copy = export();
     Volume later =
         cluster.await(
-            cluster.mds.volumes().create("later", new NewVolume("later", GIB, 4096, true)));
+            cluster
+                .mds
+                .services()
+                .volumes()
+                .create("later", new NewVolume("later", GIB, 4096, true)));
     write(
-        later, cluster.await(cluster.mds.metadata().open("later", "a", "a", AccessMode.SHARED)), 0);
+        later,
+        cluster.await(cluster.mds.services().metadata().open("later", "a", "a", AccessMode.SHARED)),
+        0);
     goBackTo(copy);
     recover();
-    List<VolumeUse> found = cluster.await(cluster.mds.volumes().list());
+    List<VolumeUse> found = cluster.await(cluster.mds.services().volumes().list());
     assertThat(found).hasSize(1);
     assertThat(found.getFirst().volume().shared()).isTrue();
   }
@@ -438,7 +480,7 @@ class RecoveryTest {
     recover();
     cluster.run(Duration.ofSeconds(5));
     assertThat(codes()).isEmpty();
-    assertThat(cluster.await(cluster.mds.inspection().disks()))
+    assertThat(cluster.await(cluster.mds.services().inspection().disks()))
         .hasSize(4)
         .allSatisfy(disk -> {
           assertThat(disk.state()).isEqualTo(DiskState.ONLINE);
@@ -459,14 +501,14 @@ class RecoveryTest {
     order();
     for (int leaders = 0; leaders < 2; leaders++) {
       assertThat(codes()).containsExactly("METASTORE_RECOVERING");
-      assertThat(cluster.refusal(cluster.mds.volumes().list()).text())
+      assertThat(cluster.refusal(cluster.mds.services().volumes().list()).text())
           .contains(held.key.id().toString());
       cluster.killMdsAndRestart();
       cluster.run(Duration.ofSeconds(4));
     }
     held.mute = false;
     assertThat(recover().findings()).hasSize(1);
-    List<VolumeUse> volumes = cluster.await(cluster.mds.volumes().list());
+    List<VolumeUse> volumes = cluster.await(cluster.mds.services().volumes().list());
     assertThat(volumes).hasSize(1);
     assertThat(volumes.getFirst().volume().mappedBytes()).isEqualTo(GIB);
   }

@@ -18,6 +18,7 @@ import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.unit.Geometry;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
 import io.kurve.testkit.metastore.InMemoryMetaStore.CommitFault;
+import io.kurve.testkit.volume.TestVolume;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -35,21 +36,22 @@ class RecycleBinTest {
   private Volume written(String name, long bytes) {
     Volume volume = cluster.create(name, bytes);
     Opened opened = cluster.open(name, "host-1");
-    cluster.await(cluster.mds.metadata().segment(volume.id(), opened.attachment(), 0, true));
-    cluster.await(cluster.mds.metadata().close("host-1", opened.attachment()));
+    cluster.await(
+        cluster.mds.services().metadata().segment(volume.id(), opened.attachment(), 0, true));
+    cluster.await(cluster.mds.services().metadata().close("host-1", opened.attachment()));
     return volume;
   }
 
   private void delete(Volume volume) {
-    cluster.await(cluster.mds.volumes().delete(volume.id(), Optional.empty()));
+    cluster.await(cluster.mds.services().volumes().delete(volume.id(), Optional.empty()));
   }
 
   private CompletionStage<Volume> undelete(Volume volume, String name) {
-    return cluster.mds.volumes().undelete(volume.id(), name);
+    return cluster.mds.services().volumes().undelete(volume.id(), name);
   }
 
   private Optional<VolumeUse> find(Volume volume) {
-    return cluster.await(cluster.mds.volumes().list()).stream()
+    return cluster.await(cluster.mds.services().volumes().list()).stream()
         .filter(use -> use.volume().id().equals(volume.id()))
         .findFirst();
   }
@@ -68,7 +70,7 @@ class RecycleBinTest {
   }
 
   private List<Reason> reasons() {
-    return cluster.await(cluster.mds.inspection().status()).reasons();
+    return cluster.await(cluster.mds.services().inspection().status()).reasons();
   }
 
   @Test
@@ -76,7 +78,7 @@ class RecycleBinTest {
     Volume volume = written("v", GIB);
     delete(volume);
     assertThat(state(volume)).contains(Volume.State.DELETED);
-    assertThat(cluster.refusal(cluster.mds.volumes().info("v")).code())
+    assertThat(cluster.refusal(cluster.mds.services().volumes().info("v")).code())
         .isEqualTo(ErrorCode.NOT_FOUND);
     cluster.run(Duration.ofMinutes(9));
     assertThat(left(volume)).isBetween(Duration.ofSeconds(50), Duration.ofMinutes(1));
@@ -96,8 +98,12 @@ class RecycleBinTest {
     cluster.run(Duration.ofMillis(29_500));
     cluster.store.failNext(CommitFault.UNKNOWN_APPLIED_LATER, _ -> true);
     var _ =
-        cluster.mds.volumes().create("slow", new NewVolume("x", GIB, Geometry.BLOCK_BYTES, false));
-    var _ = cluster.mds.volumes().delete(second.id(), Optional.empty());
+        cluster
+            .mds
+            .services()
+            .volumes()
+            .create("slow", new NewVolume("x", GIB, Geometry.BLOCK_BYTES, false));
+    var _ = cluster.mds.services().volumes().delete(second.id(), Optional.empty());
     cluster.run(Duration.ofSeconds(5));
     assertThat(left(second)).isBetween(KEPT.minusSeconds(6), KEPT);
   }
@@ -107,9 +113,12 @@ class RecycleBinTest {
     Volume volume = written("v", 2 * GIB);
     Opened before = cluster.open("v", "host-1");
     SegmentMap map = segment(volume, before);
-    assertThat(cluster.refusal(cluster.mds.volumes().delete(volume.id(), Optional.empty())).code())
+    assertThat(
+            cluster
+                .refusal(cluster.mds.services().volumes().delete(volume.id(), Optional.empty()))
+                .code())
         .isEqualTo(ErrorCode.IN_USE);
-    cluster.await(cluster.mds.metadata().close("host-1", before.attachment()));
+    cluster.await(cluster.mds.services().metadata().close("host-1", before.attachment()));
     delete(volume);
     cluster.killMdsAndRestart();
     Volume back = cluster.await(undelete(volume, "v"));
@@ -122,7 +131,7 @@ class RecycleBinTest {
 
   private SegmentMap segment(Volume volume, Opened opened) {
     return cluster
-        .await(cluster.mds.metadata().segment(volume.id(), opened.attachment(), 0, true))
+        .await(cluster.mds.services().metadata().segment(volume.id(), opened.attachment(), 0, true))
         .segment()
         .orElseThrow();
   }
@@ -137,8 +146,10 @@ class RecycleBinTest {
     assertThat(clash.cure()).contains("--as");
     assertThat(cluster.refusal(undelete(first, "V!")).code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
     assertThat(cluster.await(undelete(first, "w")).name()).isEqualTo("w");
-    assertThat(cluster.await(cluster.mds.volumes().info("w")).volume().id()).isEqualTo(first.id());
-    assertThat(cluster.await(cluster.mds.volumes().info("v")).volume().id()).isEqualTo(second.id());
+    assertThat(cluster.await(cluster.mds.services().volumes().info("w")).volume().id())
+        .isEqualTo(first.id());
+    assertThat(cluster.await(cluster.mds.services().volumes().info("v")).volume().id())
+        .isEqualTo(second.id());
     assertThat(cluster.refusal(undelete(second, "x")).text()).contains("is not deleted");
   }
 
@@ -148,22 +159,22 @@ class RecycleBinTest {
     delete(volume);
     KurveException refusal =
         cluster.refusal(
-            cluster.mds.volumes().create("r", new NewVolume("w", 4 * GIB, 4096, false)));
+            cluster.mds.services().volumes().create("r", TestVolume.request("w", 4 * GIB)));
     assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE);
     assertThat(refusal.text()).contains("5 GiB of it is in the recycle bin");
     assertThat(refusal.cure()).contains("purge");
-    cluster.await(cluster.mds.volumes().purge(volume.id()));
+    cluster.await(cluster.mds.services().volumes().purge(volume.id()));
     cluster.create("w", 4 * GIB);
     cluster.run(Duration.ofSeconds(2));
     assertThat(find(volume)).isEmpty();
-    cluster.await(cluster.mds.volumes().purge(volume.id()));
+    cluster.await(cluster.mds.services().volumes().purge(volume.id()));
     assertThat(cluster.refusal(undelete(volume, "v")).code()).isEqualTo(ErrorCode.NOT_FOUND);
   }
 
   @Test
   void onlyWhatIsDeletedIsPurged() {
     Volume volume = cluster.create("v", GIB);
-    assertThat(cluster.refusal(cluster.mds.volumes().purge(volume.id())).code())
+    assertThat(cluster.refusal(cluster.mds.services().volumes().purge(volume.id())).code())
         .isEqualTo(ErrorCode.IN_USE);
   }
 
@@ -171,8 +182,9 @@ class RecycleBinTest {
   void aRetentionOfItsOwnGoesBeforeThePolicyAndZeroIsAtOnce() {
     Volume brief = cluster.create("brief", GIB);
     Volume none = cluster.create("none", GIB);
-    cluster.await(cluster.mds.volumes().delete(none.id(), Optional.of(Duration.ZERO)));
-    cluster.await(cluster.mds.volumes().delete(brief.id(), Optional.of(Duration.ofSeconds(5))));
+    cluster.await(cluster.mds.services().volumes().delete(none.id(), Optional.of(Duration.ZERO)));
+    cluster.await(
+        cluster.mds.services().volumes().delete(brief.id(), Optional.of(Duration.ofSeconds(5))));
     cluster.run(Duration.ofSeconds(4));
     assertThat(find(none)).isEmpty();
     assertThat(state(brief)).contains(Volume.State.DELETED);
@@ -180,7 +192,11 @@ class RecycleBinTest {
     assertThat(find(brief)).isEmpty();
     KurveException refusal =
         cluster.refusal(
-            cluster.mds.volumes().delete(brief.id(), Optional.of(Duration.ofDays(9999))));
+            cluster
+                .mds
+                .services()
+                .volumes()
+                .delete(brief.id(), Optional.of(Duration.ofDays(9999))));
     assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
   }
 
@@ -190,12 +206,13 @@ class RecycleBinTest {
     delete(volume);
     VolumePolicy wanted = new VolumePolicy(200, Duration.ZERO);
     var both = new PolicyChange(Optional.of(200), Optional.of(Duration.ZERO));
-    assertThat(cluster.await(cluster.mds.volumes().changePolicy(both))).isEqualTo(wanted);
+    assertThat(cluster.await(cluster.mds.services().volumes().changePolicy(both)))
+        .isEqualTo(wanted);
     cluster.killMdsAndRestart();
-    assertThat(cluster.await(cluster.mds.volumes().policy())).isEqualTo(wanted);
+    assertThat(cluster.await(cluster.mds.services().volumes().policy())).isEqualTo(wanted);
     assertThat(state(volume)).contains(Volume.State.DELETED);
     var mad = new PolicyChange(Optional.of(0), Optional.empty());
-    assertThat(cluster.refusal(cluster.mds.volumes().changePolicy(mad)).code())
+    assertThat(cluster.refusal(cluster.mds.services().volumes().changePolicy(mad)).code())
         .isEqualTo(ErrorCode.INVALID_ARGUMENT);
   }
 
@@ -204,7 +221,7 @@ class RecycleBinTest {
     Volume volume = written("v", GIB);
     cluster.chunkservers.copysets.values().forEach(copyset -> copyset.mute = true);
     delete(volume);
-    cluster.await(cluster.mds.volumes().purge(volume.id()));
+    cluster.await(cluster.mds.services().volumes().purge(volume.id()));
     assertThat(cluster.refusal(undelete(volume, "v")).text()).contains("is being destroyed");
     cluster.killMdsAndRestart();
     assertThat(cluster.refusal(undelete(volume, "v")).code()).isEqualTo(ErrorCode.NOT_FOUND);
@@ -220,7 +237,7 @@ class RecycleBinTest {
     delete(volume);
     InMemoryMetaStore.Session old = cluster.session;
     old.cutOff(true);
-    CompletionStage<Void> purge = cluster.mds.volumes().purge(volume.id());
+    CompletionStage<Void> purge = cluster.mds.services().volumes().purge(volume.id());
     cluster.run(Duration.ofSeconds(6));
     cluster.restartMds();
     cluster.await(undelete(volume, "v"));
@@ -262,7 +279,7 @@ class RecycleBinTest {
       cluster.wallOffset = cluster.wallOffset.plus(jump);
       cluster.run(Duration.ofSeconds(5));
       assertIsNotTakenOver(holder);
-      cluster.await(cluster.mds.metadata().close("host-1", holder.attachment()));
+      cluster.await(cluster.mds.services().metadata().close("host-1", holder.attachment()));
       cluster.run(Duration.ofMinutes(1));
       assertThat(state(volume)).contains(Volume.State.DELETED);
     }
@@ -274,14 +291,14 @@ class RecycleBinTest {
     cluster.run(Duration.ofMinutes(2));
     assertThat(state(volume)).as("long after its time").contains(Volume.State.DELETED);
     assertThat(left(volume)).isZero();
-    cluster.await(cluster.mds.volumes().confirmClock());
+    cluster.await(cluster.mds.services().volumes().confirmClock());
     cluster.run(Duration.ofMinutes(1));
     assertThat(find(volume)).isEmpty();
     assertThat(reasons()).isEmpty();
   }
 
   private void assertIsNotTakenOver(Opened holder) {
-    var metadata = cluster.mds.metadata();
+    var metadata = cluster.mds.services().metadata();
     String name = holder.volume().name();
     var taken = metadata.open(name, "host-2", "r", AccessMode.EXCLUSIVE, TakeOver.FROM_THE_SILENT);
     assertThat(cluster.refusal(taken).code()).isEqualTo(ErrorCode.ATTACHED_ELSEWHERE);

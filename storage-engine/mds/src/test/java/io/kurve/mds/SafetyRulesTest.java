@@ -23,6 +23,7 @@ import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.metastore.Entry;
 import io.kurve.core.metastore.Outcome;
 import io.kurve.core.metastore.Transaction;
+import io.kurve.testkit.volume.TestVolume;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -38,12 +39,12 @@ class SafetyRulesTest {
   private TestCluster cluster = TestCluster.started(3, 4);
 
   private CompletionStage<SegmentMapping> lookUp(Volume volume, Opened opened, long index) {
-    return cluster.mds.metadata().segment(volume.id(), opened.attachment(), index, true);
+    return cluster.mds.services().metadata().segment(volume.id(), opened.attachment(), index, true);
   }
 
   private Set<String> codes() {
     return new TreeSet<>(
-        cluster.await(cluster.mds.inspection().status()).reasons().stream()
+        cluster.await(cluster.mds.services().inspection().status()).reasons().stream()
             .map(Reason::code)
             .toList());
   }
@@ -66,8 +67,8 @@ class SafetyRulesTest {
     assertThat(codes()).contains("CAPACITY_85");
     // What is mapped stays so, and what is full is not for ever.
     assertThat(cluster.await(lookUp(second, other, 2)).segment()).isPresent();
-    cluster.await(cluster.mds.metadata().close("host-1", opened.attachment()));
-    cluster.await(cluster.mds.volumes().delete(first.id(), Optional.empty()));
+    cluster.await(cluster.mds.services().metadata().close("host-1", opened.attachment()));
+    cluster.await(cluster.mds.services().volumes().delete(first.id(), Optional.empty()));
     cluster.run(Duration.ofSeconds(2));
     assertThat(cluster.await(lookUp(second, other, 3)).segment()).isPresent();
     assertThat(codes()).isEmpty();
@@ -83,9 +84,10 @@ class SafetyRulesTest {
     for (int i = 0; i < 7; i++) {
       cluster.await(lookUp(big, holder, i));
     }
-    assertThat(cluster.refusal(cluster.mds.volumes().resize("small", GIB)).code())
+    assertThat(cluster.refusal(cluster.mds.services().volumes().resize("small", GIB)).code())
         .isEqualTo(ErrorCode.NO_SPACE);
-    assertThat(cluster.await(cluster.mds.volumes().resize("small", 32 * MIB)).sizeBytes())
+    assertThat(
+            cluster.await(cluster.mds.services().volumes().resize("small", 32 * MIB)).sizeBytes())
         .isEqualTo(32 * MIB);
   }
 
@@ -199,7 +201,7 @@ class SafetyRulesTest {
     cluster.run(Duration.ofSeconds(3));
     assertThat(disk.unconfirmed).hasValueSatisfying(why -> assertThat(why).contains("durable"));
     assertThat(
-            cluster.await(cluster.mds.inspection().disks()).stream()
+            cluster.await(cluster.mds.services().inspection().disks()).stream()
                 .filter(d -> d.replica().store().equals(disk.store))
                 .map(d -> d.state()))
         .containsExactly(DiskState.UNCONFIRMED);
@@ -240,7 +242,7 @@ class SafetyRulesTest {
     CopysetId held = cluster.chunkservers.copysets.keySet().iterator().next();
     cluster.chunkservers.copyset(held).mute = true;
 
-    assertThat(cluster.refusal(cluster.mds.volumes().fence(old.attachment())).text())
+    assertThat(cluster.refusal(cluster.mds.services().volumes().fence(old.attachment())).text())
         .contains(held.toString());
     assertThat(cluster.refusal(lookUp(volume, old, 0)).code()).isEqualTo(ErrorCode.FENCED);
     assertThat(cluster.refusal(lookUp(volume, old, 1)).code()).isNotNull();
@@ -263,7 +265,7 @@ class SafetyRulesTest {
 
   private io.kurve.core.failure.KurveException openRefusal(String name) {
     return cluster.refusal(
-        cluster.mds.metadata().open(name, "host-2", "other", AccessMode.EXCLUSIVE));
+        cluster.mds.services().metadata().open(name, "host-2", "other", AccessMode.EXCLUSIVE));
   }
 
   @Test
@@ -272,7 +274,7 @@ class SafetyRulesTest {
     Opened old = cluster.open("v", "host-1");
     cluster.await(lookUp(volume, old, 0));
     CompletionStage<SegmentMapping> racing = lookUp(volume, old, 1);
-    CompletionStage<Void> fence = cluster.mds.volumes().fence(old.attachment());
+    CompletionStage<Void> fence = cluster.mds.services().volumes().fence(old.attachment());
     cluster.await(fence);
     cluster.until(racing.toCompletableFuture()::isDone);
     assertThat(cluster.refusal(lookUp(volume, old, 2)).code()).isEqualTo(ErrorCode.FENCED);
@@ -288,17 +290,19 @@ class SafetyRulesTest {
     Volume volume = cluster.create("v", 4 * GIB);
     Opened old = cluster.open("v", "host-1");
     cluster.run(Duration.ofSeconds(5));
-    cluster.await(cluster.mds.metadata().segment(volume.id(), old.attachment(), 0, false));
-    CompletionStage<Void> fence = cluster.mds.volumes().fence(old.attachment());
+    cluster.await(
+        cluster.mds.services().metadata().segment(volume.id(), old.attachment(), 0, false));
+    CompletionStage<Void> fence = cluster.mds.services().volumes().fence(old.attachment());
     cluster.run(MetadataService.NOT_MAPPED_HOLDS);
     assertThat(openRefusal("v").code()).isEqualTo(ErrorCode.ATTACHED_ELSEWHERE);
     cluster.await(fence);
     Opened next = cluster.open("v", "host-2");
 
-    cluster.await(cluster.mds.metadata().segment(volume.id(), next.attachment(), 0, false));
+    cluster.await(
+        cluster.mds.services().metadata().segment(volume.id(), next.attachment(), 0, false));
     long before = cluster.loop.nanoTime();
-    cluster.await(cluster.mds.metadata().close("host-2", next.attachment()));
-    cluster.await(cluster.mds.volumes().fence(cluster.open("v", "silent").attachment()));
+    cluster.await(cluster.mds.services().metadata().close("host-2", next.attachment()));
+    cluster.await(cluster.mds.services().volumes().fence(cluster.open("v", "silent").attachment()));
     assertThat(cluster.loop.nanoTime() - before)
         .as("a holder that closes, or asked nothing, holds nobody up")
         .isLessThan(MetadataService.NOT_MAPPED_HOLDS.toNanos());
@@ -308,27 +312,36 @@ class SafetyRulesTest {
   void rule20AHostGivesUpOnlyWhatIsItsOwn() {
     Volume volume = cluster.create("v", GIB);
     Opened opened = cluster.open("v", "host-1");
-    assertThat(cluster.refusal(cluster.mds.metadata().close("host-2", opened.attachment())).code())
+    assertThat(
+            cluster
+                .refusal(cluster.mds.services().metadata().close("host-2", opened.attachment()))
+                .code())
         .isEqualTo(ErrorCode.NOT_FOUND);
     cluster.await(lookUp(volume, opened, 0));
-    cluster.await(cluster.mds.metadata().close("host-1", opened.attachment()));
-    cluster.await(cluster.mds.metadata().close("host-1", opened.attachment()));
+    cluster.await(cluster.mds.services().metadata().close("host-1", opened.attachment()));
+    cluster.await(cluster.mds.services().metadata().close("host-1", opened.attachment()));
   }
 
   @Test
   void rule20FencingOneOfThreeSharedWritersLeavesTheOthers() {
     cluster = TestCluster.spreading();
     Volume volume =
-        cluster.await(cluster.mds.volumes().create("r", new NewVolume("shared", GIB, 4096, true)));
+        cluster.await(
+            cluster.mds.services().volumes().create("r", new NewVolume("shared", GIB, 4096, true)));
     List<Opened> writers =
         List.of("a", "b", "c").stream()
             .map(host ->
-                cluster.await(cluster.mds.metadata().open("shared", host, host, AccessMode.SHARED)))
+                cluster.await(
+                    cluster
+                        .mds
+                        .services()
+                        .metadata()
+                        .open("shared", host, host, AccessMode.SHARED)))
             .toList();
     writers.forEach(writer -> cluster.await(lookUp(volume, writer, 0)));
     List<CopysetId> used =
         cluster.await(lookUp(volume, writers.get(0), 0)).segment().orElseThrow().copysets();
-    cluster.await(cluster.mds.volumes().fence(writers.get(1).attachment()));
+    cluster.await(cluster.mds.services().volumes().fence(writers.get(1).attachment()));
     used.stream()
         .map(cluster.chunkservers::copyset)
         .forEach(copyset -> {
@@ -338,7 +351,8 @@ class SafetyRulesTest {
         });
     cluster.await(lookUp(volume, writers.get(0), 0));
     assertThat(
-            cluster.await(cluster.mds.metadata().renew("b", List.of(writers.get(1).attachment()))))
+            cluster.await(
+                cluster.mds.services().metadata().renew("b", List.of(writers.get(1).attachment()))))
         .containsExactly(writers.get(1).attachment());
   }
 
@@ -346,7 +360,12 @@ class SafetyRulesTest {
   void rule21ASharedVolumeHasBlocksOf4096() {
     assertThat(
             cluster
-                .refusal(cluster.mds.volumes().create("r", new NewVolume("s", GIB, 512, true)))
+                .refusal(
+                    cluster
+                        .mds
+                        .services()
+                        .volumes()
+                        .create("r", new NewVolume("s", GIB, 512, true)))
                 .code())
         .isEqualTo(ErrorCode.INVALID_ARGUMENT);
   }
@@ -370,7 +389,8 @@ class SafetyRulesTest {
     for (int made = 0; cluster.disk(1).seen.highestId() == reserved; made++) {
       assertThat(made).as("volumes made").isLessThan(100_000);
       Volume volume = cluster.create("v" + made, 16 * MIB);
-      cluster.await(cluster.mds.volumes().delete(volume.id(), Optional.of(Duration.ZERO)));
+      cluster.await(
+          cluster.mds.services().volumes().delete(volume.id(), Optional.of(Duration.ZERO)));
       if (made % 100 == 0) {
         cluster.run(Duration.ofSeconds(3));
       }
@@ -397,10 +417,10 @@ class SafetyRulesTest {
     assertThat(
             cluster
                 .refusal(
-                    cluster.mds.volumes().create("again", new NewVolume("w", GIB, 4096, false)))
+                    cluster.mds.services().volumes().create("again", TestVolume.request("w", GIB)))
                 .cure())
         .contains("newest copy");
-    ClusterStatus status = cluster.await(cluster.mds.inspection().status());
+    ClusterStatus status = cluster.await(cluster.mds.services().inspection().status());
     assertThat(status.health()).isEqualTo(Health.STALLED);
     assertThat(status.reasons()).extracting(Reason::code).containsExactly("METASTORE_BEHIND");
     assertThat(cluster.disk(1).lastError).contains(ErrorCode.REFUSED);
@@ -428,7 +448,12 @@ class SafetyRulesTest {
   void rule23AnAttachmentThatWasNeverGivenIsNotCalledFenced() {
     assertThat(
             cluster
-                .refusal(cluster.mds.metadata().renew("h", List.of(new AttachmentId(999_999))))
+                .refusal(
+                    cluster
+                        .mds
+                        .services()
+                        .metadata()
+                        .renew("h", List.of(new AttachmentId(999_999))))
                 .code())
         .isEqualTo(ErrorCode.REFUSED);
     assertThat(cluster.create("still-serving", GIB).id()).isNotNull();
@@ -443,12 +468,13 @@ class SafetyRulesTest {
     CopysetId muted = cluster.chunkservers.copysets.keySet().iterator().next();
     cluster.chunkservers.copyset(muted).mute = true;
     CompletionStage<SegmentMapping> held =
-        old.metadata().segment(volume.id(), opened.attachment(), 0, true);
+        old.services().metadata().segment(volume.id(), opened.attachment(), 0, true);
     cluster.run(Duration.ofSeconds(1));
     cluster.session.cutOff(true);
     cluster.run(Duration.ofSeconds(6));
     cluster.restartMds();
-    cluster.await(cluster.mds.volumes().fence(opened.attachment()).exceptionally(late -> null));
+    cluster.await(
+        cluster.mds.services().volumes().fence(opened.attachment()).exceptionally(late -> null));
     cluster.chunkservers.copyset(muted).mute = false;
     cluster.run(Duration.ofSeconds(10));
     assertThat(held.toCompletableFuture()).isCompletedExceptionally();
@@ -467,10 +493,11 @@ class SafetyRulesTest {
   void rule25ALeaderPastItsLeaseAnswersNothingNotEvenReads(int laterMillis) {
     cluster.create("v", GIB);
     cluster.run(Duration.ofMillis(laterMillis));
-    assertThat(cluster.await(cluster.mds.volumes().info("v")).volume().name()).isEqualTo("v");
+    assertThat(cluster.await(cluster.mds.services().volumes().info("v")).volume().name())
+        .isEqualTo("v");
     cluster.session.cutOff(true);
     cluster.run(Duration.ofMillis(2600));
-    assertThat(cluster.refusal(cluster.mds.volumes().info("v")).code())
+    assertThat(cluster.refusal(cluster.mds.services().volumes().info("v")).code())
         .isEqualTo(ErrorCode.NOT_LEADER);
   }
 
@@ -516,7 +543,7 @@ class SafetyRulesTest {
         .isInstanceOf(Outcome.Applied.class);
     assertThat(
             cluster
-                .refusal(cluster.mds.volumes().create("r", new NewVolume("v", GIB, 4096, false)))
+                .refusal(cluster.mds.services().volumes().create("r", TestVolume.request("v", GIB)))
                 .code())
         .isEqualTo(ErrorCode.NOT_LEADER);
     cluster.until(() -> cluster.mds.notReady().isEmpty());
@@ -536,13 +563,20 @@ class SafetyRulesTest {
     assertThat(stateOf("v")).isEqualTo("LEASE_EXPIRED");
     cluster.await(lookUp(volume, opened, 0));
     assertThat(openRefusal("v").text()).contains("host-1").contains("since 2026-11-01T");
-    assertThat(cluster.await(cluster.mds.metadata().renew("host-1", List.of(opened.attachment()))))
+    assertThat(
+            cluster.await(
+                cluster.mds.services().metadata().renew("host-1", List.of(opened.attachment()))))
         .isEmpty();
     assertThat(stateOf("v")).isEqualTo("OPEN");
   }
 
   private String stateOf(String name) {
-    return cluster.await(cluster.mds.volumes().info(name)).attachments().getFirst().state().name();
+    return cluster
+        .await(cluster.mds.services().volumes().info(name))
+        .attachments()
+        .getFirst()
+        .state()
+        .name();
   }
 
   @Test
@@ -550,6 +584,6 @@ class SafetyRulesTest {
     TestCluster empty = new TestCluster();
     empty.mds.start();
     empty.run(Duration.ofSeconds(3));
-    assertThat(empty.refusal(empty.mds.volumes().list()).text()).contains("no cluster");
+    assertThat(empty.refusal(empty.mds.services().volumes().list()).text()).contains("no cluster");
   }
 }

@@ -54,11 +54,12 @@ class StandbyTest {
   void aStandbyIsReadyAndNamesTheLeaderToAllWhoAskIt() {
     assertThat(standby.notReady()).isEmpty();
     assertThat(standby.inPlace().toCompletableFuture()).isCompleted();
-    KurveException refusal = cluster.refusal(standby.volumes().list());
+    KurveException refusal = cluster.refusal(standby.services().volumes().list());
     assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_LEADER);
     assertThat(refusal.leader()).contains(FIRST);
     assertThat(refusal.text()).contains("mds-2:7400 does not lead; the leader is mds-1:7400");
-    assertThat(cluster.await(cluster.mds.inspection().leader()).address()).isEqualTo(FIRST);
+    assertThat(cluster.await(cluster.mds.services().inspection().leader()).address())
+        .isEqualTo(FIRST);
   }
 
   @Test
@@ -66,7 +67,7 @@ class StandbyTest {
     session.cutOff(true);
     cluster.run(Duration.ofSeconds(2));
     assertThat(standby.notReady()).contains("waits for its election");
-    KurveException refusal = cluster.refusal(standby.volumes().list());
+    KurveException refusal = cluster.refusal(standby.services().volumes().list());
     assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_LEADER);
     assertThat(refusal.leader()).isEmpty();
   }
@@ -81,11 +82,12 @@ class StandbyTest {
     cluster.until(() -> standby.notReady().isEmpty());
     cluster.until(() ->
         cluster
-            .await(standby.volumes().list().handle((list, failure) -> failure == null))
+            .await(standby.services().volumes().list().handle((list, failure) -> failure == null))
             .booleanValue());
     assertThat(Duration.ofNanos(cluster.loop.nanoTime() - begin)).isLessThan(Duration.ofSeconds(2));
-    assertThat(cluster.await(standby.volumes().info("v")).volume().id()).isEqualTo(made.id());
-    KurveException refusal = cluster.refusal(old.volumes().list());
+    assertThat(cluster.await(standby.services().volumes().info("v")).volume().id())
+        .isEqualTo(made.id());
+    KurveException refusal = cluster.refusal(old.services().volumes().list());
     assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_LEADER);
     assertThat(refusal.leader()).contains(SECOND);
   }
@@ -98,7 +100,7 @@ class StandbyTest {
     long begin = cluster.loop.nanoTime();
     cluster.until(() ->
         cluster
-            .await(standby.volumes().list().handle((list, failure) -> failure == null))
+            .await(standby.services().volumes().list().handle((list, failure) -> failure == null))
             .booleanValue());
     assertThat(Duration.ofNanos(cluster.loop.nanoTime() - begin)).isLessThan(Duration.ofSeconds(8));
   }
@@ -111,15 +113,17 @@ class StandbyTest {
     Entry readable = cluster.await(session.get(Keys.CLUSTER)).orElseThrow();
     put(readable.key(), Bytes.ofText("unreadable"));
     cluster.store.failNext(CommitFault.UNKNOWN_APPLIED, _ -> true);
-    var _ = older.volumes().create("request", new NewVolume("w", GIB, 512, false));
-    cluster.until(
-        () -> cluster.await(older.volumes().list().handle((_, failure) -> failure != null)));
-    assertThat(cluster.refusal(older.volumes().list()).code()).isEqualTo(ErrorCode.BAD_STORE);
+    var _ = older.services().volumes().create("request", new NewVolume("w", GIB, 512, false));
+    cluster.until(() ->
+        cluster.await(older.services().volumes().list().handle((_, failure) -> failure != null)));
+    assertThat(cluster.refusal(older.services().volumes().list()).code())
+        .isEqualTo(ErrorCode.BAD_STORE);
     put(readable.key(), readable.value());
     cluster.mds = standby;
     cluster.run(Duration.ofSeconds(15));
-    assertThat(cluster.await(standby.volumes().info("v")).volume().name()).isEqualTo("v");
-    assertThat(cluster.refusal(older.volumes().list()).leader()).contains(SECOND);
+    assertThat(cluster.await(standby.services().volumes().info("v")).volume().name())
+        .isEqualTo("v");
+    assertThat(cluster.refusal(older.services().volumes().list()).leader()).contains(SECOND);
   }
 
   private void put(String key, Bytes value) {

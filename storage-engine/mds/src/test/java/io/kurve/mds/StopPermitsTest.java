@@ -23,7 +23,8 @@ class StopPermitsTest {
   private final TestCluster cluster = TestCluster.started(4, 8);
 
   private StopAnswer ask(int server) {
-    return cluster.await(cluster.mds.maintenance().permitStop("server-" + server, LENGTH));
+    return cluster.await(
+        cluster.mds.services().maintenance().permitStop("server-" + server, LENGTH));
   }
 
   private void assertPermitted(int server) {
@@ -121,7 +122,9 @@ class StopPermitsTest {
   @Test
   void aPermitForNoTimeIsRefused() {
     assertThat(
-            cluster.refusal(cluster.mds.maintenance().permitStop("server-1", Duration.ZERO)).text())
+            cluster
+                .refusal(cluster.mds.services().maintenance().permitStop("server-1", Duration.ZERO))
+                .text())
         .contains("expires immediately");
   }
 
@@ -133,12 +136,15 @@ class StopPermitsTest {
     cluster.run(Duration.ofSeconds(3));
     assertThat(cluster.store.contents()).noneMatch(entry -> entry.key().contains("stop-permit"));
     assertPermitted(2);
-    cluster.await(cluster.mds.maintenance().endStop("server-1"));
+    cluster.await(cluster.mds.services().maintenance().endStop("server-1"));
     assertRefused(3, StopRefusal.ANOTHER_SERVER, "server-2");
-    cluster.await(cluster.mds.maintenance().endStop("server-2"));
-    cluster.await(cluster.mds.maintenance().endStop("server-2"));
+    cluster.await(cluster.mds.services().maintenance().endStop("server-2"));
+    cluster.await(cluster.mds.services().maintenance().endStop("server-2"));
     assertPermitted(3);
-    assertThat(cluster.refusal(cluster.mds.maintenance().permitStop("server-9", LENGTH)).code())
+    assertThat(
+            cluster
+                .refusal(cluster.mds.services().maintenance().permitStop("server-9", LENGTH))
+                .code())
         .isEqualTo(ErrorCode.NOT_FOUND);
   }
 
@@ -159,7 +165,7 @@ class StopPermitsTest {
 
     cluster.run(Duration.ofSeconds(20));
 
-    assertThat(cluster.await(cluster.mds.inspection().status()).reasons())
+    assertThat(cluster.await(cluster.mds.services().inspection().status()).reasons())
         .filteredOn(reason -> reason.code().equals("DISK_OFFLINE"))
         .satisfiesExactly(
             first -> assertThat(first.text()).contains("server-1 has held the stop permit since"),
@@ -201,7 +207,7 @@ class StopPermitsTest {
     assertThat(leaders()).startsWith(0);
     assertThat(leaders().stream().mapToInt(Integer::intValue).sum()).isEqualTo(8);
 
-    cluster.await(cluster.mds.maintenance().endStop("server-1"));
+    cluster.await(cluster.mds.services().maintenance().endStop("server-1"));
     cluster.run(Duration.ofSeconds(75));
     assertThat(leaders()).containsOnly(2);
   }
@@ -230,11 +236,13 @@ class StopPermitsTest {
   }
 
   private List<Integer> leaders() {
-    return cluster.await(cluster.mds.inspection().disks()).stream().map(DiskInfo::leaders).toList();
+    return cluster.await(cluster.mds.services().inspection().disks()).stream()
+        .map(DiskInfo::leaders)
+        .toList();
   }
 
   private List<String> codes() {
-    return cluster.await(cluster.mds.inspection().status()).reasons().stream()
+    return cluster.await(cluster.mds.services().inspection().status()).reasons().stream()
         .map(Reason::code)
         .toList();
   }
@@ -243,7 +251,8 @@ class StopPermitsTest {
   @Test
   void rule35DrainsGoOnAndNobodyWaits() {
     for (int disk = 3; disk <= 4; disk++) {
-      cluster.await(cluster.mds.volumes().drain(cluster.disk(disk).id.orElseThrow(), true));
+      cluster.await(
+          cluster.mds.services().volumes().drain(cluster.disk(disk).id.orElseThrow(), true));
     }
     cluster.addDisk(5, "server-5");
     cluster.addDisk(6, "server-6");

@@ -37,11 +37,16 @@ class TakeOverTest {
   }
 
   private void map(Opened opened, long index) {
-    cluster.await(cluster.mds.metadata().segment(volume.id(), opened.attachment(), index, true));
+    cluster.await(
+        cluster.mds.services().metadata().segment(volume.id(), opened.attachment(), index, true));
   }
 
   private CompletionStage<Opened> open(String host, String requestId, TakeOver takeOver) {
-    return cluster.mds.metadata().open("v", host, requestId, AccessMode.EXCLUSIVE, takeOver);
+    return cluster
+        .mds
+        .services()
+        .metadata()
+        .open("v", host, requestId, AccessMode.EXCLUSIVE, takeOver);
   }
 
   private static TakeOver from(Opened... losers) {
@@ -49,7 +54,7 @@ class TakeOverTest {
   }
 
   private List<Attachment> holders() {
-    return cluster.await(cluster.mds.volumes().info("v")).attachments();
+    return cluster.await(cluster.mds.services().volumes().info("v")).attachments();
   }
 
   private CopysetId mute() {
@@ -74,7 +79,7 @@ class TakeOverTest {
   void rule19NobodyIsTakenForSilentWhomTheMdsCouldNotAnswer() {
     cluster.session.failScans(true);
     cluster.store.failNext(CommitFault.UNKNOWN_APPLIED, _ -> true);
-    var unused = cluster.mds.volumes().resize("v", 5 * GIB);
+    var unused = cluster.mds.services().volumes().resize("v", 5 * GIB);
     cluster.run(LEASE.plusSeconds(2));
     CompletionStage<Opened> taken = open("host-2", "r2", TakeOver.FROM_THE_SILENT);
     cluster.session.failScans(false);
@@ -90,7 +95,12 @@ class TakeOverTest {
     assertThat(waiting.text()).contains(held.toString());
     assertThat(
             cluster
-                .refusal(cluster.mds.metadata().segment(volume.id(), first.attachment(), 1, true))
+                .refusal(
+                    cluster
+                        .mds
+                        .services()
+                        .metadata()
+                        .segment(volume.id(), first.attachment(), 1, true))
                 .code())
         .isEqualTo(ErrorCode.FENCED);
     assertThat(cluster.chunkservers.copyset(held).admits(volume.id(), first.attachment())).isTrue();
@@ -132,7 +142,9 @@ class TakeOverTest {
   void rule19AHolderThatRenewsItsLeaseKeepsTheVolumeAndIsNamed() {
     for (int i = 0; i < 12; i++) {
       cluster.run(Duration.ofSeconds(3));
-      assertThat(cluster.await(cluster.mds.metadata().renew("host-1", List.of(first.attachment()))))
+      assertThat(
+              cluster.await(
+                  cluster.mds.services().metadata().renew("host-1", List.of(first.attachment()))))
           .isEmpty();
     }
     KurveException refused = cluster.refusal(open("host-2", "r2", TakeOver.FROM_THE_SILENT));
@@ -157,14 +169,17 @@ class TakeOverTest {
     Opened second = cluster.await(open("host-2", "r2", TakeOver.FROM_THE_SILENT));
     assertThat(cluster.loop.nanoTime() - before).isLessThan(Duration.ofSeconds(1).toNanos());
     nobodyAdmits(first.attachment());
-    assertThat(cluster.await(cluster.mds.metadata().renew("host-1", List.of(first.attachment()))))
+    assertThat(
+            cluster.await(
+                cluster.mds.services().metadata().renew("host-1", List.of(first.attachment()))))
         .containsExactly(first.attachment());
     assertThat(holders()).extracting(Attachment::id).containsExactly(second.attachment());
   }
 
   @Test
   void rule19ATakeOverWaitsUntilItsLoserDoesNotBelieveThatASegmentIsNotMapped() {
-    cluster.await(cluster.mds.metadata().segment(volume.id(), first.attachment(), 3, false));
+    cluster.await(
+        cluster.mds.services().metadata().segment(volume.id(), first.attachment(), 3, false));
     CompletionStage<Opened> asked = open("host-2", "r2", from(first));
     cluster.run(MetadataService.NOT_MAPPED_HOLDS);
     assertThat(asked.toCompletableFuture()).isNotDone();
@@ -194,7 +209,7 @@ class TakeOverTest {
   @Test
   void rule19ATakeOverThatComesLateTakesNothingFromWhoCameAfterwards() {
     Opened second = cluster.await(open("host-2", "r2", from(first)));
-    cluster.await(cluster.mds.metadata().close("host-2", second.attachment()));
+    cluster.await(cluster.mds.services().metadata().close("host-2", second.attachment()));
     Opened third = cluster.open("v", "host-3");
     assertThat(cluster.refusal(open("host-2", "r2", from(first))).code())
         .isEqualTo(ErrorCode.ATTACHED_ELSEWHERE);
@@ -203,7 +218,8 @@ class TakeOverTest {
 
   @Test
   void rule19AnAllocationThatRacesWithATakeOverIsFencedToo() {
-    var racing = cluster.mds.metadata().segment(volume.id(), first.attachment(), 1, true);
+    var racing =
+        cluster.mds.services().metadata().segment(volume.id(), first.attachment(), 1, true);
     Opened second = cluster.await(open("host-2", "r2", from(first)));
     cluster.until(racing.toCompletableFuture()::isDone);
     map(second, 1);
@@ -212,11 +228,12 @@ class TakeOverTest {
 
   @Test
   void rule20JoiningASharedVolumeTakesItFromNobody() {
-    cluster.await(cluster.mds.volumes().create("s", new NewVolume("shared", GIB, 4096, true)));
-    MetadataService metadata = cluster.mds.metadata();
+    cluster.await(
+        cluster.mds.services().volumes().create("s", new NewVolume("shared", GIB, 4096, true)));
+    MetadataService metadata = cluster.mds.services().metadata();
     Opened one = cluster.await(metadata.open("shared", "a", "a", AccessMode.SHARED));
     Opened two = cluster.await(metadata.open("shared", "b", "b", AccessMode.SHARED, from(one)));
-    assertThat(cluster.await(cluster.mds.volumes().info("shared")).attachments())
+    assertThat(cluster.await(cluster.mds.services().volumes().info("shared")).attachments())
         .extracting(Attachment::id)
         .containsExactly(one.attachment(), two.attachment());
   }

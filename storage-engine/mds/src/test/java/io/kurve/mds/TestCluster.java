@@ -22,16 +22,16 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.Volume;
-import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.Timings;
-import io.kurve.mds.record.StoredRecord.ClusterRecord;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
 import io.kurve.testkit.time.ManualEventLoop;
 import io.kurve.testkit.time.SeededRandom;
+import io.kurve.testkit.volume.TestVolume;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -236,7 +236,8 @@ final class TestCluster {
 
   CompletionStage<Registration> register(Disk disk) {
     HostAndPort place = new HostAndPort(disk.server, disk.port);
-    return mds.registry()
+    return mds.services()
+        .chunkservers()
         .register(
             new ChunkserverRegistry.Newcomer(
                 CLUSTER,
@@ -263,7 +264,8 @@ final class TestCluster {
   }
 
   CompletionStage<HeartbeatReply> heartbeat(Disk disk) {
-    return mds.registry()
+    return mds.services()
+        .chunkservers()
         .heartbeat(report(disk))
         .whenComplete((reply, failure) -> {
           if (reply == null) {
@@ -385,10 +387,11 @@ final class TestCluster {
 
   Volume create(String name, long bytes) {
     return await(
-        mds.volumes().create("create-" + ++requests, new NewVolume(name, bytes, 4096, false)));
+        mds.services().volumes().create("create-" + ++requests, TestVolume.request(name, bytes)));
   }
 
   Opened open(String name, String host) {
-    return await(mds.metadata().open(name, host, "open-" + ++requests, AccessMode.EXCLUSIVE));
+    return await(
+        mds.services().metadata().open(name, host, "open-" + ++requests, AccessMode.EXCLUSIVE));
   }
 }

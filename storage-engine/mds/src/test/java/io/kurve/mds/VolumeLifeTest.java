@@ -24,7 +24,8 @@ class VolumeLifeTest {
     Volume volume = cluster.create("demo", 4 * GIB);
     Opened opened = cluster.open("demo", "host-1");
     SegmentMapping mapping =
-        cluster.await(cluster.mds.metadata().segment(volume.id(), opened.attachment(), 0, true));
+        cluster.await(
+            cluster.mds.services().metadata().segment(volume.id(), opened.attachment(), 0, true));
     assertThat(mapping.segment()).isPresent();
     assertThat(mapping.segment().orElseThrow().copysets()).hasSize(64);
     assertThat(new HashSet<>(mapping.segment().orElseThrow().copysets()))
@@ -40,10 +41,15 @@ class VolumeLifeTest {
                         .copyset(placement.copyset().id())
                         .admits(volume.id(), opened.attachment()))
                 .isTrue());
-    cluster.await(cluster.mds.metadata().close("host-1", opened.attachment()));
+    cluster.await(cluster.mds.services().metadata().close("host-1", opened.attachment()));
     assertThat(
             cluster
-                .refusal(cluster.mds.metadata().segment(volume.id(), opened.attachment(), 0, false))
+                .refusal(
+                    cluster
+                        .mds
+                        .services()
+                        .metadata()
+                        .segment(volume.id(), opened.attachment(), 0, false))
                 .code())
         .isEqualTo(ErrorCode.FENCED);
   }
@@ -56,14 +62,14 @@ class VolumeLifeTest {
       Volume volume = cluster.create("held-" + i, GIB);
       Opened opened = cluster.open(volume.name(), "host-1");
       awaited.add(map(volume, opened, 0).getFirst());
-      cluster.await(cluster.mds.metadata().close("host-1", opened.attachment()));
+      cluster.await(cluster.mds.services().metadata().close("host-1", opened.attachment()));
       held.add(volume);
     }
     awaited.forEach(copyset -> cluster.chunkservers.copyset(copyset).mute = true);
-    held.forEach(
-        volume -> cluster.await(cluster.mds.volumes().delete(volume.id(), Optional.empty())));
+    held.forEach(volume ->
+        cluster.await(cluster.mds.services().volumes().delete(volume.id(), Optional.empty())));
     Volume other = cluster.create("other", GIB);
-    cluster.await(cluster.mds.volumes().delete(other.id(), Optional.empty()));
+    cluster.await(cluster.mds.services().volumes().delete(other.id(), Optional.empty()));
     cluster.until(() -> volumes() == held.size());
     awaited.forEach(copyset -> cluster.chunkservers.copyset(copyset).mute = false);
     cluster.until(() -> volumes() == 0);
@@ -78,7 +84,11 @@ class VolumeLifeTest {
       used.addAll(
           cluster
               .await(
-                  cluster.mds.metadata().segment(volume.id(), opened.attachment(), segment, true))
+                  cluster
+                      .mds
+                      .services()
+                      .metadata()
+                      .segment(volume.id(), opened.attachment(), segment, true))
               .placements());
     }
     assertThat(used).hasSize(6).doesNotHaveDuplicates();
@@ -93,7 +103,7 @@ class VolumeLifeTest {
     for (long bytes : List.of(GIB, GIB / 64, GIB / 64, GIB / 64)) {
       Volume volume = two.create("v" + used.size(), bytes);
       Opened opened = two.open(volume.name(), "host-1");
-      two.await(two.mds.metadata().segment(volume.id(), opened.attachment(), 0, true))
+      two.await(two.mds.services().metadata().segment(volume.id(), opened.attachment(), 0, true))
           .placements()
           .forEach(place -> used.add(place.copyset().id()));
     }
@@ -108,7 +118,8 @@ class VolumeLifeTest {
     Opened opened = four.open("v", "host-1");
 
     SegmentMapping mapping =
-        four.await(four.mds.metadata().segment(volume.id(), opened.attachment(), 0, true));
+        four.await(
+            four.mds.services().metadata().segment(volume.id(), opened.attachment(), 0, true));
 
     assertThat(mapping.placements().stream().map(place -> Set.copyOf(place.members())))
         .hasSize(4)
@@ -117,13 +128,18 @@ class VolumeLifeTest {
 
   private List<CopysetId> map(Volume volume, Opened opened, int segment) {
     return cluster
-        .await(cluster.mds.metadata().segment(volume.id(), opened.attachment(), segment, true))
+        .await(
+            cluster
+                .mds
+                .services()
+                .metadata()
+                .segment(volume.id(), opened.attachment(), segment, true))
         .segment()
         .orElseThrow()
         .copysets();
   }
 
   private int volumes() {
-    return cluster.await(cluster.mds.volumes().list()).size();
+    return cluster.await(cluster.mds.services().volumes().list()).size();
   }
 }

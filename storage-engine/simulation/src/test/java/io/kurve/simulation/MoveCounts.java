@@ -1,10 +1,10 @@
 package io.kurve.simulation;
 
 import io.kurve.core.metastore.MetaStore;
+import io.kurve.mds.Tables;
 import io.kurve.mds.record.Keys;
-import io.kurve.mds.record.RecordCodec;
-import io.kurve.mds.record.StoredRecord.MoveRecord;
-import io.kurve.mds.record.StoredRecord.MoveStep;
+import io.kurve.mds.repair.MoveRecord;
+import io.kurve.mds.repair.MoveStep;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
 import java.util.List;
 
@@ -59,7 +59,8 @@ final class MoveCounts {
     if (change.key().startsWith(RETIRED)) {
       counts = counts.plus(new Counts(0, 0, stored ? 1 : 0, stored ? 0 : 1));
     } else if (change.key().startsWith(MOVE) && stored) {
-      MoveRecord move = (MoveRecord) RecordCodec.decode(change.key(), change.value().orElseThrow());
+      MoveRecord move =
+          (MoveRecord) Tables.codec().decode(change.key(), change.value().orElseThrow());
       MoveStep step = move.step();
       counts =
           counts.plus(

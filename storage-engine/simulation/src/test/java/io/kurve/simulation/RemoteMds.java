@@ -7,15 +7,23 @@ import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverRegistry;
+import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
+import io.kurve.core.metadata.ChunkserverRegistry.Newcomer;
+import io.kurve.core.metadata.ChunkserverRegistry.Registration;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.MetadataService.AccessMode;
+import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
+import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumePolicy;
-import io.kurve.mds.Mds;
+import io.kurve.protocol.control.MdsServices;
 import io.kurve.testkit.world.SimNetwork;
 import io.kurve.testkit.world.SimProcess;
 import java.time.Duration;
@@ -147,21 +155,21 @@ final class RemoteMds implements MetadataService, VolumeAdmin, ChunkserverRegist
 
   @Override
   public CompletionStage<Registration> register(Newcomer newcomer) {
-    return ask(SimNetwork.Kind.DOUBLED, "register", mds -> mds.registry().register(newcomer));
+    return ask(SimNetwork.Kind.DOUBLED, "register", mds -> mds.chunkservers().register(newcomer));
   }
 
   @Override
   public CompletionStage<HeartbeatReply> heartbeat(ChunkserverReport report) {
-    return ask(SimNetwork.Kind.DOUBLED, "heartbeat", mds -> mds.registry().heartbeat(report));
+    return ask(SimNetwork.Kind.DOUBLED, "heartbeat", mds -> mds.chunkservers().heartbeat(report));
   }
 
   private <T> CompletionStage<T> ask(
-      SimNetwork.Kind kind, String what, Function<Mds, CompletionStage<T>> call) {
+      SimNetwork.Kind kind, String what, Function<MdsServices, CompletionStage<T>> call) {
     int asked = preferred;
     SimMds to = cluster.mdses().get(asked);
     return cluster
         .network()
-        .ask(from, to.process(), kind, what, () -> call.apply(to.running()))
+        .ask(from, to.process(), kind, what, () -> call.apply(to.running().services()))
         .whenComplete((answer, failure) -> {
           if (asked == preferred
               && failure instanceof KurveException known

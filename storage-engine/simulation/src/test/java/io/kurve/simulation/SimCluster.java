@@ -9,11 +9,11 @@ import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.mds.ClusterBootstrap;
+import io.kurve.mds.Tables;
+import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.record.Keys;
-import io.kurve.mds.record.RecordCodec;
 import io.kurve.mds.record.StoredRecord;
-import io.kurve.mds.record.StoredRecord.ClusterRecord;
-import io.kurve.mds.record.StoredRecord.DurableRecord;
+import io.kurve.mds.topology.DurableRecord;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
 import io.kurve.testkit.raft.SimRaft;
 import io.kurve.testkit.time.SeededRandom;
@@ -158,7 +158,7 @@ final class SimCluster {
   Stream<StoredRecord> records() {
     return store.contents().stream()
         .filter(entry -> entry.key().startsWith(Keys.ALL) && !entry.key().equals(Keys.GATE))
-        .map(entry -> RecordCodec.decode(entry.key(), entry.value()));
+        .map(entry -> Tables.codec().decode(entry.key(), entry.value()));
   }
 
   SimChunkserver chunkserver(StoreId id) {

@@ -5,8 +5,8 @@ import io.kurve.core.id.ChunkId;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.unit.Geometry;
-import io.kurve.mds.record.StoredRecord.SegmentRecord;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
+import io.kurve.mds.volume.SegmentRecord;
+import io.kurve.mds.volume.VolumeRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -141,7 +141,8 @@ final class SlotsAreBack {
         .flatMap(Optional::stream)
         .filter(mds -> mds.notReady().isEmpty())
         .forEach(mds ->
-            mds.inspection()
+            mds.services()
+                .inspection()
                 .disks()
                 .whenComplete((disks, failure) -> {
                   if (failure == null) {

@@ -8,6 +8,7 @@ import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.unit.Geometry;
 import io.kurve.testkit.time.SeededRandom;
+import io.kurve.testkit.volume.TestVolume;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -136,7 +137,7 @@ final class Tenant {
     }
     made++;
     int chunks = 1 + random.nextInt(maxChunks);
-    wanted = new NewVolume(name + "-" + made, (long) chunks * Geometry.CHUNK_BYTES, 4096, false);
+    wanted = TestVolume.request(name + "-" + made, (long) chunks * Geometry.CHUNK_BYTES);
     life = pick().orElse(null);
     if (life != null) {
       create();

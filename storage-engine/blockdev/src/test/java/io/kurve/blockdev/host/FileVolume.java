@@ -4,16 +4,14 @@ import io.kurve.client.BlockVolume;
 import io.kurve.client.Flight;
 import io.kurve.client.Resumption;
 import io.kurve.core.id.AttachmentId;
-import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Volume;
+import io.kurve.testkit.volume.TestVolume;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Instant;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
@@ -46,17 +44,7 @@ final class FileVolume implements BlockVolume {
     this(
         directory,
         new AttachmentId(attachment),
-        new Volume(
-            new VolumeId(1),
-            "demo",
-            SIZE,
-            512,
-            false,
-            1,
-            Volume.State.ACTIVE,
-            Instant.EPOCH,
-            Optional.empty(),
-            0),
+        TestVolume.builder().name("demo").sizeBytes(SIZE).build(),
         0);
   }
 

@@ -5,14 +5,12 @@ import io.kurve.client.Flight;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
-import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Volume;
+import io.kurve.testkit.volume.TestVolume;
 import java.nio.ByteBuffer;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.Condition;
@@ -51,34 +49,16 @@ final class MemoryVolume implements BlockVolume {
     this.bytes = new byte[sizeBytes];
     this.nextSizeBytes = sizeBytes;
     this.volume =
-        new Volume(
-            new VolumeId(1),
-            name,
-            sizeBytes,
-            logicalBlockBytes,
-            false,
-            1,
-            Volume.State.ACTIVE,
-            Instant.EPOCH,
-            Optional.empty(),
-            0);
+        TestVolume.builder()
+            .name(name)
+            .sizeBytes(sizeBytes)
+            .logicalBlockBytes(logicalBlockBytes)
+            .build();
   }
 
   /** May have other holders. */
   MemoryVolume shared() {
-    locked(() ->
-        volume =
-            new Volume(
-                volume.id(),
-                volume.name(),
-                volume.sizeBytes(),
-                volume.logicalBlockBytes(),
-                true,
-                volume.sequence(),
-                volume.state(),
-                volume.created(),
-                volume.formatted(),
-                volume.mappedBytes()));
+    locked(() -> volume = TestVolume.from(volume).shared(true).build());
     return this;
   }
 
@@ -203,18 +183,7 @@ final class MemoryVolume implements BlockVolume {
     locked(() -> {
       bytes = Arrays.copyOf(bytes, (int) nextSizeBytes);
       Volume v = volume;
-      volume =
-          new Volume(
-              v.id(),
-              v.name(),
-              nextSizeBytes,
-              v.logicalBlockBytes(),
-              v.shared(),
-              v.sequence(),
-              v.state(),
-              v.created(),
-              v.formatted(),
-              v.mappedBytes());
+      volume = TestVolume.from(v).sizeBytes(nextSizeBytes).build();
     });
     return CompletableFuture.completedFuture(volume);
   }

@@ -20,12 +20,11 @@ import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.protocol.control.ControlServer;
 import io.kurve.protocol.control.MdsServices;
 import io.kurve.protocol.handshake.Identity;
+import io.kurve.testkit.volume.TestVolume;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -41,17 +40,12 @@ final class OneVolumeMds implements MetadataService {
   private final Map<String, AttachmentId> holders = new ConcurrentSkipListMap<>();
 
   private final Volume volume =
-      new Volume(
-          new VolumeId(3),
-          NAME,
-          16 << 20,
-          4096,
-          false,
-          1,
-          Volume.State.ACTIVE,
-          Instant.EPOCH,
-          Optional.empty(),
-          0);
+      TestVolume.builder()
+          .id(new VolumeId(3))
+          .name(NAME)
+          .sizeBytes(16 << 20)
+          .logicalBlockBytes(4096)
+          .build();
 
   ControlServer serve(Identity self) {
     return ControlServer.start(

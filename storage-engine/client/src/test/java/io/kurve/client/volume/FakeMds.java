@@ -14,8 +14,8 @@ import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.unit.Geometry;
+import io.kurve.testkit.volume.TestVolume;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -136,17 +136,7 @@ public final class FakeMds implements MetadataService {
   }
 
   private Volume record() {
-    return new Volume(
-        VOLUME,
-        "demo",
-        sizeBytes,
-        512,
-        false,
-        1,
-        Volume.State.ACTIVE,
-        Instant.EPOCH,
-        Optional.empty(),
-        0);
+    return TestVolume.builder().id(VOLUME).name("demo").sizeBytes(sizeBytes).build();
   }
 
   private static SegmentMap newSegment(long index) {

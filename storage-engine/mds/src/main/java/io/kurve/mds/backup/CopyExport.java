@@ -6,7 +6,7 @@ import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.ImageReader;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.MetadataCopy;
+import io.kurve.mds.record.RecordCodec;
 import io.kurve.mds.record.StoredRecord;
 import io.kurve.mds.state.Versioned;
 import java.time.Instant;
@@ -24,8 +24,9 @@ public final class CopyExport {
    *
    * @param made for people
    */
-  public static CompletionStage<MetadataCopy> read(MetaStore store, EventLoop loop, Instant made) {
-    return ImageReader.read(store, loop, 0)
+  public static CompletionStage<MetadataCopy> read(
+      MetaStore store, RecordCodec codec, EventLoop loop, Instant made) {
+    return ImageReader.read(store, codec, loop, 0)
         .exceptionally(failure -> {
           throw LeaderContext.cause(failure) instanceof KurveException damaged
               ? damaged

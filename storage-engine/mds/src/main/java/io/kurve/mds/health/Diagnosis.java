@@ -11,16 +11,19 @@ import io.kurve.core.metadata.ChunkserverReport.OutOfService;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.PoolCapacity;
 import io.kurve.core.unit.ByteSize;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.StopPermits;
 import io.kurve.mds.state.Image;
-import io.kurve.mds.state.Names;
+import io.kurve.mds.topology.ChunkserverRecord;
+import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
+import io.kurve.mds.topology.Names;
+import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentLeases.SilentHost;
+import io.kurve.mds.volume.AttachmentTable;
 import io.kurve.mds.volume.SegmentAllocator;
+import io.kurve.mds.volume.VolumeRecord;
+import io.kurve.mds.volume.VolumeTable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -36,6 +39,9 @@ final class Diagnosis {
   private static final String MAKE_ROOM = "delete volumes, purge deleted ones, or add disks";
 
   private final Image image;
+  private final AttachmentTable attachmentTable;
+  private final TopologyTable topologyTable;
+  private final VolumeTable volumeTable;
   private final FailureDetector detector;
   private final SegmentAllocator allocator;
   private final Moves moves;
@@ -44,6 +50,9 @@ final class Diagnosis {
 
   Diagnosis(Image image, FailureDetector detector, Moves moves, StopPermits permits) {
     this.image = image;
+    this.attachmentTable = image.table(AttachmentTable.class);
+    this.topologyTable = image.table(TopologyTable.class);
+    this.volumeTable = image.table(VolumeTable.class);
     this.detector = detector;
     this.allocator = new SegmentAllocator(image, _ -> true, detector::slotsInUse);
     this.moves = moves;
@@ -62,7 +71,7 @@ final class Diagnosis {
             "pool",
             "no volume can be written yet: " + waits,
             "start the missing chunkservers"));
-    image.chunkservers().values().stream()
+    topologyTable.chunkservers().values().stream()
         .filter(disk -> !detector.isForgotten(disk))
         .forEach(this::disk);
     pool();
@@ -198,7 +207,7 @@ final class Diagnosis {
           "wait for the repair; a block that remains is damaged on every replica: reads of it fail with EIO until it is overwritten. If damage recurs, replace the disk");
     }
     long lagging =
-        image.copysets().values().stream()
+        topologyTable.copysets().values().stream()
             .filter(copyset -> laggards(copyset).contains(disk.replica()))
             .count();
     if (lagging > 0) {
@@ -269,7 +278,7 @@ final class Diagnosis {
       add(
           ReasonCode.DISK_FULL,
           Names.of(disk),
-          ("%s is full: all of its %d chunks of 16 MiB are in use or reserved for volumes, except %d held as spare; segments that are already mapped remain writable")
+          "%s is full: all of its %d chunks of 16 MiB are in use or reserved for volumes, except %d held as spare; segments that are already mapped remain writable"
               .formatted(Names.of(disk), disk.slots(), PoolCapacity.reserve(disk.slots())),
           MAKE_ROOM);
     }
@@ -325,16 +334,16 @@ final class Diagnosis {
 
   private void sharedServers() {
     List<CopysetRecord> found =
-        image.copysets().values().stream()
-            .filter(copyset -> !image.sharingAServer(copyset).isEmpty())
+        topologyTable.copysets().values().stream()
+            .filter(copyset -> !topologyTable.sharingAServer(copyset).isEmpty())
             .toList();
     if (found.isEmpty()) {
       return;
     }
     String disks =
         found.stream()
-            .flatMap(copyset -> image.sharingAServer(copyset).stream())
-            .flatMap(member -> image.chunkserver(member.chunkserver()).stream())
+            .flatMap(copyset -> topologyTable.sharingAServer(copyset).stream())
+            .flatMap(member -> topologyTable.chunkserver(member.chunkserver()).stream())
             .map(Names::of)
             .distinct()
             .sorted()
@@ -343,7 +352,7 @@ final class Diagnosis {
         ReasonCode.REPLICAS_SHARE_SERVER,
         Names.of(found.stream().map(copyset -> copyset.copyset().id()).toList()),
         "%d of %d copysets would lose several replicas if one server failed: %s"
-            .formatted(found.size(), image.copysets().size(), disks),
+            .formatted(found.size(), topologyTable.copysets().size(), disks),
         "wait: the replicas move to separate servers; if they can't (NO_DISK_TO_MOVE_TO), add a disk on another server,"
             + " or put the disk back where it was; if the disk has not moved, correct its chunkserver's"
             + " --failure-domain");
@@ -365,7 +374,8 @@ final class Diagnosis {
           ReasonCode.NO_DISK_TO_MOVE_TO,
           Names.of(List.copyOf(stuck.keySet())),
           "%d of %d copysets can't be rebuilt: %s"
-              .formatted(stuck.size(), image.copysets().size(), stuck.values().iterator().next()),
+              .formatted(
+                  stuck.size(), topologyTable.copysets().size(), stuck.values().iterator().next()),
           "add a disk on a server that holds none of their replicas, or bring the old disk back");
     }
   }
@@ -373,7 +383,7 @@ final class Diagnosis {
   private void aggregate(
       ReasonCode code, Predicate<CopysetRecord> which, String what, String cure) {
     List<CopysetId> found =
-        image.copysets().values().stream()
+        topologyTable.copysets().values().stream()
             .filter(which)
             .map(copyset -> copyset.copyset().id())
             .toList();
@@ -383,7 +393,12 @@ final class Diagnosis {
     add(
         code,
         Names.of(found),
-        found.size() + " of " + image.copysets().size() + " copysets " + what + blamed(found),
+        found.size()
+            + " of "
+            + topologyTable.copysets().size()
+            + " copysets "
+            + what
+            + blamed(found),
         cure);
   }
 
@@ -391,7 +406,7 @@ final class Diagnosis {
   private String blamed(Collection<CopysetId> copysets) {
     TreeSet<ChunkserverId> away =
         copysets.stream()
-            .flatMap(id -> Optional.ofNullable(image.copysets().get(id)).stream())
+            .flatMap(id -> Optional.ofNullable(topologyTable.copysets().get(id)).stream())
             .flatMap(copyset ->
                 copyset.membership().voters().stream()
                     .filter(member -> !detector.servesLately(member, copyset.copyset().id())))
@@ -401,7 +416,7 @@ final class Diagnosis {
         ? ""
         : "; down: "
             + away.stream()
-                .map(id -> image.chunkserver(id).map(Names::of).orElse(id.toString()))
+                .map(id -> topologyTable.chunkserver(id).map(Names::of).orElse(id.toString()))
                 .collect(Collectors.joining(", "));
   }
 
@@ -418,11 +433,11 @@ final class Diagnosis {
   }
 
   private String name(VolumeId volume) {
-    return image.volume(volume).map(VolumeRecord::name).orElse("") + " (" + volume + ")";
+    return volumeTable.volume(volume).map(VolumeRecord::name).orElse("") + " (" + volume + ")";
   }
 
   private String of(AttachmentId attachment) {
-    return image.volumeOf(attachment).map(volume -> " of " + name(volume)).orElse("");
+    return attachmentTable.volumeOf(attachment).map(volume -> " of " + name(volume)).orElse("");
   }
 
   private void add(ReasonCode code, String object, String text, String cure) {

@@ -3,22 +3,22 @@ package io.kurve.mds.health;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.ClusterId;
-import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
-import io.kurve.core.metadata.ClusterInspection.DiskInfo;
-import io.kurve.core.metadata.ClusterInspection.Health;
-import io.kurve.core.metadata.ClusterInspection.Reason;
+import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.CopysetPlacement;
+import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
+import io.kurve.mds.cluster.ClusterRecord;
+import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.ClusterRecord;
 import io.kurve.mds.recovery.Recovery;
 import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.StopPermits;
+import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.MetastoreBehind;
 import io.kurve.mds.topology.PoolBootstrap;
+import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentLeases;
 import io.kurve.mds.volume.Fencing;
 import io.kurve.mds.volume.Purge;
@@ -26,11 +26,15 @@ import io.kurve.mds.volume.RecycleBin;
 import io.kurve.mds.volume.SegmentAllocator;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Answers about the cluster, from the image and what was heard. */
-public final class Inspection {
+public final class Inspection implements ClusterInspection {
   private final LeaderContext context;
+  private final ClusterTable clusterTable;
+  private final TopologyTable topologyTable;
+  private final HostAndPort address;
   private final FailureDetector detector;
   private final MetastoreBehind behind;
   private final PoolBootstrap pool;
@@ -38,11 +42,15 @@ public final class Inspection {
 
   public Inspection(
       LeaderContext context,
+      HostAndPort address,
       FailureDetector detector,
       MetastoreBehind behind,
       PoolBootstrap pool,
       Work work) {
     this.context = context;
+    this.clusterTable = context.table(ClusterTable.class);
+    this.topologyTable = context.table(TopologyTable.class);
+    this.address = address;
     this.detector = detector;
     this.behind = behind;
     this.pool = pool;
@@ -59,22 +67,30 @@ public final class Inspection {
       RecycleBin bin,
       Recovery recovery) {}
 
+  @Override
   public CompletionStage<ClusterStatus> status() {
     return context.gate().read(this::statusNow);
   }
 
+  @Override
   public CompletionStage<List<DiskInfo>> disks() {
     return context.gate().read(this::disksNow);
   }
 
+  @Override
   public CompletionStage<List<CopysetPlacement>> copysets() {
     return context
         .gate()
-        .read(() -> context.image().copysets().values().stream().map(detector::placement).toList());
+        .read(() -> topologyTable.copysets().values().stream().map(detector::placement).toList());
+  }
+
+  @Override
+  public CompletionStage<Leader> leader() {
+    return CompletableFuture.completedFuture(new Leader(address, context.term()));
   }
 
   private ClusterStatus statusNow() {
-    ClusterId cluster = context.image().cluster().map(ClusterRecord::cluster).orElseThrow();
+    ClusterId cluster = clusterTable.cluster().map(ClusterRecord::cluster).orElseThrow();
     List<Reason> reasons =
         behind
             .found()
@@ -92,7 +108,7 @@ public final class Inspection {
                         .sorted(Comparator.comparing(Inspection::health).reversed())
                         .toList());
     Health health = reasons.stream().findFirst().map(Inspection::health).orElse(Health.OK);
-    int replicas = context.image().cluster().map(ClusterRecord::replicas).orElse(1);
+    int replicas = clusterTable.cluster().map(ClusterRecord::replicas).orElse(1);
     List<DiskInfo> disks = disksNow();
     return new ClusterStatus(
         cluster,
@@ -122,7 +138,7 @@ public final class Inspection {
   }
 
   private List<DiskInfo> disksNow() {
-    return context.image().chunkservers().values().stream()
+    return topologyTable.chunkservers().values().stream()
         .filter(disk -> !detector.isForgotten(disk))
         .map(this::disk)
         .toList();
@@ -140,12 +156,12 @@ public final class Inspection {
         copysetsOf(record.id()),
         leadersOf(record),
         detector.lastHeard(record),
-        context.image().drains().containsKey(record.id()));
+        topologyTable.drains().containsKey(record.id()));
   }
 
   private int copysetsOf(ChunkserverId id) {
     return (int)
-        context.image().copysets().values().stream()
+        topologyTable.copysets().values().stream()
             .filter(copyset ->
                 copyset.membership().voters().stream()
                     .anyMatch(member -> member.chunkserver().equals(id)))
@@ -154,7 +170,7 @@ public final class Inspection {
 
   private int leadersOf(ChunkserverRecord record) {
     return (int)
-        context.image().copysets().values().stream()
+        topologyTable.copysets().values().stream()
             .filter(
                 copyset -> detector.leader(copyset).filter(record.replica()::equals).isPresent())
             .count();

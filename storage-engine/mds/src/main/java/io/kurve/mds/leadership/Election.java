@@ -7,9 +7,9 @@ import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.metastore.Transaction.LeaseId;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.RandomSource;
+import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.cluster.RevisionsRecord;
 import io.kurve.mds.record.Keys;
-import io.kurve.mds.record.RecordCodec;
-import io.kurve.mds.record.StoredRecord.RevisionsRecord;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -163,7 +163,7 @@ public final class Election {
   private static RevisionsRecord revisions(Optional<Entry> entry) {
     try {
       return entry
-          .map(found -> RecordCodec.decode(found.key(), found.value()))
+          .map(found -> ClusterTable.codec().decode(found.key(), found.value()))
           .filter(RevisionsRecord.class::isInstance)
           .map(RevisionsRecord.class::cast)
           .orElse(RevisionsRecord.START);

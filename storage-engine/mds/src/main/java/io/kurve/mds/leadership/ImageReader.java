@@ -20,12 +20,14 @@ public final class ImageReader {
   static final int PAGE_SIZE = 1000;
 
   private final MetaStore store;
+  private final RecordCodec codec;
   private final EventLoop loop;
   private final List<Versioned<StoredRecord>> records = new ArrayList<>();
   private final CompletableFuture<Contents> result = new CompletableFuture<>();
 
-  private ImageReader(MetaStore store, EventLoop loop) {
+  private ImageReader(MetaStore store, RecordCodec codec, EventLoop loop) {
     this.store = store;
+    this.codec = codec;
     this.loop = loop;
   }
 
@@ -36,8 +38,9 @@ public final class ImageReader {
    *
    * @param notBefore a revision that the contents must include
    */
-  public static CompletionStage<Contents> read(MetaStore store, EventLoop loop, long notBefore) {
-    ImageReader reader = new ImageReader(store, loop);
+  public static CompletionStage<Contents> read(
+      MetaStore store, RecordCodec codec, EventLoop loop, long notBefore) {
+    ImageReader reader = new ImageReader(store, codec, loop);
     reader.page("", 0, notBefore);
     return reader.result;
   }
@@ -69,8 +72,7 @@ public final class ImageReader {
       last = entry.key();
       if (!last.equals(Keys.GATE)) {
         try {
-          records.add(
-              new Versioned<>(RecordCodec.decode(last, entry.value()), entry.modifyRevision()));
+          records.add(new Versioned<>(codec.decode(last, entry.value()), entry.modifyRevision()));
         } catch (KurveException damaged) {
           boolean _ = result.completeExceptionally(damaged);
           return;

@@ -6,23 +6,18 @@ import io.kurve.core.id.MdsTerm;
 import io.kurve.core.metadata.ChunkserverCommands.Authority;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.RandomSource;
-import io.kurve.mds.record.StoredRecord.IdKind;
-import io.kurve.mds.state.Ids;
+import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.cluster.IdKind;
+import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.state.Image;
+import io.kurve.mds.state.Table;
 import java.time.Instant;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
-/** What the holder of the leadership works with, for one term. */
+/** What the services of the leading MDS share, for one term. */
 public record LeaderContext(
-    MdsTerm term, MdsPorts ports, WriteGate gate, Book book, Timings timings) {
-
-  /** The image and the ids given from it. */
-  public record Book(Image image, Ids ids) {
-    public Book(Image image) {
-      this(image, new Ids(image));
-    }
-  }
+    MdsTerm term, MdsPorts ports, WriteGate gate, Image image, Ids ids, Timings timings) {
 
   public EventLoop loop() {
     return ports.loop();
@@ -37,17 +32,14 @@ public record LeaderContext(
     return ports.wallClock().instant();
   }
 
-  public Image image() {
-    return book.image();
-  }
-
-  public Ids ids() {
-    return book.ids();
+  public <T extends Table> T table(Class<T> type) {
+    return image.table(type);
   }
 
   /** What every command and heartbeat answer carries. */
   public Authority authority() {
-    return new Authority(term, image().revision(), image().reservedThrough(IdKind.GENERAL));
+    return new Authority(
+        term, image.revision(), table(ClusterTable.class).reservedThrough(IdKind.GENERAL));
   }
 
   /** What somebody else answers: on the loop, and DEADLINE_EXCEEDED when it takes too long. */

@@ -7,9 +7,10 @@ import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.metastore.Outcome;
 import io.kurve.core.metastore.Transaction;
 import io.kurve.core.time.EventLoop;
+import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.cluster.RevisionsRecord;
 import io.kurve.mds.record.Keys;
 import io.kurve.mds.record.RecordCodec;
-import io.kurve.mds.record.StoredRecord.RevisionsRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Image;
 import java.time.Duration;
@@ -283,7 +284,7 @@ public final class WriteGate {
   private void readAll() {
     int mine = ++attempt;
     var _ =
-        ImageReader.read(store, loop, gateRevision)
+        ImageReader.read(store, image.codec(), loop, gateRevision)
             .whenComplete((contents, failure) -> {
               if (mine != attempt) {
                 return;
@@ -304,7 +305,7 @@ public final class WriteGate {
         .records()
         .forEach(found -> image.replay(new Change.Put(found.record()), shown(found.revision())));
     image.reached(shown(contents.revision()));
-    if (image.cluster().isEmpty()) {
+    if (image.table(ClusterTable.class).cluster().isEmpty()) {
       listener.unusable(
           new KurveException(
               ErrorCode.REFUSED,
@@ -313,7 +314,7 @@ public final class WriteGate {
                   + " another's: restore it, never bootstrap"));
       return;
     }
-    if (!image.revisions().equals(revisions)) {
+    if (!image.table(ClusterTable.class).revisions().equals(revisions)) {
       listener.deposed("revisions were raised: a term above them is needed");
       return;
     }

@@ -1,62 +1,73 @@
 package io.kurve.mds.record;
 
+import io.kurve.core.id.ChunkserverId;
+import io.kurve.core.id.CopysetGeneration;
+import io.kurve.core.id.CopysetId;
+import io.kurve.core.id.CopysetKey;
+import io.kurve.core.id.ReplicaId;
+import io.kurve.core.id.StoreId;
+import io.kurve.core.metadata.HostAndPort;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** Takes off the fields that {@link RecordWriter} appended; too few bytes is an underflow. */
-final class RecordReader {
+/** Reads what {@link RecordWriter} wrote. Too few bytes cause a BufferUnderflowException. */
+public final class RecordReader {
   private final ByteBuffer in;
 
-  RecordReader(ByteBuffer in) {
+  public RecordReader(ByteBuffer in) {
     this.in = in;
   }
 
-  int u8() {
+  public int u8() {
     return in.get() & 0xff;
   }
 
-  int i32() {
+  public int i32() {
     return in.getInt();
   }
 
-  long i64() {
+  public long i64() {
     return in.getLong();
   }
 
-  boolean flag() {
+  public boolean flag() {
     return u8() != 0;
   }
 
-  String text() {
+  public String text() {
     return new String(bytes(), StandardCharsets.UTF_8);
   }
 
-  byte[] bytes() {
+  public byte[] bytes() {
     byte[] value = new byte[boundedCount()];
     in.get(value);
     return value;
   }
 
-  UUID uuid() {
+  public UUID uuid() {
     return new UUID(i64(), i64());
   }
 
-  Instant instant() {
+  public Instant instant() {
     return Instant.ofEpochMilli(i64());
   }
 
-  <T> Optional<T> optional(Function<RecordReader, T> read) {
+  public <T> Optional<T> optional(Function<RecordReader, T> read) {
     return flag() ? Optional.of(read.apply(this)) : Optional.empty();
   }
 
-  <T> List<T> list(Function<RecordReader, T> read) {
+  public <T> List<T> list(Function<RecordReader, T> read) {
     int count = boundedCount();
     List<T> values = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -65,7 +76,37 @@ final class RecordReader {
     return values;
   }
 
-  int remaining() {
+  public Duration duration() {
+    return Duration.ofMillis(i64());
+  }
+
+  public CopysetKey copyset() {
+    return new CopysetKey(new CopysetId(i64()), new CopysetGeneration(i64()));
+  }
+
+  public ReplicaId replica() {
+    return new ReplicaId(new ChunkserverId(i64()), new StoreId(uuid()));
+  }
+
+  public HostAndPort address() {
+    return new HostAndPort(text(), i32());
+  }
+
+  public <K extends Comparable<K>, V> NavigableMap<K, V> map(
+      Function<RecordReader, K> key, Function<RecordReader, V> value) {
+    NavigableMap<K, V> map = new TreeMap<>();
+    list(in -> Map.entry(key.apply(in), value.apply(in)))
+        .forEach(entry -> map.put(entry.getKey(), entry.getValue()));
+    return map;
+  }
+
+  byte[] rest() {
+    byte[] value = new byte[in.remaining()];
+    in.get(value);
+    return value;
+  }
+
+  public int remaining() {
     return in.remaining();
   }
 

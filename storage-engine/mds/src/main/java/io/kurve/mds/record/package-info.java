@@ -1,6 +1,5 @@
 /**
- * What the MDS keeps in the metadata store: the records, the keys they live under and their one
- * binary form. Knows nothing of what the records are used for; no client of the store enters.
+ * How records are stored: keys, the envelope, and the two encodings of fields. Knows no feature.
  */
 @NullMarked
 package io.kurve.mds.record;

@@ -7,12 +7,14 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
-import io.kurve.mds.record.StoredRecord.SegmentRecord;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Image;
+import io.kurve.mds.volume.SegmentRecord;
+import io.kurve.mds.volume.VolumeRecord;
+import io.kurve.mds.volume.VolumeTable;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -41,13 +43,13 @@ import java.util.TreeSet;
  * copyset will do.
  */
 final class Comparison {
-  private final Image image;
+  private final VolumeTable volumeTable;
   private final Instant now;
   private final NavigableMap<VolumeId, Held> volumes = new TreeMap<>();
   private final Set<CopysetId> forgetful = new TreeSet<>();
 
   Comparison(Image image, Map<CopysetId, CopysetContents> contents, Instant now) {
-    this.image = image;
+    this.volumeTable = image.table(VolumeTable.class);
     this.now = now;
     contents.forEach(this::add);
   }
@@ -104,7 +106,7 @@ final class Comparison {
 
   private boolean isStray(CopysetId copyset, ChunkAddress chunk) {
     SegmentRecord known =
-        image.segmentsOf(chunk.volume()).get(chunk.index() / Geometry.CHUNKS_PER_SEGMENT);
+        volumeTable.segmentsOf(chunk.volume()).get(chunk.index() / Geometry.CHUNKS_PER_SEGMENT);
     int place = (int) (chunk.index() % Geometry.CHUNKS_PER_SEGMENT);
     return known != null
         && !(known.map().chunk(place).equals(chunk.chunk())
@@ -117,7 +119,7 @@ final class Comparison {
 
   /** In the order in which they are to be done; none when nothing is missing. */
   List<Step> steps() {
-    image.volumes().keySet().stream()
+    volumeTable.volumes().keySet().stream()
         .filter(this::isForgotten)
         .forEach(id -> {
           held(id).destroyed = true;
@@ -134,12 +136,12 @@ final class Comparison {
 
   /** Copysets remember only the last volumes that were destroyed; of others they know nothing. */
   private boolean isForgotten(VolumeId volume) {
-    Set<CopysetId> granted = image.everGranted(volume);
+    Set<CopysetId> granted = volumeTable.everGranted(volume);
     return !volumes.containsKey(volume) && granted.stream().anyMatch(forgetful::contains);
   }
 
   private Optional<Step> volume(VolumeId id, Held held, List<SegmentRecord> missing) {
-    Optional<VolumeRecord> known = image.volume(id);
+    Optional<VolumeRecord> known = volumeTable.volume(id);
     if (known.isEmpty()) {
       return held.chunks.isEmpty() ? Optional.empty() : Optional.of(unknown(id, held));
     }
@@ -187,19 +189,10 @@ final class Comparison {
   }
 
   private Step unknown(VolumeId id, Held held) {
-    VolumeRecord made =
-        new VolumeRecord(
-            id,
-            "recovered-" + id.value(),
-            leastSize(held),
-            held.shared ? Geometry.BLOCK_BYTES : 512,
-            held.shared,
-            1,
-            Volume.State.ACTIVE,
-            now,
-            Optional.empty(),
-            "recovered-" + id.value(),
-            Optional.empty());
+    String name = "recovered-" + id.value();
+    NewVolume found =
+        new NewVolume(name, leastSize(held), held.shared ? Geometry.BLOCK_BYTES : 512, held.shared);
+    VolumeRecord made = VolumeRecord.create(id, name, found, now);
     return held.destroyed
         ? new Step(List.of(new Change.Put(made.deleting())), Optional.empty())
         : step(
@@ -224,7 +217,7 @@ final class Comparison {
     long next = 0;
     for (Long index : held.chunks.keySet()) {
       long segment = index / Geometry.CHUNKS_PER_SEGMENT;
-      if (segment >= next && !image.segmentsOf(volume).containsKey(segment)) {
+      if (segment >= next && !volumeTable.segmentsOf(volume).containsKey(segment)) {
         missing.add(segment(volume, segment, held));
       }
       next = segment + 1;

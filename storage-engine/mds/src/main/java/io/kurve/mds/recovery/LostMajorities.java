@@ -16,14 +16,17 @@ import io.kurve.core.metadata.ClusterRecovery.Losses;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.MoveRecord;
-import io.kurve.mds.record.StoredRecord.RetiredRecord;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
+import io.kurve.mds.repair.MoveRecord;
+import io.kurve.mds.repair.RepairTable;
+import io.kurve.mds.repair.RetiredRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Versioned;
+import io.kurve.mds.topology.ChunkserverRecord;
+import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
+import io.kurve.mds.topology.TopologyTable;
+import io.kurve.mds.volume.VolumeRecord;
+import io.kurve.mds.volume.VolumeTable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -69,6 +72,9 @@ public final class LostMajorities {
           .thenComparingLong(report -> end(report).index());
 
   private final LeaderContext context;
+  private final RepairTable repairTable;
+  private final TopologyTable topologyTable;
+  private final VolumeTable volumeTable;
   private final FailureDetector detector;
   private final ChunkserverCommands commands;
   private final Set<CopysetId> told = new TreeSet<>();
@@ -77,6 +83,9 @@ public final class LostMajorities {
   public LostMajorities(
       LeaderContext context, FailureDetector detector, ChunkserverCommands commands) {
     this.context = context;
+    this.repairTable = context.table(RepairTable.class);
+    this.topologyTable = context.table(TopologyTable.class);
+    this.volumeTable = context.table(VolumeTable.class);
     this.detector = detector;
     this.commands = commands;
   }
@@ -91,7 +100,7 @@ public final class LostMajorities {
 
   private void look() {
     if (!context.gate().ended()) {
-      context.image().copysets().values().forEach(this::tell);
+      topologyTable.copysets().values().forEach(this::tell);
       EventLoop.Timer _ = context.loop().schedule(LOOK, this::look);
     }
   }
@@ -145,9 +154,9 @@ public final class LostMajorities {
           "not all chunkservers have reported to this MDS yet",
           "try again in a few seconds");
     }
-    Collection<CopysetRecord> all = context.image().copysets().values();
+    Collection<CopysetRecord> all = topologyTable.copysets().values();
     wanted.stream()
-        .filter(id -> !context.image().copysets().containsKey(id))
+        .filter(id -> !topologyTable.copysets().containsKey(id))
         .findFirst()
         .ifPresent(id -> {
           throw new KurveException(
@@ -203,7 +212,7 @@ public final class LostMajorities {
   private Optional<ReplicaId> holder(CopysetRecord copyset) {
     return Stream.concat(
             copyset.members().stream(),
-            context.image().chunkservers().values().stream().map(ChunkserverRecord::replica))
+            topologyTable.chunkservers().values().stream().map(ChunkserverRecord::replica))
         .filter(replica -> whole(replica, copyset).isPresent())
         .filter(replica -> !wasMovedAway(replica, copyset))
         .max(Comparator.comparing(member -> whole(member, copyset).orElseThrow(), BY_LOG));
@@ -212,7 +221,7 @@ public final class LostMajorities {
   /** The group itself has let it go, and has written without it since. */
   private boolean wasMovedAway(ReplicaId replica, CopysetRecord copyset) {
     RetiredRecord tombstone = new RetiredRecord(copyset.copyset(), replica);
-    return context.image().retired().stream().map(Versioned::record).anyMatch(tombstone::equals);
+    return repairTable.retired().stream().map(Versioned::record).anyMatch(tombstone::equals);
   }
 
   private ReplicaId best(CopysetRecord copyset) {
@@ -235,9 +244,9 @@ public final class LostMajorities {
   private List<String> volumes(List<CopysetRecord> copysets) {
     Set<CopysetId> ids =
         copysets.stream().map(copyset -> copyset.copyset().id()).collect(Collectors.toSet());
-    return context.image().volumes().values().stream()
+    return volumeTable.volumes().values().stream()
         .map(Versioned::record)
-        .filter(volume -> context.image().everGranted(volume.id()).stream().anyMatch(ids::contains))
+        .filter(volume -> volumeTable.everGranted(volume.id()).stream().anyMatch(ids::contains))
         .map(VolumeRecord::name)
         .toList();
   }
@@ -257,8 +266,7 @@ public final class LostMajorities {
   }
 
   private String name(ReplicaId replica) {
-    return context
-        .image()
+    return topologyTable
         .chunkserver(replica.chunkserver())
         .map(ChunkserverRecord::diskName)
         .orElse(replica.chunkserver().toString());
@@ -290,7 +298,7 @@ public final class LostMajorities {
    */
   private void requireGone(ReplicaId replica) {
     ChunkserverId id = replica.chunkserver();
-    Optional<ChunkserverRecord> known = context.image().chunkserver(id);
+    Optional<ChunkserverRecord> known = topologyTable.chunkserver(id);
     boolean mayComeBack =
         known
             .map(disk -> detector.state(disk) == DiskState.UNSTABLE)
@@ -343,7 +351,7 @@ public final class LostMajorities {
                 copyset.epoch() + 1)));
     others(copyset, best)
         .forEach(given -> changes.add(new Change.Put(new RetiredRecord(old, given))));
-    MoveRecord move = context.image().moves().get(old.id());
+    MoveRecord move = repairTable.moves().get(old.id());
     if (move != null) {
       changes.add(new Change.Remove(move));
     }

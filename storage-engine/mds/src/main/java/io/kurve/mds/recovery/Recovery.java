@@ -12,25 +12,30 @@ import io.kurve.core.metadata.ChunkserverReport.Seen;
 import io.kurve.core.metadata.ClusterRecovery.Progress;
 import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.time.EventLoop;
+import io.kurve.mds.cluster.ClusterRecord;
+import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.cluster.IdCounterRecord;
+import io.kurve.mds.cluster.IdKind;
+import io.kurve.mds.cluster.RecoveryRecord;
+import io.kurve.mds.cluster.RevisionsRecord;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.AttachmentsRecord;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.ClusterRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.IdCounterRecord;
-import io.kurve.mds.record.StoredRecord.IdKind;
-import io.kurve.mds.record.StoredRecord.RecoveryRecord;
-import io.kurve.mds.record.StoredRecord.RetentionClockRecord;
-import io.kurve.mds.record.StoredRecord.RetiredRecord;
-import io.kurve.mds.record.StoredRecord.RevisionsRecord;
 import io.kurve.mds.recovery.Comparison.Finding;
 import io.kurve.mds.recovery.Comparison.Step;
+import io.kurve.mds.repair.RepairTable;
+import io.kurve.mds.repair.RetiredRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Versioned;
+import io.kurve.mds.topology.ChunkserverRecord;
+import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.MetastoreBehind;
+import io.kurve.mds.topology.TopologyTable;
+import io.kurve.mds.volume.AttachmentTable;
+import io.kurve.mds.volume.AttachmentsRecord;
 import io.kurve.mds.volume.Grants;
+import io.kurve.mds.volume.RetentionClockRecord;
+import io.kurve.mds.volume.VolumeTable;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -87,6 +92,11 @@ public final class Recovery {
           + " was had back since";
 
   private final LeaderContext context;
+  private final AttachmentTable attachmentTable;
+  private final ClusterTable clusterTable;
+  private final RepairTable repairTable;
+  private final TopologyTable topologyTable;
+  private final VolumeTable volumeTable;
   private final FailureDetector detector;
   private final MetastoreBehind behind;
   private final Grants grants;
@@ -106,6 +116,11 @@ public final class Recovery {
       ChunkserverCommands commands,
       Runnable newTerm) {
     this.context = context;
+    this.attachmentTable = context.table(AttachmentTable.class);
+    this.clusterTable = context.table(ClusterTable.class);
+    this.repairTable = context.table(RepairTable.class);
+    this.topologyTable = context.table(TopologyTable.class);
+    this.volumeTable = context.table(VolumeTable.class);
     this.detector = detector;
     this.behind = behind;
     this.grants = grants;
@@ -115,7 +130,7 @@ public final class Recovery {
 
   /** Whenever the image has been read. */
   public void resume() {
-    if (!underWay && context.image().isRecovering()) {
+    if (!underWay && clusterTable.isRecovering()) {
       underWay = true;
       context.background(round().whenComplete((_, failure) -> again(failure)));
     }
@@ -140,7 +155,7 @@ public final class Recovery {
 
   /** What holds it up; empty when nothing is to be recovered. */
   public Optional<String> waitsFor() {
-    return context.image().isRecovering() ? Optional.of(waitsFor) : Optional.empty();
+    return clusterTable.isRecovering() ? Optional.of(waitsFor) : Optional.empty();
   }
 
   // ---- the order
@@ -155,14 +170,13 @@ public final class Recovery {
             newTerm.run();
           }
           return new Progress(
-              waitsFor(),
-              context.image().recovery().map(RecoveryRecord::findings).orElse(List.of()));
+              waitsFor(), clusterTable.recovery().map(RecoveryRecord::findings).orElse(List.of()));
         });
   }
 
   private Decision<Boolean> decide(Set<ChunkserverId> lost) {
     if (behind.found().isEmpty()) {
-      if (!context.image().isRecovering() && !detector.heardOfAll()) {
+      if (!clusterTable.isRecovering() && !detector.heardOfAll()) {
         throw notHeardYet();
       }
       return Decision.reply(false);
@@ -201,7 +215,7 @@ public final class Recovery {
   }
 
   private Stream<ChunkserverRecord> disks() {
-    return context.image().chunkservers().values().stream()
+    return topologyTable.chunkservers().values().stream()
         .filter(disk -> disk.suspended().isEmpty());
   }
 
@@ -215,7 +229,7 @@ public final class Recovery {
     Seen seen = behind.highest();
     long reached = Math.max(seen.term().value(), seen.metastoreRevision());
     long ids = seen.highestId() + MORE_IDS;
-    RetentionClockRecord clock = context.image().retentionClock();
+    RetentionClockRecord clock = volumeTable.retentionClock();
     LOG.warn("recovering the metadata store: raising all counters above {}", seen);
     List<Change> changes = new ArrayList<>();
     changes.add(new Change.Put(RevisionsRecord.above(reached)));
@@ -247,8 +261,8 @@ public final class Recovery {
 
   /** A copy from before the pool was founded has none: it would be founded a second time. */
   private void requireAllCopysets() {
-    Set<CopysetId> known = context.image().copysets().keySet();
-    ClusterRecord cluster = context.image().cluster().orElseThrow();
+    Set<CopysetId> known = topologyTable.copysets().keySet();
+    ClusterRecord cluster = clusterTable.cluster().orElseThrow();
     if (known.size() >= cluster.copysets()) {
       return;
     }
@@ -261,7 +275,7 @@ public final class Recovery {
             .map(report -> report.copyset().id())
             .filter(held -> !known.contains(held))
             .findFirst();
-    int missing = cluster.chunkservers() - context.image().chunkservers().size();
+    int missing = cluster.chunkservers() - topologyTable.chunkservers().size();
     if (unknown.isPresent()) {
       throw new KurveException(ErrorCode.UNAVAILABLE, "a leader of " + unknown.get(), "");
     } else if (!silent.isEmpty()) {
@@ -286,8 +300,8 @@ public final class Recovery {
         .forEach(report -> leaders.merge(report.copyset().id(), report, Recovery::later));
     List<Change> changes = new ArrayList<>();
     leaders.values().forEach(report -> members(report).ifPresent(changes::add));
-    context.image().moves().values().forEach(move -> changes.add(new Change.Remove(move)));
-    context.image().retired().stream()
+    repairTable.moves().values().forEach(move -> changes.add(new Change.Remove(move)));
+    repairTable.retired().stream()
         .map(Versioned::record)
         .filter(old -> !isGivenUp(old))
         .forEach(old -> changes.add(new Change.Remove(old)));
@@ -296,7 +310,7 @@ public final class Recovery {
 
   /** Its copyset has gone on without it: that holds whenever the copy was made. */
   private boolean isGivenUp(RetiredRecord replica) {
-    CopysetRecord now = context.image().copysets().get(replica.copyset().id());
+    CopysetRecord now = topologyTable.copysets().get(replica.copyset().id());
     return now != null && now.copyset().compareTo(replica.copyset()) > 0;
   }
 
@@ -307,7 +321,7 @@ public final class Recovery {
 
   private Optional<Change> members(CopysetReport report) {
     Membership members = Membership.ofVoters(report.membership().voters());
-    CopysetRecord known = context.image().copysets().get(report.copyset().id());
+    CopysetRecord known = topologyTable.copysets().get(report.copyset().id());
     if (known != null && known.copyset().compareTo(report.copyset()) > 0) {
       // It has gone on without this leader, which may be dead by now.
       return Optional.empty();
@@ -332,7 +346,7 @@ public final class Recovery {
 
   /** What each copyset holds, asked one after the other. */
   private CompletionStage<Map<CopysetId, CopysetContents>> survey() {
-    return survey(new ArrayDeque<>(context.image().copysets().values()), new TreeMap<>());
+    return survey(new ArrayDeque<>(topologyTable.copysets().values()), new TreeMap<>());
   }
 
   private CompletionStage<Map<CopysetId, CopysetContents>> survey(
@@ -375,19 +389,19 @@ public final class Recovery {
   }
 
   private List<Change> holders(Collection<VolumeId> admitted) {
-    Set<VolumeId> volumes = new TreeSet<>(context.image().volumes().keySet());
+    Set<VolumeId> volumes = new TreeSet<>(volumeTable.volumes().keySet());
     volumes.addAll(admitted);
     // The orchestrator may have moved a volume since, and would never take the old publication
     // back;
     // and a file system that was begun may have been used.
     Stream<Change> unpublished =
-        context.image().provisions().values().stream()
+        attachmentTable.provisions().values().stream()
             .filter(known -> !known.publications().isEmpty() || known.fileSystemBegun())
             .map(known -> new Change.Put(known.published(List.of()).withFileSystemBegun(false)));
     Stream<Change> detached =
         volumes.stream()
             .filter(volume -> {
-              Versioned<AttachmentsRecord> known = context.image().attachments(volume);
+              Versioned<AttachmentsRecord> known = attachmentTable.attachments(volume);
               return !known.record().holdings().isEmpty()
                   || (known.revision() == 0 && admitted.contains(volume));
             })
@@ -417,7 +431,7 @@ public final class Recovery {
   }
 
   private Decision<Boolean> missing(Map<CopysetId, CopysetContents> contents) {
-    RecoveryRecord before = context.image().recovery().orElseThrow();
+    RecoveryRecord before = clusterTable.recovery().orElseThrow();
     List<String> findings = new ArrayList<>(before.findings());
     List<Change> changes = new ArrayList<>();
     for (Step step : new Comparison(context.image(), contents, context.now()).steps()) {

@@ -2,12 +2,12 @@ package io.kurve.mds.repair;
 
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.ReplicaId;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.MoveStep;
 import io.kurve.mds.state.Image;
-import io.kurve.mds.state.Names;
+import io.kurve.mds.topology.ChunkserverRecord;
+import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
+import io.kurve.mds.topology.Names;
+import io.kurve.mds.topology.TopologyTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,20 +22,22 @@ import java.util.stream.Stream;
 record Majorities(Image image, FailureDetector detector) {
 
   Stream<CopysetRecord> copysetsOf(ReplicaId replica) {
-    return image.copysets().values().stream().filter(copyset -> copyset.hasMember(replica));
+    return image.table(TopologyTable.class).copysets().values().stream()
+        .filter(copyset -> copyset.hasMember(replica));
   }
 
   /** What speaks against stopping it, for people; empty when nothing does. */
   Optional<String> missingWithout(String server) {
     List<CopysetId> copysets = new ArrayList<>();
     TreeSet<String> missing = new TreeSet<>();
-    for (CopysetRecord copyset : image.copysets().values()) {
+    for (CopysetRecord copyset : image.table(TopologyTable.class).copysets().values()) {
       if (memberships(copyset).anyMatch(voters -> needs(server, voters, copyset))) {
         copysets.add(copyset.copyset().id());
         memberships(copyset)
             .flatMap(List::stream)
             .filter(voter -> !isOn(server, voter) && !detector.hasCaughtUp(voter, copyset))
-            .flatMap(voter -> image.chunkserver(voter.chunkserver()).stream())
+            .flatMap(
+                voter -> image.table(TopologyTable.class).chunkserver(voter.chunkserver()).stream())
             .map(Names::of)
             .forEach(missing::add);
       }
@@ -45,7 +47,11 @@ record Majorities(Image image, FailureDetector detector) {
     }
     return Optional.of(
         "without %s, %d of %d copysets (%s) would have no up-to-date majority"
-                .formatted(server, copysets.size(), image.copysets().size(), Names.of(copysets))
+                .formatted(
+                    server,
+                    copysets.size(),
+                    image.table(TopologyTable.class).copysets().size(),
+                    Names.of(copysets))
             + (missing.isEmpty()
                 ? ""
                 : "; these disks are down or lagging: " + String.join(", ", missing)));
@@ -61,6 +67,7 @@ record Majorities(Image image, FailureDetector detector) {
 
   private boolean isOn(String server, ReplicaId replica) {
     return image
+        .table(TopologyTable.class)
         .chunkserver(replica.chunkserver())
         .map(ChunkserverRecord::failureDomain)
         .filter(server::equals)
@@ -71,7 +78,7 @@ record Majorities(Image image, FailureDetector detector) {
   private Stream<List<ReplicaId>> memberships(CopysetRecord copyset) {
     return Stream.concat(
         Stream.of(copyset.membership().voters()),
-        Optional.ofNullable(image.moves().get(copyset.copyset().id()))
+        Optional.ofNullable(image.table(RepairTable.class).moves().get(copyset.copyset().id()))
             .filter(move -> move.step() == MoveStep.SWAP || move.step() == MoveStep.BACK)
             .map(move -> Moves.after(copyset, move).voters())
             .stream());

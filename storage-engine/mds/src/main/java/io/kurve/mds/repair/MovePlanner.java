@@ -3,11 +3,14 @@ package io.kurve.mds.repair;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.ReplicaId;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
+import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.state.Versioned;
+import io.kurve.mds.topology.ChunkserverRecord;
+import io.kurve.mds.topology.CopysetRecord;
+import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.SegmentAllocator;
+import io.kurve.mds.volume.VolumeTable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -37,7 +40,10 @@ import java.util.function.ToLongFunction;
  * nothing has to go anywhere, one at a time moves to even out what the disks hold.
  */
 final class MovePlanner {
-  private final Image image;
+  private final ClusterTable clusterTable;
+  private final RepairTable repairTable;
+  private final TopologyTable topologyTable;
+  private final VolumeTable volumeTable;
   private final View view;
   private final Map<ChunkserverId, Long> free = new TreeMap<>();
   private final Set<ChunkserverId> takingIn = new TreeSet<>();
@@ -70,11 +76,14 @@ final class MovePlanner {
   record Plan(List<Proposal> proposals, int waiting, Map<CopysetId, String> stuck) {}
 
   private MovePlanner(Image image, View view) {
-    this.image = image;
+    this.clusterTable = image.table(ClusterTable.class);
+    this.repairTable = image.table(RepairTable.class);
+    this.topologyTable = image.table(TopologyTable.class);
+    this.volumeTable = image.table(VolumeTable.class);
     this.view = view;
     SegmentAllocator room = new SegmentAllocator(image, _ -> true, view::slotsInUse);
-    image.chunkservers().values().forEach(disk -> free.put(disk.id(), room.left(disk)));
-    image.moves().values().forEach(move -> takingIn.add(move.joining().chunkserver()));
+    topologyTable.chunkservers().values().forEach(disk -> free.put(disk.id(), room.left(disk)));
+    repairTable.moves().values().forEach(move -> takingIn.add(move.joining().chunkserver()));
   }
 
   /**
@@ -88,13 +97,13 @@ final class MovePlanner {
     List<Proposal> proposals = new ArrayList<>();
     Map<CopysetId, String> stuck = new TreeMap<>();
     int waiting = 0;
-    for (CopysetRecord copyset : image.copysets().values()) {
+    for (CopysetRecord copyset : topologyTable.copysets().values()) {
       Map<ReplicaId, String> leaving = leaving(copyset);
       if (leaving.isEmpty() && !lacksReplicas(copyset)) {
         continue;
       }
       waiting += Math.max(1, leaving.size());
-      if (image.moves().containsKey(copyset.copyset().id())) {
+      if (repairTable.moves().containsKey(copyset.copyset().id())) {
         continue;
       }
       Optional<ReplicaId> first = first(copyset, leaving.keySet());
@@ -120,11 +129,15 @@ final class MovePlanner {
                 first
                     .map(member -> leaving.getOrDefault(member, ""))
                     .orElse("the copyset has too few replicas")));
-        free.merge(disk.id(), -image.promisedChunks(copyset.copyset().id()), Long::sum);
+        free.merge(disk.id(), -volumeTable.reservedChunks(copyset.copyset().id()), Long::sum);
         takingIn.add(disk.id());
       }
     }
-    if (waiting == 0 && stuck.isEmpty() && image.moves().isEmpty() && atMost > 0 && view.atRest()) {
+    if (waiting == 0
+        && stuck.isEmpty()
+        && repairTable.moves().isEmpty()
+        && atMost > 0
+        && view.atRest()) {
       evenOut().ifPresent(proposals::add);
     }
     return new Plan(List.copyOf(proposals), waiting, stuck);
@@ -132,7 +145,7 @@ final class MovePlanner {
 
   /** It went on with one that was left. */
   private boolean lacksReplicas(CopysetRecord copyset) {
-    return image
+    return clusterTable
         .cluster()
         .filter(cluster -> copyset.membership().voters().size() < cluster.replicas())
         .isPresent();
@@ -150,9 +163,9 @@ final class MovePlanner {
   private Optional<Proposal> evenOut() {
     Map<ChunkserverId, List<CopysetRecord>> held = new TreeMap<>();
     List<ChunkserverRecord> disks =
-        image.chunkservers().values().stream().filter(view::takes).toList();
+        topologyTable.chunkservers().values().stream().filter(view::takes).toList();
     disks.forEach(disk -> held.put(disk.id(), new ArrayList<>()));
-    for (CopysetRecord copyset : image.copysets().values()) {
+    for (CopysetRecord copyset : topologyTable.copysets().values()) {
       for (ReplicaId member : copyset.membership().voters()) {
         held.getOrDefault(member.chunkserver(), new ArrayList<>()).add(copyset);
       }
@@ -166,7 +179,8 @@ final class MovePlanner {
         }
         for (CopysetRecord copyset : held.getOrDefault(from.id(), List.of())) {
           if (mayGo(copyset, Optional.of(from.replica()), to)
-              && free.getOrDefault(to.id(), 0L) >= image.promisedChunks(copyset.copyset().id())) {
+              && free.getOrDefault(to.id(), 0L)
+                  >= volumeTable.reservedChunks(copyset.copyset().id())) {
             return Optional.of(
                 new Proposal(
                     copyset, from.replica(), to.replica(), to.diskName() + " has fewer replicas"));
@@ -188,14 +202,14 @@ final class MovePlanner {
     }
     if (leaving.isEmpty()) {
       // Only then: it needs one more server, and must not hold up one that needs only a disk.
-      first(copyset, image.sharingAServer(copyset))
+      first(copyset, topologyTable.sharingAServer(copyset))
           .ifPresent(member -> leaving.put(member, "another replica is on the same server"));
     }
     return leaving;
   }
 
   private Optional<ChunkserverRecord> disk(ReplicaId replica) {
-    return image.chunkserver(replica.chunkserver());
+    return topologyTable.chunkserver(replica.chunkserver());
   }
 
   /**
@@ -220,7 +234,7 @@ final class MovePlanner {
   }
 
   private Optional<ChunkserverRecord> target(CopysetRecord copyset, Optional<ReplicaId> leaving) {
-    long needed = image.promisedChunks(copyset.copyset().id());
+    long needed = volumeTable.reservedChunks(copyset.copyset().id());
     ToLongFunction<ChunkserverRecord> room = disk -> free.getOrDefault(disk.id(), 0L);
     return elsewhere(copyset, leaving).stream()
         .filter(disk -> !takingIn.contains(disk.id()))
@@ -230,7 +244,7 @@ final class MovePlanner {
 
   /** Disks that may take it, with or without the room. */
   private List<ChunkserverRecord> elsewhere(CopysetRecord copyset, Optional<ReplicaId> leaving) {
-    return image.chunkservers().values().stream()
+    return topologyTable.chunkservers().values().stream()
         .filter(disk -> mayGo(copyset, leaving, disk))
         .filter(view::takes)
         .toList();
@@ -247,7 +261,7 @@ final class MovePlanner {
 
   /** What is left there of a replica of before is to be removed first. */
   private boolean isRetired(CopysetRecord copyset, ReplicaId replica) {
-    return image.retired().stream()
+    return repairTable.retired().stream()
         .map(Versioned::record)
         .anyMatch(record ->
             record.copyset().id().equals(copyset.copyset().id())
@@ -260,7 +274,7 @@ final class MovePlanner {
     if (disks.isEmpty()) {
       return Optional.of("no other healthy disk is on a server without a replica of the copyset");
     }
-    long needed = image.promisedChunks(copyset.copyset().id());
+    long needed = volumeTable.reservedChunks(copyset.copyset().id());
     boolean room = disks.stream().anyMatch(disk -> free.getOrDefault(disk.id(), 0L) >= needed);
     return room
         ? Optional.empty()

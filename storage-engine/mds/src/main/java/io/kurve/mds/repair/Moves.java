@@ -13,16 +13,14 @@ import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.MoveRecord;
-import io.kurve.mds.record.StoredRecord.MoveStep;
-import io.kurve.mds.record.StoredRecord.RetiredRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Versioned;
+import io.kurve.mds.topology.ChunkserverRecord;
+import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.Heartbeats;
 import io.kurve.mds.topology.MetastoreBehind;
+import io.kurve.mds.topology.TopologyTable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -66,6 +64,8 @@ public final class Moves {
   private static final int LOOKS_TO_EVEN_OUT = 10;
 
   private final LeaderContext context;
+  private final RepairTable repairTable;
+  private final TopologyTable topologyTable;
   private final FailureDetector detector;
   private final Heartbeats heartbeats;
   private final MetastoreBehind behind;
@@ -100,6 +100,8 @@ public final class Moves {
       RepairPolicy policy,
       StopPermits permits) {
     this.context = context;
+    this.repairTable = context.table(RepairTable.class);
+    this.topologyTable = context.table(TopologyTable.class);
     this.detector = detector;
     this.heartbeats = heartbeats;
     this.behind = behind;
@@ -135,10 +137,10 @@ public final class Moves {
       if (!plan.proposals().isEmpty()) {
         alone("plan", this::begin);
       }
-      sinceNanos.keySet().retainAll(context.image().moves().values());
-      context.image().moves().values().forEach(move -> alone(move.key(), () -> step(move)));
-      context.image().copysets().values().forEach(this::dropStrayLearner);
-      context.image().retired().forEach(this::purgeIfHeard);
+      sinceNanos.keySet().retainAll(repairTable.moves().values());
+      repairTable.moves().values().forEach(move -> alone(move.key(), () -> step(move)));
+      topologyTable.copysets().values().forEach(this::dropStrayLearner);
+      repairTable.retired().forEach(this::purgeIfHeard);
     }
     var _ = context.loop().schedule(LOOK, this::look);
   }
@@ -147,15 +149,15 @@ public final class Moves {
   private boolean isRestless() {
     return plan.waiting() > 0
         || !plan.stuck().isEmpty()
-        || context.image().stopPermit().isPresent()
-        || context.image().copysets().values().stream()
+        || repairTable.stopPermit().isPresent()
+        || topologyTable.copysets().values().stream()
             .anyMatch(copyset ->
                 copyset.membership().voters().stream()
                     .anyMatch(member -> !detector.servesLately(member, copyset.copyset().id())));
   }
 
   private int free() {
-    return Math.max(0, policy.movesAtOnce() - context.image().moves().size());
+    return Math.max(0, policy.movesAtOnce() - repairTable.moves().size());
   }
 
   /** One at a time of each name; what fails is tried again with the next look. */
@@ -183,7 +185,7 @@ public final class Moves {
 
   private List<Change> beginning(MovePlanner.Proposal proposal) {
     CopysetRecord copyset = proposal.copyset();
-    if (ended == 0 && context.image().moves().isEmpty()) {
+    if (ended == 0 && repairTable.moves().isEmpty()) {
       firstBeganNanos = context.loop().nanoTime();
     }
     LOG.info(
@@ -217,8 +219,8 @@ public final class Moves {
     return context
         .gate()
         .write(() -> {
-          CopysetRecord copyset = context.image().copysets().get(move.copyset());
-          if (copyset == null || !move.equals(context.image().moves().get(move.copyset()))) {
+          CopysetRecord copyset = topologyTable.copysets().get(move.copyset());
+          if (copyset == null || !move.equals(repairTable.moves().get(move.copyset()))) {
             return Decision.reply(false);
           }
           ReplicaId gone = done ? move.leaving() : move.joining();
@@ -264,7 +266,7 @@ public final class Moves {
   // ---- the steps between
 
   private CompletionStage<?> step(MoveRecord move) {
-    CopysetRecord copyset = context.image().copysets().get(move.copyset());
+    CopysetRecord copyset = topologyTable.copysets().get(move.copyset());
     if (copyset == null) {
       return done();
     }
@@ -340,8 +342,7 @@ public final class Moves {
 
   /** From then on it is known for sure when the disk loses its memory (rule 11). */
   private boolean isOnRecord(ReplicaId replica, CopysetRecord copyset) {
-    return context
-        .image()
+    return topologyTable
         .durable(replica.chunkserver())
         .filter(record -> record.durableIndexes().containsKey(copyset.copyset()))
         .isPresent();
@@ -372,8 +373,7 @@ public final class Moves {
   /** The new disk is dead, too, or its replica is: it would never catch up, and others wait. */
   private boolean shouldBeTakenBack(MoveRecord move, CopysetRecord copyset) {
     boolean usable =
-        context
-            .image()
+        topologyTable
             .chunkserver(move.joining().chunkserver())
             .filter(disk -> new Heard().leave(disk).isEmpty())
             .filter(disk -> !detector.isOutOfService(disk.replica(), move.copyset()))
@@ -411,7 +411,7 @@ public final class Moves {
     return context
         .gate()
         .write(() ->
-            move.equals(context.image().moves().get(move.copyset()))
+            move.equals(repairTable.moves().get(move.copyset()))
                 ? new Decision<>(List.of(new Change.Put(move.at(step))), () -> true)
                 : Decision.reply(false));
   }
@@ -421,7 +421,7 @@ public final class Moves {
   /** Of a move that was taken back. */
   private void dropStrayLearner(CopysetRecord copyset) {
     boolean stray =
-        !context.image().moves().containsKey(copyset.copyset().id())
+        !repairTable.moves().containsKey(copyset.copyset().id())
             && detector
                 .leader(copyset)
                 .flatMap(leader -> detector.report(leader, copyset.copyset().id()))
@@ -436,7 +436,7 @@ public final class Moves {
 
   private void purgeIfHeard(Versioned<RetiredRecord> retired) {
     RetiredRecord record = retired.record();
-    if (context.image().belongs(record.replica(), record.copyset()) || isNeeded(record)) {
+    if (topologyTable.belongs(record.replica(), record.copyset()) || isNeeded(record)) {
       return;
     }
     if (detector.live(record.replica())
@@ -458,7 +458,7 @@ public final class Moves {
   /** Until its copyset has gone on without it, it may be the only one that has all. */
   private boolean isNeeded(RetiredRecord retired) {
     CopysetKey old = retired.copyset();
-    return Optional.ofNullable(context.image().copysets().get(old.id()))
+    return Optional.ofNullable(topologyTable.copysets().get(old.id()))
         .filter(now -> old.compareTo(now.copyset()) < 0)
         .filter(now ->
             detector
@@ -473,7 +473,7 @@ public final class Moves {
     return context
         .gate()
         .write(() ->
-            context.image().retired().contains(retired)
+            repairTable.retired().contains(retired)
                 ? new Decision<>(List.of(new Change.Remove(retired.record())), () -> true)
                 : Decision.reply(false));
   }
@@ -505,9 +505,7 @@ public final class Moves {
     String text =
         "%d replicas need to be rebuilt on other disks; %d are in progress, %d are done"
             .formatted(
-                Math.max(left, context.image().moves().size()),
-                context.image().moves().size(),
-                ended);
+                Math.max(left, repairTable.moves().size()), repairTable.moves().size(), ended);
     if (ended > 0) {
       long each = (context.loop().nanoTime() - firstBeganNanos) / ended;
       text += "; the rest will take about " + Duration.ofNanos(each * left).toSeconds() + " s";
@@ -574,7 +572,7 @@ public final class Moves {
     }
 
     private boolean isDrained(ChunkserverRecord disk) {
-      return context.image().drains().containsKey(disk.id());
+      return topologyTable.drains().containsKey(disk.id());
     }
 
     @Override

@@ -10,10 +10,10 @@ import io.kurve.core.unit.Moment;
 import io.kurve.core.unit.TimeSpan;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.StopPermitRecord;
 import io.kurve.mds.state.Change;
+import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.FailureDetector;
+import io.kurve.mds.topology.TopologyTable;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
@@ -48,12 +48,16 @@ public final class StopPermits {
   private static final Duration LOOK = Duration.ofSeconds(1);
 
   private final LeaderContext context;
+  private final RepairTable repairTable;
+  private final TopologyTable topologyTable;
   private final Majorities majorities;
   private long askedNanos;
   private boolean looking;
 
   public StopPermits(LeaderContext context, FailureDetector detector) {
     this.context = context;
+    this.repairTable = context.table(RepairTable.class);
+    this.topologyTable = context.table(TopologyTable.class);
     this.majorities = new Majorities(context.image(), detector);
     this.askedNanos = context.loop().nanoTime();
   }
@@ -70,7 +74,7 @@ public final class StopPermits {
     if (context.gate().ended()) {
       return;
     }
-    if (context.image().stopPermit().isPresent() && held().isEmpty()) {
+    if (repairTable.stopPermit().isPresent() && held().isEmpty()) {
       context.background(context.gate().write(this::dropWhatIsOver));
     }
     var _ = context.loop().schedule(LOOK, this::look);
@@ -86,8 +90,7 @@ public final class StopPermits {
         .gate()
         .write(() -> {
           disks(server);
-          return remove(
-              context.image().stopPermit().filter(permit -> permit.server().equals(server)));
+          return remove(repairTable.stopPermit().filter(permit -> permit.server().equals(server)));
         })
         .thenAccept(_ -> {});
   }
@@ -140,7 +143,7 @@ public final class StopPermits {
 
   private List<ChunkserverRecord> disks(String server) {
     List<ChunkserverRecord> disks =
-        context.image().chunkservers().values().stream()
+        topologyTable.chunkservers().values().stream()
             .filter(disk -> disk.failureDomain().equals(server))
             .toList();
     if (disks.isEmpty()) {
@@ -163,8 +166,7 @@ public final class StopPermits {
 
   /** The permit that counts. */
   private Optional<StopPermitRecord> held() {
-    return context
-        .image()
+    return repairTable
         .stopPermit()
         .filter(permit -> !left(permit).isZero())
         .filter(permit -> !isBack(permit));
@@ -185,8 +187,7 @@ public final class StopPermits {
   private boolean areStartedAnew(StopPermitRecord permit, Predicate<ChunkserverRecord> also) {
     return permit.starts().entrySet().stream()
         .allMatch(before ->
-            context
-                .image()
+            topologyTable
                 .chunkserver(before.getKey())
                 .filter(disk ->
                     disk.start().generation().compareTo(before.getValue()) <= 0 || !also.test(disk))
@@ -205,7 +206,7 @@ public final class StopPermits {
   }
 
   private Decision<Boolean> dropWhatIsOver() {
-    return remove(context.image().stopPermit().filter(_ -> held().isEmpty()));
+    return remove(repairTable.stopPermit().filter(_ -> held().isEmpty()));
   }
 
   private static Decision<Boolean> remove(Optional<StopPermitRecord> permit) {

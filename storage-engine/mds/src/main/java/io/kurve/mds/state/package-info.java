@@ -1,6 +1,6 @@
 /**
- * The image: all records in memory, changed only by replaying what the metadata store has applied;
- * and the ids given from reserved ranges. Owns no decision.
+ * The image: the features' tables, changed only by replaying committed transactions. Knows no
+ * feature.
  */
 @NullMarked
 package io.kurve.mds.state;

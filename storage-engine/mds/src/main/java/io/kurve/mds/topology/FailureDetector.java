@@ -7,10 +7,8 @@ import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.core.metadata.CopysetPlacement;
+import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.DrainRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -31,6 +29,8 @@ public final class FailureDetector {
   private static final Duration COPY_IS_NAMED = Duration.ofSeconds(20);
 
   private final LeaderContext context;
+  private final ClusterTable clusterTable;
+  private final TopologyTable topologyTable;
   private final long sinceNanos;
   private final Map<ChunkserverId, Heard> heard = new TreeMap<>();
   private final Map<ReplicaId, String> suspects = new LinkedHashMap<>();
@@ -39,6 +39,8 @@ public final class FailureDetector {
 
   public FailureDetector(LeaderContext context) {
     this.context = context;
+    this.clusterTable = context.table(ClusterTable.class);
+    this.topologyTable = context.table(TopologyTable.class);
     this.sinceNanos = context.loop().nanoTime();
   }
 
@@ -145,11 +147,11 @@ public final class FailureDetector {
 
   /** It was removed for good, holds nothing that counts, and is away: nobody is to hear of it. */
   public boolean isForgotten(ChunkserverRecord disk) {
-    DrainRecord drain = context.image().drains().get(disk.id());
+    DrainRecord drain = topologyTable.drains().get(disk.id());
     return drain != null
         && drain.forGood()
         && !beats(disk.replica())
-        && context.image().copysets().values().stream()
+        && topologyTable.copysets().values().stream()
             .noneMatch(copyset -> copyset.hasMember(disk.replica()));
   }
 
@@ -170,8 +172,7 @@ public final class FailureDetector {
 
   /** Whether its replicas count: a failed disk's do for as long as it is heard of. */
   public boolean live(ReplicaId replica) {
-    return context
-        .image()
+    return topologyTable
         .chunkserver(replica.chunkserver())
         .filter(disk -> disk.replica().equals(replica))
         .filter(disk ->
@@ -236,7 +237,7 @@ public final class FailureDetector {
 
   /** Whether volumes can be served, and replicas removed or moved, from what is known. */
   public boolean gathered() {
-    return !context.image().isRecovering() && heardOfAll();
+    return !clusterTable.isRecovering() && heardOfAll();
   }
 
   /** Whether every disk has been heard of, or has had its time to be. */
@@ -244,13 +245,13 @@ public final class FailureDetector {
     return Duration.ofNanos(context.loop().nanoTime() - sinceNanos)
                 .compareTo(context.timings().unstableAfter())
             >= 0
-        || context.image().chunkservers().values().stream()
+        || topologyTable.chunkservers().values().stream()
             .allMatch(disk -> disk.suspended().isPresent() || heard.containsKey(disk.id()));
   }
 
   public boolean heardOfHalf() {
     List<ChunkserverRecord> disks =
-        context.image().chunkservers().values().stream()
+        topologyTable.chunkservers().values().stream()
             .filter(disk -> disk.suspended().isEmpty())
             .toList();
     return 2 * disks.stream().filter(disk -> heard.containsKey(disk.id())).count() >= disks.size();
@@ -295,7 +296,7 @@ public final class FailureDetector {
     List<CopysetPlacement.Member> members =
         who.stream()
             .flatMap(member ->
-                context.image().chunkserver(member.chunkserver()).stream()
+                topologyTable.chunkserver(member.chunkserver()).stream()
                     .map(disk -> new CopysetPlacement.Member(member, disk.addresses().data())))
             .toList();
     Optional<ReplicaId> leader =

@@ -12,11 +12,9 @@ import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.CopysetPlacement;
+import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.DurableRecord;
 import io.kurve.mds.state.Change;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,6 +24,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * Takes heartbeats and keeps what stores say to have durable.
@@ -44,9 +43,11 @@ public final class Heartbeats {
   private static final Duration WRITE_INTERVAL = Duration.ofSeconds(5);
 
   private final LeaderContext context;
+  private final ClusterTable clusterTable;
+  private final TopologyTable topologyTable;
   private final FailureDetector detector;
   private final MetastoreBehind behind;
-  private final LeaderTransfers leaderTransfers;
+  private final Function<ChunkserverReport, Map<CopysetKey, ReplicaId>> leaderTransfers;
   private final Map<ChunkserverId, Long> writtenAtNanos = new TreeMap<>();
   private final Map<ReplicaId, Memory> memories = new TreeMap<>();
 
@@ -63,11 +64,20 @@ public final class Heartbeats {
     }
   }
 
-  public Heartbeats(LeaderContext context, FailureDetector detector, MetastoreBehind behind) {
+  /**
+   * @param leaderTransfers the leaderships that a reporting store should hand over, and to whom
+   */
+  public Heartbeats(
+      LeaderContext context,
+      FailureDetector detector,
+      MetastoreBehind behind,
+      Function<ChunkserverReport, Map<CopysetKey, ReplicaId>> leaderTransfers) {
     this.context = context;
+    this.clusterTable = context.table(ClusterTable.class);
+    this.topologyTable = context.table(TopologyTable.class);
     this.detector = detector;
     this.behind = behind;
-    this.leaderTransfers = new LeaderTransfers(context);
+    this.leaderTransfers = leaderTransfers;
   }
 
   CompletionStage<HeartbeatReply> take(ChunkserverReport report) {
@@ -95,7 +105,7 @@ public final class Heartbeats {
     if (memory != null) {
       memory.durable.forEach((copyset, index) -> known.merge(copyset, index, Math::max));
     }
-    known.keySet().removeIf(copyset -> !context.image().belongs(replica, copyset));
+    known.keySet().removeIf(copyset -> !topologyTable.belongs(replica, copyset));
     return known;
   }
 
@@ -106,24 +116,18 @@ public final class Heartbeats {
   }
 
   private long recordedRevision(ReplicaId replica) {
-    return context
-        .image()
-        .durable(replica.chunkserver())
-        .map(DurableRecord::seenRevision)
-        .orElse(0L);
+    return topologyTable.durable(replica.chunkserver()).map(DurableRecord::seenRevision).orElse(0L);
   }
 
   private NavigableMap<CopysetKey, Long> recorded(ReplicaId replica) {
-    return context
-        .image()
+    return topologyTable
         .durable(replica.chunkserver())
         .map(DurableRecord::durableIndexes)
         .orElse(Collections.emptyNavigableMap());
   }
 
   boolean heardOf(ReplicaId replica, StoreGeneration generation) {
-    return context
-        .image()
+    return topologyTable
         .durable(replica.chunkserver())
         .filter(record -> record.generation().equals(generation))
         .isPresent();
@@ -133,8 +137,7 @@ public final class Heartbeats {
     ReplicaId replica = report.replica();
     behind.compare(replica.chunkserver().toString(), report.seen());
     ChunkserverRecord record =
-        context
-            .image()
+        topologyTable
             .chunkserver(replica.chunkserver())
             .filter(known -> known.replica().equals(replica))
             .orElseThrow(() ->
@@ -161,8 +164,7 @@ public final class Heartbeats {
           "one of the two chunkservers is an old process or runs on a copy of the disk; stop that one");
     }
     boolean mustWriteFirst =
-        context
-            .image()
+        topologyTable
             .durable(replica.chunkserver())
             .filter(durable -> durable.generation().equals(report.start().generation()))
             .filter(durable ->
@@ -193,10 +195,7 @@ public final class Heartbeats {
       }
       memories.put(report.replica(), memory);
     }
-    memory
-        .durable
-        .keySet()
-        .removeIf(copyset -> !context.image().belongs(report.replica(), copyset));
+    memory.durable.keySet().removeIf(copyset -> !topologyTable.belongs(report.replica(), copyset));
     for (CopysetReport copyset : report.copysets()) {
       if (counts(report, copyset.copyset())) {
         memory.durable.merge(copyset.copyset(), copyset.durableIndex(), Math::max);
@@ -210,8 +209,8 @@ public final class Heartbeats {
    * such a report was made before the store had seen that it belongs there again.
    */
   private boolean counts(ChunkserverReport report, CopysetKey copyset) {
-    return context.image().belongs(report.replica(), copyset)
-        && report.seen().metastoreRevision() >= context.image().changedAt(copyset.id());
+    return topologyTable.belongs(report.replica(), copyset)
+        && report.seen().metastoreRevision() >= topologyTable.changedAt(copyset.id());
   }
 
   /** A replica is made anew there: what is to be changed so that no earlier one counts for it. */
@@ -220,8 +219,7 @@ public final class Heartbeats {
     if (memory != null) {
       memory.durable.remove(copyset);
     }
-    return context
-        .image()
+    return topologyTable
         .durable(replica.chunkserver())
         .filter(record -> record.durableIndexes().containsKey(copyset))
         .map(record -> {
@@ -276,12 +274,12 @@ public final class Heartbeats {
     Map<CopysetKey, Membership> founding = new TreeMap<>();
     List<CopysetPlacement> placements = new ArrayList<>();
     boolean caughtUp = true;
-    for (CopysetRecord copyset : context.image().copysets().values()) {
+    for (CopysetRecord copyset : topologyTable.copysets().values()) {
       if (copyset.hasMember(replica)) {
         placements.add(detector.allMembers(copyset));
         caughtUp = caughtUp && detector.hasCaughtUp(replica, copyset);
         // Only by those that it began with: who comes later has to learn first (rule 11).
-        if (!context.image().isRecovering()
+        if (!clusterTable.isRecovering()
             && copyset.epoch() == 0
             && copyset.membership().voters().contains(replica)
             && !known.containsKey(copyset.copyset())) {
@@ -290,6 +288,6 @@ public final class Heartbeats {
       }
     }
     return new HeartbeatReply(
-        context.authority(), founding, placements, leaderTransfers.of(report), caughtUp);
+        context.authority(), founding, placements, leaderTransfers.apply(report), caughtUp);
   }
 }

@@ -8,7 +8,6 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.ChunkserverCommands.Authority;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +25,7 @@ public final class LeaderCall {
   private static final long LONGEST_PAUSE_MILLIS = 2000;
 
   private final LeaderContext context;
+  private final TopologyTable topologyTable;
   private final FailureDetector detector;
   private final CopysetId copyset;
   private final Command command;
@@ -37,6 +37,7 @@ public final class LeaderCall {
   private LeaderCall(
       LeaderContext context, FailureDetector detector, CopysetId copyset, Command command) {
     this.context = context;
+    this.topologyTable = context.table(TopologyTable.class);
     this.detector = detector;
     this.copyset = copyset;
     this.command = command;
@@ -78,7 +79,7 @@ public final class LeaderCall {
     if (dropped || context.gate().ended()) {
       return;
     }
-    Optional<CopysetRecord> record = Optional.ofNullable(context.image().copysets().get(copyset));
+    Optional<CopysetRecord> record = Optional.ofNullable(topologyTable.copysets().get(copyset));
     if (record.isEmpty()) {
       failed("the copyset is unknown");
       return;

@@ -5,8 +5,9 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.metadata.ChunkserverReport.Seen;
+import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.IdKind;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -25,11 +26,13 @@ public final class MetastoreBehind {
   private static final Logger LOG = LoggerFactory.getLogger(MetastoreBehind.class);
 
   private final LeaderContext context;
+  private final ClusterTable clusterTable;
   private final Map<String, Seen> heard = new TreeMap<>();
   private @Nullable KurveException found;
 
   public MetastoreBehind(LeaderContext context) {
     this.context = context;
+    this.clusterTable = context.table(ClusterTable.class);
   }
 
   /** Set once and for the rest of the term. */
@@ -108,7 +111,7 @@ public final class MetastoreBehind {
 
   /** What happened after the copy was made that this store was imported from. */
   private Optional<KurveException> otherHistory(String who, Seen seen) {
-    return context.image().revisions().unknown().stream()
+    return clusterTable.revisions().unknown().stream()
         .filter(gap -> gap.has(seen.metastoreRevision()) || gap.has(seen.term().value()))
         .findFirst()
         .map(gap ->
@@ -123,7 +126,7 @@ public final class MetastoreBehind {
   }
 
   private long reserved(IdKind kind) {
-    return context.image().reservedThrough(kind);
+    return clusterTable.reservedThrough(kind);
   }
 
   private static Optional<KurveException> more(String who, String what, long seen, long known) {

@@ -7,14 +7,13 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ChunkserverCommands;
+import io.kurve.mds.cluster.ClusterRecord;
+import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.cluster.IdKind;
+import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.ClusterRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.IdKind;
 import io.kurve.mds.state.Change;
-import io.kurve.mds.state.Ids;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +39,8 @@ public final class PoolBootstrap {
   private static final int AT_ONCE = 100;
 
   private final LeaderContext context;
+  private final ClusterTable clusterTable;
+  private final TopologyTable topologyTable;
   private final ChunkserverCommands commands;
   private Layout layout = new Layout(List.of(), List.of());
 
@@ -48,12 +49,14 @@ public final class PoolBootstrap {
 
   public PoolBootstrap(LeaderContext context, ChunkserverCommands commands) {
     this.context = context;
+    this.clusterTable = context.table(ClusterTable.class);
+    this.topologyTable = context.table(TopologyTable.class);
     this.commands = commands;
   }
 
   /** Looks whether it can be done now, and does it. */
   public void kick() {
-    if (missing().isPresent() || isFounded() || context.image().isRecovering()) {
+    if (missing().isPresent() || isFounded() || clusterTable.isRecovering()) {
       return;
     }
     context.background(
@@ -69,16 +72,15 @@ public final class PoolBootstrap {
   }
 
   private boolean isFounded() {
-    return context
-        .image()
+    return clusterTable
         .cluster()
-        .filter(cluster -> context.image().copysets().size() < cluster.copysets())
+        .filter(cluster -> topologyTable.copysets().size() < cluster.copysets())
         .isEmpty();
   }
 
   /** What the pool waits for, in words; empty when nothing. */
   public Optional<String> missing() {
-    Optional<ClusterRecord> cluster = context.image().cluster();
+    Optional<ClusterRecord> cluster = clusterTable.cluster();
     if (cluster.isEmpty() || isFounded()) {
       return Optional.empty();
     }
@@ -99,23 +101,23 @@ public final class PoolBootstrap {
   }
 
   private List<CopysetPlanner.Candidate> candidates() {
-    return context.image().chunkservers().values().stream()
+    return topologyTable.chunkservers().values().stream()
         .filter(disk -> disk.suspended().isEmpty())
         .map(disk -> new CopysetPlanner.Candidate(disk.id(), disk.failureDomain()))
         .toList();
   }
 
   private Decision<List<CopysetRecord>> decide() {
-    Optional<ClusterRecord> cluster = context.image().cluster();
+    Optional<ClusterRecord> cluster = clusterTable.cluster();
     if (cluster.isEmpty() || missing().isPresent() || isFounded()) {
       return Decision.reply(List.of());
     }
     Map<ChunkserverId, ReplicaId> replicas =
-        context.image().chunkservers().values().stream()
+        topologyTable.chunkservers().values().stream()
             .collect(
                 Collectors.toMap(
                     ChunkserverRecord::id, ChunkserverRecord::replica, (a, _) -> a, TreeMap::new));
-    int there = context.image().copysets().size();
+    int there = topologyTable.copysets().size();
     List<CopysetPlanner.Plan> plans =
         plans(cluster.get()).stream().skip(there).limit(AT_ONCE).toList();
     Ids.Taken ids = context.ids().take(IdKind.GENERAL, plans.size());

@@ -7,14 +7,16 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ChunkserverRegistry;
+import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
+import io.kurve.core.metadata.ChunkserverRegistry.Newcomer;
+import io.kurve.core.metadata.ChunkserverRegistry.Registration;
 import io.kurve.core.metadata.ChunkserverReport;
+import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.cluster.IdKind;
+import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.IdKind;
 import io.kurve.mds.state.Change;
-import io.kurve.mds.state.Ids;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -49,6 +51,8 @@ public final class Registry implements ChunkserverRegistry {
   private static final Logger LOG = LoggerFactory.getLogger(Registry.class);
 
   private final LeaderContext context;
+  private final ClusterTable clusterTable;
+  private final TopologyTable topologyTable;
   private final FailureDetector detector;
   private final Heartbeats heartbeats;
   private final MetastoreBehind behind;
@@ -64,6 +68,8 @@ public final class Registry implements ChunkserverRegistry {
       MetastoreBehind behind,
       Runnable registered) {
     this.context = context;
+    this.clusterTable = context.table(ClusterTable.class);
+    this.topologyTable = context.table(TopologyTable.class);
     this.detector = detector;
     this.heartbeats = heartbeats;
     this.behind = behind;
@@ -101,8 +107,7 @@ public final class Registry implements ChunkserverRegistry {
 
   private Decision<Registration> decide(Newcomer newcomer) {
     String who = "the store " + newcomer.store() + " of " + newcomer.failureDomain();
-    context
-        .image()
+    clusterTable
         .cluster()
         .filter(cluster -> !cluster.cluster().equals(newcomer.cluster()))
         .ifPresent(cluster -> {
@@ -112,7 +117,7 @@ public final class Registry implements ChunkserverRegistry {
               "start it with the address of its own cluster's MDS");
         });
     behind.compare(newcomer.id().map(ChunkserverId::toString).orElse(who), newcomer.seen());
-    Optional<ChunkserverRecord> known = context.image().chunkserverOf(newcomer.store());
+    Optional<ChunkserverRecord> known = topologyTable.chunkserverOf(newcomer.store());
     if (known.isPresent()) {
       return again(newcomer, known.get());
     }
@@ -138,8 +143,8 @@ public final class Registry implements ChunkserverRegistry {
 
   /** It registered after the copy was made that the metadata store is. */
   private boolean mayBeForgotten(ChunkserverId id) {
-    return context.image().recovery().filter(r -> id.value() <= r.highestId()).isPresent()
-        && context.image().chunkserver(id).isEmpty();
+    return clusterTable.recovery().filter(r -> id.value() <= r.highestId()).isPresent()
+        && topologyTable.chunkserver(id).isEmpty();
   }
 
   private Decision<Registration> again(Newcomer newcomer, ChunkserverRecord known) {
@@ -211,7 +216,7 @@ public final class Registry implements ChunkserverRegistry {
 
   /** For the cluster's status; a late message of the store's own start before is no news. */
   private void name(Newcomer newcomer, ReplicaId replica, String why) {
-    Optional<ChunkserverRecord> known = context.image().chunkserverOf(newcomer.store());
+    Optional<ChunkserverRecord> known = topologyTable.chunkserverOf(newcomer.store());
     boolean isCopy = known.filter(record -> runsBeside(newcomer, record)).isPresent();
     if (!isCopy && !detector.beats(replica)) {
       detector.suspect(replica, why);
@@ -244,14 +249,14 @@ public final class Registry implements ChunkserverRegistry {
 
   /** An older copy of the metadata names it as a member that was removed since. */
   private boolean mayHaveLeft(Newcomer newcomer, CopysetKey copyset) {
-    return context.image().isRecovering() && !newcomer.durableIndexes().containsKey(copyset);
+    return clusterTable.isRecovering() && !newcomer.durableIndexes().containsKey(copyset);
   }
 
   /** Of its replicas those of earlier generations; but for the one that a copyset goes on with. */
   private Set<CopysetKey> superseded(Newcomer newcomer) {
     return newcomer.durableIndexes().keySet().stream()
         .filter(held ->
-            Optional.ofNullable(context.image().copysets().get(held.id()))
+            Optional.ofNullable(topologyTable.copysets().get(held.id()))
                 .filter(copyset -> copyset.copyset().compareTo(held) > 0)
                 .filter(copyset -> !isLeftTo(newcomer.store(), copyset))
                 .isPresent())

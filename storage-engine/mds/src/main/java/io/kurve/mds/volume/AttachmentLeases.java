@@ -4,8 +4,6 @@ import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.Holding;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Versioned;
 import java.time.Duration;
 import java.util.List;
@@ -26,12 +24,16 @@ public final class AttachmentLeases {
   private static final Duration NOT_MAPPED_HOLDS = MetadataService.NOT_MAPPED_HOLDS.multipliedBy(2);
 
   private final LeaderContext context;
+  private final AttachmentTable attachmentTable;
+  private final VolumeTable volumeTable;
   private long sinceNanos;
   private final Map<AttachmentId, Long> renewedNanos = new TreeMap<>();
   private final Map<AttachmentId, Long> notMappedUntilNanos = new TreeMap<>();
 
   public AttachmentLeases(LeaderContext context) {
     this.context = context;
+    this.attachmentTable = context.table(AttachmentTable.class);
+    this.volumeTable = context.table(VolumeTable.class);
     this.sinceNanos = context.loop().nanoTime();
   }
 
@@ -79,9 +81,9 @@ public final class AttachmentLeases {
 
   public List<SilentHost> silentHosts() {
     Map<String, SilentHost> found = new TreeMap<>();
-    for (Versioned<VolumeRecord> stored : context.image().volumes().values()) {
+    for (Versioned<VolumeRecord> stored : volumeTable.volumes().values()) {
       VolumeRecord volume = stored.record();
-      for (Holding holding : context.image().attachments(volume.id()).record().holdings()) {
+      for (Holding holding : attachmentTable.attachments(volume.id()).record().holdings()) {
         if (describe(volume, holding).state() == Attachment.State.LEASE_EXPIRED) {
           found.merge(
               holding.host(),

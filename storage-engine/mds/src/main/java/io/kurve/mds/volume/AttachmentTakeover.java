@@ -7,16 +7,12 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.TakeOver;
+import io.kurve.mds.cluster.IdKind;
+import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.Timeouts;
-import io.kurve.mds.record.StoredRecord.AttachmentsRecord;
-import io.kurve.mds.record.StoredRecord.Holding;
-import io.kurve.mds.record.StoredRecord.IdKind;
-import io.kurve.mds.record.StoredRecord.ProvisionRecord;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Change;
-import io.kurve.mds.state.Ids;
 import io.kurve.mds.topology.MetastoreBehind;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,6 +42,8 @@ public final class AttachmentTakeover {
   private static final Logger LOG = LoggerFactory.getLogger(AttachmentTakeover.class);
 
   private final LeaderContext context;
+  private final AttachmentTable attachmentTable;
+  private final VolumeTable volumeTable;
   private final Volumes volumes;
   private final AttachmentLeases leases;
   private final Fencing fencing;
@@ -58,6 +56,8 @@ public final class AttachmentTakeover {
       Fencing fencing,
       MetastoreBehind behind) {
     this.context = context;
+    this.attachmentTable = context.table(AttachmentTable.class);
+    this.volumeTable = context.table(VolumeTable.class);
     this.volumes = volumes;
     this.leases = leases;
     this.fencing = fencing;
@@ -87,7 +87,7 @@ public final class AttachmentTakeover {
           "volume " + volumeName + " is not shared",
           "open it exclusively, or create a shared volume");
     }
-    AttachmentsRecord record = context.image().attachments(volume.id()).record();
+    AttachmentsRecord record = attachmentTable.attachments(volume.id()).record();
     Optional<Holding> own =
         record.holdings().stream()
             .filter(holding ->
@@ -128,7 +128,7 @@ public final class AttachmentTakeover {
 
   /** An open that comes after its host's unpublish would give the volume back to it (rule 33). */
   private void refuseUnpublished(VolumeRecord volume, String host) {
-    ProvisionRecord provision = context.image().provision(volume.id());
+    ProvisionRecord provision = attachmentTable.provision(volume.id());
     if (provision.epoch() > 0 && provision.publicationOf(host).isEmpty()) {
       throw new KurveException(
           ErrorCode.ATTACHED_ELSEWHERE,
@@ -174,7 +174,7 @@ public final class AttachmentTakeover {
 
   private Opened opened(VolumeRecord volume, AttachmentId attachment) {
     return new Opened(
-        context.image().describe(volume), attachment, context.timings().attachmentLease());
+        volumeTable.describe(volume), attachment, context.timings().attachmentLease());
   }
 
   /** Ends when all that it was taken over from are fenced. */
@@ -225,7 +225,7 @@ public final class AttachmentTakeover {
   }
 
   private List<Holding> holdings(VolumeId volume) {
-    return context.image().attachments(volume).record().holdings();
+    return attachmentTable.attachments(volume).record().holdings();
   }
 
   private KurveException late(Opened opened, List<AttachmentId> before) {

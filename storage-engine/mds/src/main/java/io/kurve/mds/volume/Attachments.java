@@ -8,21 +8,21 @@ import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.MetadataService.AccessMode;
+import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.unit.Geometry;
+import io.kurve.mds.cluster.IdKind;
+import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.Holding;
-import io.kurve.mds.record.StoredRecord.IdKind;
-import io.kurve.mds.record.StoredRecord.SegmentRecord;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Change;
-import io.kurve.mds.state.Ids;
+import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.MetastoreBehind;
+import io.kurve.mds.topology.TopologyTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -36,6 +36,9 @@ import java.util.function.Supplier;
 /** What an attached volume asks: open, renew, close, and where its chunks live. */
 public final class Attachments implements MetadataService {
   private final LeaderContext context;
+  private final AttachmentTable attachmentTable;
+  private final TopologyTable topologyTable;
+  private final VolumeTable volumeTable;
   private final Volumes volumes;
   private final AttachmentTakeover takeovers;
   private final AttachmentLeases leases;
@@ -59,6 +62,9 @@ public final class Attachments implements MetadataService {
       MetastoreBehind behind,
       Ground ground) {
     this.context = context;
+    this.attachmentTable = context.table(AttachmentTable.class);
+    this.topologyTable = context.table(TopologyTable.class);
+    this.volumeTable = context.table(VolumeTable.class);
     this.volumes = volumes;
     this.takeovers = takeovers;
     this.leases = leases;
@@ -70,7 +76,8 @@ public final class Attachments implements MetadataService {
   @Override
   public CompletionStage<Opened> open(
       String volumeName, String host, String requestId, AccessMode mode, TakeOver takeOver) {
-    return takeovers.open(volumeName, new AttachmentTakeover.Asked(host, requestId, mode, takeOver));
+    return takeovers.open(
+        volumeName, new AttachmentTakeover.Asked(host, requestId, mode, takeOver));
   }
 
   @Override
@@ -152,7 +159,7 @@ public final class Attachments implements MetadataService {
 
   @Override
   public CompletionStage<Volume> volume(VolumeId volume) {
-    return context.gate().read(() -> context.image().describe(volumes.active(volume)));
+    return context.gate().read(() -> volumeTable.describe(volumes.active(volume)));
   }
 
   private Optional<SegmentMap> mapped(VolumeId volumeId, AttachmentId attachment, long index) {
@@ -163,8 +170,7 @@ public final class Attachments implements MetadataService {
           "segment " + index + " is not in volume " + volume.name(),
           "stay within its " + volume.sizeBytes() + " bytes");
     }
-    return Optional.ofNullable(context.image().segmentsOf(volumeId).get(index))
-        .map(SegmentRecord::map);
+    return Optional.ofNullable(volumeTable.segmentsOf(volumeId).get(index)).map(SegmentRecord::map);
   }
 
   private Decision<Optional<SegmentMap>> decideMap(
@@ -206,7 +212,7 @@ public final class Attachments implements MetadataService {
   }
 
   private CopysetPlacement placement(CopysetId id) {
-    CopysetRecord copyset = context.image().copysets().get(id);
+    CopysetRecord copyset = topologyTable.copysets().get(id);
     if (copyset == null) {
       throw new KurveException(
           ErrorCode.NOT_FOUND,
@@ -217,11 +223,10 @@ public final class Attachments implements MetadataService {
   }
 
   private Optional<Holding> holding(AttachmentId id) {
-    return context
-        .image()
+    return attachmentTable
         .volumeOf(id)
         .flatMap(volume ->
-            context.image().attachments(volume).record().holdings().stream()
+            attachmentTable.attachments(volume).record().holdings().stream()
                 .filter(holding -> holding.id().equals(id))
                 .findFirst());
   }
@@ -230,7 +235,7 @@ public final class Attachments implements MetadataService {
   private void checkOpen(VolumeId volume, AttachmentId attachment) {
     behind.check(attachment);
     boolean open =
-        context.image().volumeOf(attachment).filter(volume::equals).isPresent()
+        attachmentTable.volumeOf(attachment).filter(volume::equals).isPresent()
             && holding(attachment).filter(holding -> !holding.fencing()).isPresent();
     if (!open) {
       throw fenced(attachment);

@@ -6,8 +6,6 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.AttachmentsRecord;
-import io.kurve.mds.record.StoredRecord.Holding;
 import io.kurve.mds.state.Change;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -36,12 +34,16 @@ public final class Fencing {
   private static final Logger LOG = LoggerFactory.getLogger(Fencing.class);
 
   private final LeaderContext context;
+  private final AttachmentTable attachmentTable;
+  private final VolumeTable volumeTable;
   private final Grants grants;
   private final AttachmentLeases leases;
   private final Map<AttachmentId, CompletableFuture<Void>> underWay = new TreeMap<>();
 
   public Fencing(LeaderContext context, Grants grants, AttachmentLeases leases) {
     this.context = context;
+    this.attachmentTable = context.table(AttachmentTable.class);
+    this.volumeTable = context.table(VolumeTable.class);
     this.grants = grants;
     this.leases = leases;
   }
@@ -53,8 +55,8 @@ public final class Fencing {
 
   /** Goes on with all that the records say is being fenced. */
   public void resume() {
-    for (VolumeId volume : List.copyOf(context.image().volumes().keySet())) {
-      context.image().attachments(volume).record().holdings().stream()
+    for (VolumeId volume : List.copyOf(volumeTable.volumes().keySet())) {
+      attachmentTable.attachments(volume).record().holdings().stream()
           .filter(Holding::fencing)
           .forEach(holding -> context.background(carryOn(holding.id())));
     }
@@ -70,18 +72,17 @@ public final class Fencing {
   }
 
   Optional<String> holdUp(AttachmentId attachment) {
-    return context
-        .image()
+    return attachmentTable
         .volumeOf(attachment)
-        .flatMap(volume -> grants.holdUp(volume, context.image().everGranted(volume)));
+        .flatMap(volume -> grants.holdUp(volume, volumeTable.everGranted(volume)));
   }
 
   private Decision<Boolean> decide(AttachmentId attachment) {
-    Optional<VolumeId> volume = context.image().volumeOf(attachment);
+    Optional<VolumeId> volume = attachmentTable.volumeOf(attachment);
     if (volume.isEmpty()) {
       return Decision.reply(false);
     }
-    AttachmentsRecord record = context.image().attachments(volume.get()).record();
+    AttachmentsRecord record = attachmentTable.attachments(volume.get()).record();
     List<Holding> holdings = new ArrayList<>();
     boolean changed = false;
     for (Holding holding : record.holdings()) {
@@ -97,7 +98,7 @@ public final class Fencing {
 
   /** Ends when it is fenced; the record says already that it is being fenced. */
   CompletionStage<Void> carryOn(AttachmentId attachment) {
-    Optional<VolumeId> volume = context.image().volumeOf(attachment);
+    Optional<VolumeId> volume = attachmentTable.volumeOf(attachment);
     if (volume.isEmpty()) {
       return CompletableFuture.completedStage(null);
     }
@@ -107,7 +108,7 @@ public final class Fencing {
     }
     CompletableFuture<Void> done = new CompletableFuture<>();
     underWay.put(attachment, done);
-    List<CopysetId> copysets = List.copyOf(context.image().everGranted(volume.get()));
+    List<CopysetId> copysets = List.copyOf(volumeTable.everGranted(volume.get()));
     context.background(
         grants
             .ensure(volume.get(), copysets)
@@ -141,7 +142,7 @@ public final class Fencing {
   }
 
   private Decision<Boolean> remove(VolumeId volume, AttachmentId attachment) {
-    AttachmentsRecord record = context.image().attachments(volume).record();
+    AttachmentsRecord record = attachmentTable.attachments(volume).record();
     List<Holding> left =
         record.holdings().stream().filter(h -> !h.id().equals(attachment)).toList();
     return left.size() == record.holdings().size()

@@ -9,15 +9,14 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
 import io.kurve.core.metadata.Volume;
+import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.Timeouts;
-import io.kurve.mds.record.StoredRecord.AttachmentsRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
-import io.kurve.mds.state.Image;
 import io.kurve.mds.state.Versioned;
+import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.LeaderCall;
+import io.kurve.mds.topology.TopologyTable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -44,6 +43,10 @@ import java.util.concurrent.CompletionStage;
  */
 public final class Grants {
   private final LeaderContext context;
+  private final AttachmentTable attachmentTable;
+  private final ClusterTable clusterTable;
+  private final TopologyTable topologyTable;
+  private final VolumeTable volumeTable;
   private final FailureDetector detector;
   private final ChunkserverCommands commands;
   private final Map<Place, Told> committed = new TreeMap<>();
@@ -57,6 +60,10 @@ public final class Grants {
 
   public Grants(LeaderContext context, FailureDetector detector, ChunkserverCommands commands) {
     this.context = context;
+    this.attachmentTable = context.table(AttachmentTable.class);
+    this.clusterTable = context.table(ClusterTable.class);
+    this.topologyTable = context.table(TopologyTable.class);
+    this.volumeTable = context.table(VolumeTable.class);
     this.detector = detector;
     this.commands = commands;
   }
@@ -102,13 +109,13 @@ public final class Grants {
   }
 
   private boolean mayAnswer(CopysetId id) {
-    CopysetRecord copyset = context.image().copysets().get(id);
+    CopysetRecord copyset = topologyTable.copysets().get(id);
     return copyset == null || detector.hasQuorumLately(copyset);
   }
 
   /** Ends when each of the copysets has committed who is admitted now, or a later set. */
   CompletionStage<Void> ensure(VolumeId volume, Collection<CopysetId> copysets) {
-    long revision = context.image().attachments(volume).revision();
+    long revision = attachmentTable.attachments(volume).revision();
     Waiter waiter = new Waiter(volume, List.copyOf(copysets), revision, new CompletableFuture<>());
     waiters.add(waiter);
     copysets.forEach(copyset -> send(new Place(volume, copyset), revision));
@@ -118,7 +125,7 @@ public final class Grants {
 
   /** The copysets that have not committed it yet, with what became of the last attempt. */
   Optional<String> holdUp(VolumeId volume, Collection<CopysetId> copysets) {
-    long revision = context.image().attachments(volume).revision();
+    long revision = attachmentTable.attachments(volume).revision();
     return copysets.stream()
         .map(copyset -> new Place(volume, copyset))
         .filter(place -> committedRevision(place) < revision)
@@ -153,17 +160,17 @@ public final class Grants {
     if (copyset.generation().equals(CopysetGeneration.FIRST) || informed.contains(copyset)) {
       return true;
     }
-    if (context.image().isRecovering()) {
+    if (clusterTable.isRecovering()) {
       return false;
     }
     List<Place> places =
-        context.image().volumes().values().stream()
+        volumeTable.volumes().values().stream()
             .map(Versioned::record)
             // Of those nothing may be granted any more.
             .filter(volume -> volume.state() != Volume.State.DELETING)
             .map(volume -> new Place(volume.id(), copyset.id()))
             .filter(place -> revision(place) > 0)
-            .filter(place -> context.image().mayHaveGrant(place.volume(), place.copyset()))
+            .filter(place -> volumeTable.mayHaveGrant(place.volume(), place.copyset()))
             .filter(place -> committedRevision(place) < revision(place))
             .toList();
     places.forEach(place -> send(place, revision(place)));
@@ -171,13 +178,13 @@ public final class Grants {
   }
 
   private long revision(Place place) {
-    return context.image().attachments(place.volume()).revision();
+    return attachmentTable.attachments(place.volume()).revision();
   }
 
   private long committedRevision(Place place) {
     return Optional.ofNullable(committed.get(place))
         .filter(told ->
-            Optional.ofNullable(context.image().copysets().get(place.copyset()))
+            Optional.ofNullable(topologyTable.copysets().get(place.copyset()))
                 .map(CopysetRecord::copyset)
                 .filter(told.copyset()::equals)
                 .isPresent())
@@ -196,7 +203,7 @@ public final class Grants {
             detector,
             place.copyset(),
             (target, authority, copyset) -> {
-              Versioned<AttachmentsRecord> now = context.image().attachments(place.volume());
+              Versioned<AttachmentsRecord> now = attachmentTable.attachments(place.volume());
               sent[0] = new Told(copyset, now.revision());
               return commands.grant(target, authority, copyset, grant(place.volume(), now));
             });
@@ -212,12 +219,11 @@ public final class Grants {
 
   private Grant grant(VolumeId volume, Versioned<AttachmentsRecord> now) {
     boolean shared =
-        context
-            .image()
+        volumeTable
             .volume(volume)
             .map(VolumeRecord::shared)
             .orElseGet(() -> foundShared.contains(volume));
-    return new Grant(volume, now.revision(), Image.admitted(now.record()), shared);
+    return new Grant(volume, now.revision(), now.record().admitted(), shared);
   }
 
   private void settle() {

@@ -5,14 +5,13 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Provisioning.Access;
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.AttachmentsRecord;
-import io.kurve.mds.record.StoredRecord.Holding;
-import io.kurve.mds.record.StoredRecord.ProvisionRecord;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Versioned;
 import java.time.Duration;
@@ -42,10 +41,14 @@ import java.util.function.Predicate;
 public final class Publications implements Provisioning {
 
   private final LeaderContext context;
+  private final AttachmentTable attachmentTable;
+  private final VolumeTable volumeTable;
   private final Volumes volumes;
 
   public Publications(LeaderContext context, Volumes volumes) {
     this.context = context;
+    this.attachmentTable = context.table(AttachmentTable.class);
+    this.volumeTable = context.table(VolumeTable.class);
     this.volumes = volumes;
   }
 
@@ -66,7 +69,7 @@ public final class Publications implements Provisioning {
     return context
         .gate()
         .read(() ->
-            context.image().volumes().values().stream()
+            volumeTable.volumes().values().stream()
                 .map(Versioned::record)
                 .filter(volume -> volume.state() == Volume.State.ACTIVE)
                 .map(this::describe)
@@ -112,7 +115,7 @@ public final class Publications implements Provisioning {
 
   private Decision<Publication> decidePublish(
       VolumeRecord volume, long epoch, String host, Access access, int hostLimit) {
-    ProvisionRecord record = context.image().provision(volume.id());
+    ProvisionRecord record = attachmentTable.provision(volume.id());
     Optional<Publication> own = record.publicationOf(host);
     if (own.isPresent()) {
       if (!own.get().access().equals(access)) {
@@ -125,7 +128,7 @@ public final class Publications implements Provisioning {
     }
     requireEpoch(volume, record, epoch);
     refuseOthers(volume, record, access);
-    if (context.image().publicationsOf(host) >= hostLimit) {
+    if (attachmentTable.publicationsOf(host) >= hostLimit) {
       throw new KurveException(
           ErrorCode.NO_SPACE,
           "volume %s can't be published to %s, which has reached its limit of %d volumes"
@@ -172,7 +175,7 @@ public final class Publications implements Provisioning {
   private Decision<List<AttachmentId>> decideUnpublish(
       VolumeRecord volume, long epoch, Optional<String> host) {
     Predicate<String> meant = name -> host.map(name::equals).orElse(true);
-    ProvisionRecord record = context.image().provision(volume.id());
+    ProvisionRecord record = attachmentTable.provision(volume.id());
     List<Publication> staying =
         record.publications().stream().filter(one -> !meant.test(one.host())).toList();
     if (staying.size() < record.publications().size()) {
@@ -207,7 +210,7 @@ public final class Publications implements Provisioning {
         .noneMatch(holding -> holding.id().equals(attachment) && !holding.fencing())) {
       throw Attachments.fenced(attachment);
     }
-    ProvisionRecord record = context.image().provision(volume.id());
+    ProvisionRecord record = attachmentTable.provision(volume.id());
     Optional<Volume.Formatted> known = volume.formatted();
     if (known.isPresent()
         && (!known.get().equals(fileSystem) || (!whole && !record.fileSystemBegun()))) {
@@ -225,11 +228,11 @@ public final class Publications implements Provisioning {
   }
 
   private List<Holding> holdings(VolumeId volume) {
-    return context.image().attachments(volume).record().holdings();
+    return attachmentTable.attachments(volume).record().holdings();
   }
 
   private Provisioned describe(VolumeRecord volume) {
-    ProvisionRecord record = context.image().provision(volume.id());
+    ProvisionRecord record = attachmentTable.provision(volume.id());
     return new Provisioned(
         volumes.use(volume),
         record.retention(),

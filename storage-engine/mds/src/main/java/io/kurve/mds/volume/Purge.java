@@ -7,8 +7,6 @@ import io.kurve.core.metadata.Volume;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.SegmentRecord;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Versioned;
 import io.kurve.mds.topology.FailureDetector;
@@ -46,6 +44,8 @@ public final class Purge {
   private static final int REMOVALS_AT_ONCE = 100;
 
   private final LeaderContext context;
+  private final AttachmentTable attachmentTable;
+  private final VolumeTable volumeTable;
   private final FailureDetector detector;
   private final ChunkserverCommands commands;
   private final Grants grants;
@@ -60,6 +60,8 @@ public final class Purge {
       ChunkserverCommands commands,
       Grants grants) {
     this.context = context;
+    this.attachmentTable = context.table(AttachmentTable.class);
+    this.volumeTable = context.table(VolumeTable.class);
     this.detector = detector;
     this.commands = commands;
     this.grants = grants;
@@ -80,7 +82,7 @@ public final class Purge {
   }
 
   private List<VolumeId> waiting() {
-    return context.image().volumes().values().stream()
+    return volumeTable.volumes().values().stream()
         .map(Versioned::record)
         .filter(volume -> volume.state() == Volume.State.DELETING)
         .map(VolumeRecord::id)
@@ -112,7 +114,7 @@ public final class Purge {
   }
 
   private void begin(VolumeId volume) {
-    Versioned<VolumeRecord> record = context.image().volumes().get(volume);
+    Versioned<VolumeRecord> record = volumeTable.volumes().get(volume);
     if (record == null) {
       return;
     }
@@ -120,7 +122,7 @@ public final class Purge {
     Turn turn = new Turn();
     Map<CopysetId, LeaderCall> calls = turn.calls;
     running.put(volume, turn);
-    List<CopysetId> copysets = List.copyOf(context.image().everGranted(volume));
+    List<CopysetId> copysets = List.copyOf(volumeTable.everGranted(volume));
     for (CopysetId copyset : copysets) {
       LeaderCall call =
           LeaderCall.start(
@@ -191,19 +193,19 @@ public final class Purge {
   }
 
   private Decision<Boolean> removeSome(VolumeId volume) {
-    Optional<VolumeRecord> record = context.image().volume(volume);
+    Optional<VolumeRecord> record = volumeTable.volume(volume);
     if (record.isEmpty()) {
       return Decision.reply(false);
     }
     List<SegmentRecord> segments =
-        context.image().segmentsOf(volume).values().stream().limit(REMOVALS_AT_ONCE).toList();
+        volumeTable.segmentsOf(volume).values().stream().limit(REMOVALS_AT_ONCE).toList();
     List<Change> changes = new ArrayList<>();
     segments.forEach(segment -> changes.add(new Change.Remove(segment)));
     boolean last = segments.size() < REMOVALS_AT_ONCE;
     if (last) {
-      changes.add(new Change.Remove(context.image().attachments(volume).record()));
+      changes.add(new Change.Remove(attachmentTable.attachments(volume).record()));
       changes.add(new Change.Remove(record.get()));
-      Optional.ofNullable(context.image().provisions().get(volume))
+      Optional.ofNullable(attachmentTable.provisions().get(volume))
           .ifPresent(provision -> changes.add(new Change.Remove(provision)));
     }
     return new Decision<>(changes, () -> !last);

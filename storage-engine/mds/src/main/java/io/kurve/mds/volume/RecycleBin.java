@@ -7,9 +7,6 @@ import io.kurve.core.unit.Moment;
 import io.kurve.core.unit.TimeSpan;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.Binned;
-import io.kurve.mds.record.StoredRecord.RetentionClockRecord;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Versioned;
 import java.time.Duration;
@@ -55,6 +52,7 @@ public final class RecycleBin {
   private static final int AT_ONCE = 50;
 
   private final LeaderContext context;
+  private final VolumeTable volumeTable;
   private final Purge purge;
   private final BooleanSupplier newest;
   private boolean ticking;
@@ -70,6 +68,7 @@ public final class RecycleBin {
    */
   public RecycleBin(LeaderContext context, Purge purge, BooleanSupplier newest) {
     this.context = context;
+    this.volumeTable = context.table(VolumeTable.class);
     this.purge = purge;
     this.newest = newest;
   }
@@ -86,7 +85,7 @@ public final class RecycleBin {
 
   /** Why nothing is destroyed by age; empty when it is. */
   public Optional<String> held() {
-    return binned().findAny().flatMap(_ -> context.image().retentionClock().held());
+    return binned().findAny().flatMap(_ -> volumeTable.retentionClock().held());
   }
 
   /** A stay that begins now. */
@@ -104,7 +103,7 @@ public final class RecycleBin {
   }
 
   Decision<Boolean> decideConfirm() {
-    RetentionClockRecord clock = context.image().retentionClock();
+    RetentionClockRecord clock = volumeTable.retentionClock();
     return clock.held().isEmpty()
         ? Decision.reply(true)
         : new Decision<>(
@@ -114,13 +113,13 @@ public final class RecycleBin {
   }
 
   private Stream<VolumeRecord> binned() {
-    return context.image().volumes().values().stream()
+    return volumeTable.volumes().values().stream()
         .map(Versioned::record)
         .filter(volume -> volume.state() == Volume.State.DELETED);
   }
 
   private long observedMillis() {
-    long recorded = context.image().retentionClock().observedMillis();
+    long recorded = volumeTable.retentionClock().observedMillis();
     return ticking ? Math.max(recorded, reachedMillis) + sinceLook() : recorded;
   }
 
@@ -135,7 +134,7 @@ public final class RecycleBin {
   }
 
   private void schedule() {
-    RetentionClockRecord clock = context.image().retentionClock();
+    RetentionClockRecord clock = volumeTable.retentionClock();
     long next =
         binned()
             .flatMap(volume -> volume.binned().stream())
@@ -194,7 +193,7 @@ public final class RecycleBin {
   }
 
   private Decision<Integer> decide(long reached, Optional<String> jump) {
-    RetentionClockRecord before = context.image().retentionClock();
+    RetentionClockRecord before = volumeTable.retentionClock();
     RetentionClockRecord now =
         new RetentionClockRecord(
             Math.max(before.observedMillis(), reached), before.held().or(() -> jump));

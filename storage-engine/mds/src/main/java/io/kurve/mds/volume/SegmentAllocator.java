@@ -8,9 +8,11 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.PoolCapacity;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
+import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.state.Image;
+import io.kurve.mds.topology.ChunkserverRecord;
+import io.kurve.mds.topology.CopysetRecord;
+import io.kurve.mds.topology.TopologyTable;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -55,7 +57,7 @@ public final class SegmentAllocator {
     this.image = image;
     this.usable = usable;
     Map<ChunkserverId, Long> promised = promisedSlots(image);
-    for (ChunkserverRecord disk : image.chunkservers().values()) {
+    for (ChunkserverRecord disk : image.table(TopologyTable.class).chunkservers().values()) {
       long taken = Math.max(promised.getOrDefault(disk.id(), 0L), slotsInUse.applyAsInt(disk));
       free.put(disk.id(), PoolCapacity.usableSlots(disk.slots()) - taken);
     }
@@ -78,13 +80,14 @@ public final class SegmentAllocator {
 
   private static Optional<ByteSize> fits(Image image, ToLongFunction<ChunkserverRecord> slots) {
     Map<String, Long> usable = new TreeMap<>();
-    image.copysets().values().stream()
+    image.table(TopologyTable.class).copysets().values().stream()
         .flatMap(copyset -> copyset.membership().voters().stream())
         .map(ReplicaId::chunkserver)
         .distinct()
-        .flatMap(id -> image.chunkserver(id).stream())
+        .flatMap(id -> image.table(TopologyTable.class).chunkserver(id).stream())
         .forEach(disk -> usable.merge(disk.failureDomain(), slots.applyAsLong(disk), Long::sum));
     return image
+        .table(ClusterTable.class)
         .cluster()
         .filter(_ -> !usable.isEmpty())
         .map(cluster -> PoolCapacity.of(usable.values(), cluster.replicas()));
@@ -93,8 +96,8 @@ public final class SegmentAllocator {
   /** Of all that is promised, also to replicas that are being made (rule 9). */
   private static Map<ChunkserverId, Long> promisedSlots(Image image) {
     Map<ChunkserverId, Long> promised = new TreeMap<>();
-    for (CopysetRecord copyset : image.copysets().values()) {
-      long chunks = image.promisedChunks(copyset.copyset().id());
+    for (CopysetRecord copyset : image.table(TopologyTable.class).copysets().values()) {
+      long chunks = image.table(VolumeTable.class).reservedChunks(copyset.copyset().id());
       copyset.members().forEach(member -> promised.merge(member.chunkserver(), chunks, Long::sum));
     }
     return promised;
@@ -107,7 +110,8 @@ public final class SegmentAllocator {
    * @throws KurveException NO_SPACE or UNAVAILABLE
    */
   List<CopysetId> allocate(String what, int chunksInUse, long salt) {
-    List<CopysetRecord> candidates = image.copysets().values().stream().filter(usable).toList();
+    List<CopysetRecord> candidates =
+        image.table(TopologyTable.class).copysets().values().stream().filter(usable).toList();
     if (candidates.isEmpty()) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
@@ -159,7 +163,7 @@ public final class SegmentAllocator {
   }
 
   private long chunks(CopysetRecord copyset) {
-    return image.mappedChunks(copyset.copyset().id());
+    return image.table(VolumeTable.class).mappedChunks(copyset.copyset().id());
   }
 
   private static Set<ReplicaId> disks(CopysetRecord copyset) {
@@ -172,7 +176,7 @@ public final class SegmentAllocator {
    */
   void promise(String what, List<CopysetId> copysets) {
     for (int i = 0; i < copysets.size(); i++) {
-      CopysetRecord copyset = image.copysets().get(copysets.get(i));
+      CopysetRecord copyset = image.table(TopologyTable.class).copysets().get(copysets.get(i));
       if (copyset == null || freeOf(copyset) < 1) {
         throw noSpace(what, copysets.size(), i);
       }

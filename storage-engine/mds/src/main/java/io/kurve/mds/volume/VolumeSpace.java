@@ -5,7 +5,6 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.state.Versioned;
 
@@ -27,7 +26,10 @@ final class VolumeSpace {
   static long roomBytes(Image image) {
     long capacity = SegmentAllocator.capacity(image).map(ByteSize::bytes).orElse(0L);
     long most =
-        Math.clamp(image.policy().limitBytes(capacity) - committedBytes(image), 0, capacity);
+        Math.clamp(
+            image.table(VolumeTable.class).policy().limitBytes(capacity) - committedBytes(image),
+            0,
+            capacity);
     return most - most % Geometry.VOLUME_GRANULE_BYTES;
   }
 
@@ -41,7 +43,7 @@ final class VolumeSpace {
   }
 
   private static long bytes(Image image, Volume.State state) {
-    return image.volumes().values().stream()
+    return image.table(VolumeTable.class).volumes().values().stream()
         .map(Versioned::record)
         .filter(volume -> volume.state() == state)
         .mapToLong(VolumeRecord::sizeBytes)
@@ -63,7 +65,7 @@ final class VolumeSpace {
                         + " yet: the pool is waiting for its disks to register",
                     "see `kurve cluster status`"));
     long others = committedBytes(image) - beforeBytes;
-    long limit = image.policy().limitBytes(capacity.bytes());
+    long limit = image.table(VolumeTable.class).policy().limitBytes(capacity.bytes());
     if (sizeBytes > capacity.bytes()) {
       throw new KurveException(
           ErrorCode.NO_SPACE,
@@ -83,8 +85,8 @@ final class VolumeSpace {
 
   private static String tooMuch(
       Image image, String name, long sizeBytes, long others, ByteSize capacity) {
-    int percent = image.policy().overcommitPercent();
-    long limit = image.policy().limitBytes(capacity.bytes());
+    int percent = image.table(VolumeTable.class).policy().overcommitPercent();
+    long limit = image.table(VolumeTable.class).policy().limitBytes(capacity.bytes());
     long binned = binnedBytes(image);
     return "volume %s of %s does not fit: all volumes would total %s%s, and the pool holds %s%s"
         .formatted(

@@ -10,23 +10,22 @@ import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
+import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import io.kurve.core.unit.Moment;
+import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.cluster.IdKind;
+import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.Timeouts;
-import io.kurve.mds.record.StoredRecord.DrainRecord;
-import io.kurve.mds.record.StoredRecord.Holding;
-import io.kurve.mds.record.StoredRecord.IdKind;
-import io.kurve.mds.record.StoredRecord.PolicyRecord;
-import io.kurve.mds.record.StoredRecord.ProvisionRecord;
-import io.kurve.mds.record.StoredRecord.SegmentRecord;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
 import io.kurve.mds.state.Change;
-import io.kurve.mds.state.Ids;
 import io.kurve.mds.state.Versioned;
+import io.kurve.mds.topology.Drains;
 import io.kurve.mds.topology.MetastoreBehind;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,11 +37,15 @@ import java.util.function.Supplier;
 /** The life of volumes: create, grow, delete, undelete, purge. */
 public final class Volumes implements VolumeAdmin {
   private final LeaderContext context;
+  private final AttachmentTable attachmentTable;
+  private final ClusterTable clusterTable;
+  private final VolumeTable volumeTable;
   private final AttachmentLeases leases;
   private final Fencing fencing;
   private final Purge purge;
   private final RecycleBin bin;
   private final MetastoreBehind behind;
+  private final Drains drains;
   private final Supplier<SegmentAllocator> allocators;
 
   public Volumes(
@@ -52,13 +55,18 @@ public final class Volumes implements VolumeAdmin {
       Purge purge,
       RecycleBin bin,
       MetastoreBehind behind,
+      Drains drains,
       Supplier<SegmentAllocator> allocators) {
     this.context = context;
+    this.attachmentTable = context.table(AttachmentTable.class);
+    this.clusterTable = context.table(ClusterTable.class);
+    this.volumeTable = context.table(VolumeTable.class);
     this.leases = leases;
     this.fencing = fencing;
     this.purge = purge;
     this.bin = bin;
     this.behind = behind;
+    this.drains = drains;
     this.allocators = allocators;
   }
 
@@ -77,7 +85,7 @@ public final class Volumes implements VolumeAdmin {
     return context
         .gate()
         .read(() ->
-            context.image().volumes().values().stream().map(found -> use(found.record())).toList());
+            volumeTable.volumes().values().stream().map(found -> use(found.record())).toList());
   }
 
   @Override
@@ -100,8 +108,8 @@ public final class Volumes implements VolumeAdmin {
             decideDelete(
                 id,
                 retention
-                    .or(() -> context.image().provision(id).retention())
-                    .orElse(context.image().policy().retention())))
+                    .or(() -> attachmentTable.provision(id).retention())
+                    .orElse(volumeTable.policy().retention())))
         .thenAccept(_ -> {
           bin.resume();
           purge.resume();
@@ -121,7 +129,7 @@ public final class Volumes implements VolumeAdmin {
 
   @Override
   public CompletionStage<VolumePolicy> policy() {
-    return context.gate().read(() -> context.image().policy());
+    return context.gate().read(() -> volumeTable.policy());
   }
 
   @Override
@@ -136,43 +144,8 @@ public final class Volumes implements VolumeAdmin {
   }
 
   @Override
-  public CompletionStage<Void> drain(ChunkserverId disk, boolean drains) {
-    return context
-        .gate()
-        .write(() -> {
-          Optional<DrainRecord> there = drainOf(disk);
-          return drains
-              ? putUnless(there.isPresent(), new DrainRecord(disk, context.now(), false))
-              : new Decision<>(there.stream().<Change>map(Change.Remove::new).toList(), () -> true);
-        })
-        .thenAccept(_ -> {});
-  }
-
-  /** As {@link io.kurve.core.metadata.Maintenance#removeDisk}. */
-  public CompletionStage<Void> removeDisk(ChunkserverId disk) {
-    return context
-        .gate()
-        .write(() ->
-            putUnless(
-                drainOf(disk).filter(DrainRecord::forGood).isPresent(),
-                new DrainRecord(disk, context.now(), true)))
-        .thenAccept(_ -> {});
-  }
-
-  private Optional<DrainRecord> drainOf(ChunkserverId disk) {
-    if (context.image().chunkserver(disk).isEmpty()) {
-      throw new KurveException(
-          ErrorCode.NOT_FOUND,
-          "there is no disk with the id " + disk,
-          "list the disks with `kurve disk list`");
-    }
-    return Optional.ofNullable(context.image().drains().get(disk));
-  }
-
-  private static Decision<Boolean> putUnless(boolean holds, DrainRecord record) {
-    return holds
-        ? Decision.reply(true)
-        : new Decision<>(List.of(new Change.Put(record)), () -> true);
+  public CompletionStage<Void> drain(ChunkserverId disk, boolean drained) {
+    return drains.drain(disk, drained);
   }
 
   @Override
@@ -202,18 +175,14 @@ public final class Volumes implements VolumeAdmin {
    * @throws KurveException NOT_FOUND
    */
   VolumeRecord active(String name) {
-    return context
-        .image()
-        .activeVolume(name)
-        .orElseThrow(() -> VolumeRules.notFound("volume " + name));
+    return volumeTable.activeVolume(name).orElseThrow(() -> VolumeRules.notFound("volume " + name));
   }
 
   /**
    * @throws KurveException NOT_FOUND, also when it is being deleted
    */
   VolumeRecord active(VolumeId id) {
-    return context
-        .image()
+    return volumeTable
         .volume(id)
         .filter(volume -> volume.state() == Volume.State.ACTIVE)
         .orElseThrow(() -> VolumeRules.notFound(id.toString()));
@@ -222,14 +191,14 @@ public final class Volumes implements VolumeAdmin {
   private Decision<Volume> decideCreate(
       String requestId, NewVolume wanted, Optional<Duration> retention) {
     Optional<VolumeRecord> same =
-        context.image().volumes().values().stream()
+        volumeTable.volumes().values().stream()
             .map(Versioned::record)
             .filter(volume -> volume.requestId().equals(requestId))
             .findFirst();
     if (same.isPresent()) {
-      return Decision.reply(context.image().describe(sameOrRefuse(same.get(), wanted)));
+      return Decision.reply(volumeTable.describe(sameOrRefuse(same.get(), wanted)));
     }
-    if (context.image().activeVolume(wanted.name()).isPresent()) {
+    if (volumeTable.activeVolume(wanted.name()).isPresent()) {
       throw new KurveException(
           ErrorCode.ALREADY_EXISTS,
           "volume " + wanted.name() + " exists already",
@@ -238,33 +207,17 @@ public final class Volumes implements VolumeAdmin {
     VolumeSpace.refuseTooMuch(context.image(), wanted.name(), wanted.sizeBytes(), 0);
     Ids.Taken id = context.ids().take(IdKind.GENERAL, 1);
     VolumeRecord record =
-        new VolumeRecord(
-            new VolumeId(id.first()),
-            wanted.name(),
-            wanted.sizeBytes(),
-            wanted.logicalBlockBytes(),
-            wanted.shared(),
-            1,
-            Volume.State.ACTIVE,
-            context.now(),
-            Optional.empty(),
-            requestId,
-            Optional.empty());
+        VolumeRecord.create(new VolumeId(id.first()), requestId, wanted, context.now());
     List<Change> changes = new ArrayList<>(id.changes());
     changes.add(new Change.Put(record));
     if (retention.isPresent()) {
       changes.add(new Change.Put(ProvisionRecord.first(record.id(), retention)));
     }
-    return new Decision<>(changes, () -> context.image().describe(record));
+    return new Decision<>(changes, () -> volumeTable.describe(record));
   }
 
   private static VolumeRecord sameOrRefuse(VolumeRecord made, NewVolume wanted) {
-    boolean same =
-        made.name().equals(wanted.name())
-            && made.logicalBlockBytes() == wanted.logicalBlockBytes()
-            && made.shared() == wanted.shared()
-            && made.sizeBytes() >= wanted.sizeBytes();
-    if (!same) {
+    if (!made.matches(wanted)) {
       throw new KurveException(
           ErrorCode.ALREADY_EXISTS,
           "the same request id already created volume "
@@ -278,7 +231,7 @@ public final class Volumes implements VolumeAdmin {
   private Decision<Volume> decideResize(String name, long sizeBytes) {
     VolumeRecord volume = active(name);
     if (sizeBytes == volume.sizeBytes()) {
-      return Decision.reply(context.image().describe(volume));
+      return Decision.reply(volumeTable.describe(volume));
     }
     if (sizeBytes < volume.sizeBytes()) {
       throw VolumeRules.invalid(
@@ -296,7 +249,7 @@ public final class Volumes implements VolumeAdmin {
       allocators.get().promise("growing volume " + name, reached);
     }
     VolumeRecord grown = volume.withSize(sizeBytes);
-    return new Decision<>(List.of(new Change.Put(grown)), () -> context.image().describe(grown));
+    return new Decision<>(List.of(new Change.Put(grown)), () -> volumeTable.describe(grown));
   }
 
   /** Copysets of the chunks that are mapped already and come to lie before the volume's end. */
@@ -306,7 +259,7 @@ public final class Volumes implements VolumeAdmin {
     List<CopysetId> reached = new ArrayList<>();
     long firstSegment = from / Geometry.CHUNKS_PER_SEGMENT;
     for (SegmentRecord segment :
-        context.image().segmentsOf(volume.id()).tailMap(firstSegment).values()) {
+        volumeTable.segmentsOf(volume.id()).tailMap(firstSegment).values()) {
       long first = segment.map().index() * Geometry.CHUNKS_PER_SEGMENT;
       for (int i = 0; i < segment.map().copysets().size(); i++) {
         if (first + i >= from && first + i < to) {
@@ -357,14 +310,14 @@ public final class Volumes implements VolumeAdmin {
     VolumeRecord volume = known(id).orElseThrow(() -> gone(id.toString(), "has been destroyed"));
     return switch (volume.state()) {
       case DELETED -> {
-        if (context.image().activeVolume(name).isPresent()) {
+        if (volumeTable.activeVolume(name).isPresent()) {
           throw new KurveException(
               ErrorCode.ALREADY_EXISTS,
               "another volume now has the name " + name,
               "restore this volume under another name with --as");
         }
         VolumeRecord back = volume.undeleted(name);
-        yield new Decision<>(List.of(new Change.Put(back)), () -> context.image().describe(back));
+        yield new Decision<>(List.of(new Change.Put(back)), () -> volumeTable.describe(back));
       }
       case DELETING -> throw gone(volume.name() + " (" + id + ")", "is being destroyed");
       case ACTIVE -> {
@@ -374,7 +327,7 @@ public final class Volumes implements VolumeAdmin {
               id + " is not deleted: it is volume " + volume.name(),
               "see `kurve volume info " + volume.name() + "`");
         }
-        yield Decision.reply(context.image().describe(volume));
+        yield Decision.reply(volumeTable.describe(volume));
       }
     };
   }
@@ -388,15 +341,15 @@ public final class Volumes implements VolumeAdmin {
 
   /** Empty: it was destroyed before, since ids are not given twice. */
   private Optional<VolumeRecord> known(VolumeId id) {
-    Optional<VolumeRecord> found = context.image().volume(id);
-    if (found.isEmpty() && id.value() > context.image().reservedThrough(IdKind.GENERAL)) {
+    Optional<VolumeRecord> found = volumeTable.volume(id);
+    if (found.isEmpty() && id.value() > clusterTable.reservedThrough(IdKind.GENERAL)) {
       throw VolumeRules.notFound(id.toString());
     }
     return found;
   }
 
   private void refuseAttached(VolumeRecord volume) {
-    List<Publication> published = context.image().provision(volume.id()).publications();
+    List<Publication> published = attachmentTable.provision(volume.id()).publications();
     if (!published.isEmpty()) {
       throw new KurveException(
           ErrorCode.IN_USE,
@@ -417,7 +370,7 @@ public final class Volumes implements VolumeAdmin {
   }
 
   private Decision<VolumePolicy> decidePolicy(PolicyChange change) {
-    VolumePolicy before = context.image().policy();
+    VolumePolicy before = volumeTable.policy();
     VolumePolicy wanted = VolumeRules.policy(change, before);
     return wanted.equals(before)
         ? Decision.reply(before)
@@ -425,13 +378,13 @@ public final class Volumes implements VolumeAdmin {
   }
 
   VolumeUse use(VolumeRecord volume) {
-    List<Holding> holdings = context.image().attachments(volume.id()).record().holdings();
+    List<Holding> holdings = attachmentTable.attachments(volume.id()).record().holdings();
     Optional<String> progress =
         volume.state() == Volume.State.DELETING
             ? Optional.of(purge.progress(volume.id()).orElse("waiting in the purge queue"))
             : Optional.empty();
     return new VolumeUse(
-        context.image().describe(volume),
+        volumeTable.describe(volume),
         holdings.stream().map(holding -> leases.describe(volume, holding)).toList(),
         progress,
         bin.describe(volume));

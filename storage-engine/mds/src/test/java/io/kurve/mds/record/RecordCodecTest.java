@@ -27,28 +27,29 @@ import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.metastore.Bytes;
-import io.kurve.mds.record.StoredRecord.AttachmentsRecord;
-import io.kurve.mds.record.StoredRecord.Binned;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
-import io.kurve.mds.record.StoredRecord.ClusterRecord;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.DrainRecord;
-import io.kurve.mds.record.StoredRecord.DurableRecord;
-import io.kurve.mds.record.StoredRecord.Gap;
-import io.kurve.mds.record.StoredRecord.Holding;
-import io.kurve.mds.record.StoredRecord.IdCounterRecord;
-import io.kurve.mds.record.StoredRecord.IdKind;
-import io.kurve.mds.record.StoredRecord.MoveRecord;
-import io.kurve.mds.record.StoredRecord.MoveStep;
-import io.kurve.mds.record.StoredRecord.PolicyRecord;
-import io.kurve.mds.record.StoredRecord.ProvisionRecord;
-import io.kurve.mds.record.StoredRecord.RecoveryRecord;
-import io.kurve.mds.record.StoredRecord.RetentionClockRecord;
-import io.kurve.mds.record.StoredRecord.RetiredRecord;
-import io.kurve.mds.record.StoredRecord.RevisionsRecord;
-import io.kurve.mds.record.StoredRecord.SegmentRecord;
-import io.kurve.mds.record.StoredRecord.StopPermitRecord;
-import io.kurve.mds.record.StoredRecord.VolumeRecord;
+import io.kurve.mds.Tables;
+import io.kurve.mds.cluster.ClusterRecord;
+import io.kurve.mds.cluster.IdCounterRecord;
+import io.kurve.mds.cluster.IdKind;
+import io.kurve.mds.cluster.RecoveryRecord;
+import io.kurve.mds.cluster.RevisionsRecord;
+import io.kurve.mds.cluster.RevisionsRecord.Gap;
+import io.kurve.mds.repair.MoveRecord;
+import io.kurve.mds.repair.MoveStep;
+import io.kurve.mds.repair.RetiredRecord;
+import io.kurve.mds.repair.StopPermitRecord;
+import io.kurve.mds.topology.ChunkserverRecord;
+import io.kurve.mds.topology.CopysetRecord;
+import io.kurve.mds.topology.DrainRecord;
+import io.kurve.mds.topology.DurableRecord;
+import io.kurve.mds.volume.AttachmentsRecord;
+import io.kurve.mds.volume.Binned;
+import io.kurve.mds.volume.Holding;
+import io.kurve.mds.volume.PolicyRecord;
+import io.kurve.mds.volume.ProvisionRecord;
+import io.kurve.mds.volume.RetentionClockRecord;
+import io.kurve.mds.volume.SegmentRecord;
+import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.testkit.golden.GoldenFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,7 +71,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-class RecordCodecTest {
+public class RecordCodecTest {
   private static final Instant WHEN = Instant.parse("2026-11-01T10:20:30.456Z");
   private static final StoreId STORE = StoreId.parse("11111111-2222-3333-4444-555555555555");
   private static final CopysetKey COPYSET =
@@ -91,7 +92,9 @@ class RecordCodecTest {
           types.add(record.getClass());
           written.add(bytes[1] + " " + record.getClass().getSimpleName() + " " + bytes[2]);
         });
-    assertThat(types).containsExactlyInAnyOrder(StoredRecord.class.getPermittedSubclasses());
+    assertThat(types)
+        .containsExactlyInAnyOrderElementsOf(
+            Tables.codec().kinds().stream().map(RecordKind::type).toList());
     String page = Files.readString(Path.of("../../docs/ON_DISK_FORMAT.md"));
     assertThat(
             DOCUMENTED
@@ -101,7 +104,7 @@ class RecordCodecTest {
         .containsExactlyInAnyOrderElementsOf(written);
   }
 
-  static Stream<Arguments> records() {
+  public static Stream<Arguments> records() {
     ReplicaId replica = new ReplicaId(new ChunkserverId(1), STORE);
     ReplicaId learner = new ReplicaId(new ChunkserverId(2), STORE);
     return Stream.of(
@@ -194,14 +197,14 @@ class RecordCodecTest {
   void everyRecordIsReadAndWrittenAsItsGoldenFile(String golden, StoredRecord record) {
     GoldenFile file = new GoldenFile(RecordCodecTest.class, golden);
     file.assertWrites(RecordCodec.encode(record).toArray());
-    assertThat(RecordCodec.decode(record.key(), Bytes.copyOf(file.read()))).isEqualTo(record);
+    assertThat(Tables.codec().decode(record.key(), Bytes.copyOf(file.read()))).isEqualTo(record);
   }
 
   @Test
   void aRecordOfVersionOneOfWhatIsDurableSaysNothingOfTheRevision() {
     byte[] old = new GoldenFile(RecordCodecTest.class, "durable-v1.hex").read();
     DurableRecord read =
-        (DurableRecord) RecordCodec.decode("kurve/durable/0000000000000001", Bytes.copyOf(old));
+        (DurableRecord) Tables.codec().decode("kurve/durable/0000000000000001", Bytes.copyOf(old));
     assertThat(read.seenRevision()).isZero();
     assertThat(read.durableIndexes()).containsEntry(COPYSET, 123_456_789_012L);
   }
@@ -225,7 +228,7 @@ class RecordCodecTest {
   void aVolumeOfVersionOneHasNeverBeenInTheRecycleBin() {
     byte[] old = new GoldenFile(RecordCodecTest.class, "volume-v1.hex").read();
     VolumeRecord same = volume(Volume.State.DELETING, Optional.empty());
-    assertThat(RecordCodec.decode(same.key(), Bytes.copyOf(old))).isEqualTo(same);
+    assertThat(Tables.codec().decode(same.key(), Bytes.copyOf(old))).isEqualTo(same);
   }
 
   @Test
@@ -233,7 +236,7 @@ class RecordCodecTest {
     byte[] old = new GoldenFile(RecordCodecTest.class, "chunkserver-v1.hex").read();
     ChunkserverRecord read =
         (ChunkserverRecord)
-            RecordCodec.decode("kurve/chunkserver/0000000000000001", Bytes.copyOf(old));
+            Tables.codec().decode("kurve/chunkserver/0000000000000001", Bytes.copyOf(old));
     assertThat(read.start()).isEqualTo(new StoreStart(new StoreGeneration(7), StoreStart.UNTOLD));
     assertThat(read.suspended()).contains("it is old");
   }
@@ -241,14 +244,14 @@ class RecordCodecTest {
   @Test
   void aDiskThatIsDrainedByVersionOneComesBack() {
     DrainRecord drain =
-        (DrainRecord) RecordCodec.decode("kurve/drain/0000000000000001", golden("drain-v1.hex"));
+        (DrainRecord) Tables.codec().decode("kurve/drain/0000000000000001", golden("drain-v1.hex"));
     assertThat(drain).isEqualTo(new DrainRecord(new ChunkserverId(1), WHEN, false));
   }
 
   @Test
   void aCopysetOfVersionOneHasItsFounders() {
     CopysetRecord copyset =
-        (CopysetRecord) RecordCodec.decode(copysetKey(), golden("copyset-v1.hex"));
+        (CopysetRecord) Tables.codec().decode(copysetKey(), golden("copyset-v1.hex"));
     assertThat(copyset.epoch()).isZero();
     assertThat(copyset.membership().learners()).hasSize(1);
   }
@@ -282,7 +285,7 @@ class RecordCodecTest {
     byte[] newer = RecordCodec.encode(record).toArray();
     newer[2]++;
     seal(newer);
-    assertThatThrownBy(() -> RecordCodec.decode(record.key(), Bytes.copyOf(newer)))
+    assertThatThrownBy(() -> Tables.codec().decode(record.key(), Bytes.copyOf(newer)))
         .hasMessageContaining("version " + newer[2])
         .hasMessageContaining(record.key())
         .extracting(failure -> ((KurveException) failure).cure())
@@ -308,7 +311,7 @@ class RecordCodecTest {
   }
 
   private static void assertBad(String key, byte[] content) {
-    assertThatThrownBy(() -> RecordCodec.decode(key, Bytes.copyOf(content)))
+    assertThatThrownBy(() -> Tables.codec().decode(key, Bytes.copyOf(content)))
         .isInstanceOf(KurveException.class)
         .extracting(failure -> ((KurveException) failure).code())
         .isEqualTo(ErrorCode.BAD_STORE);

@@ -9,15 +9,15 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ChunkserverCommands;
+import io.kurve.core.metadata.ChunkserverCommands.Authority;
+import io.kurve.core.metadata.ChunkserverCommands.Grant;
 import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.protocol.convert.ChunkserverMessages;
 import io.kurve.protocol.convert.PlaceMessages;
 import io.kurve.protocol.data.AddressBook;
 import io.kurve.protocol.handshake.Identity;
-import io.kurve.protocol.v1.ChunkIds;
 import io.kurve.protocol.v1.ChunksOfRequest;
-import io.kurve.protocol.v1.ChunkserverCommandsGrpc;
 import io.kurve.protocol.v1.ContentsRequest;
 import io.kurve.protocol.v1.CreateCopysetRequest;
 import io.kurve.protocol.v1.PurgeReplicaRequest;
@@ -56,21 +56,15 @@ public final class ChunkserverCommandsClient implements ChunkserverCommands, Aut
   @Override
   public CompletionStage<Void> createCopyset(
       ReplicaId target, Authority authority, CopysetKey copyset, Membership membership) {
-    return call(
-            target,
-            ChunkserverCommandsGrpc.getCreateCopysetMethod(),
-            members(target, authority, copyset, membership))
-        .thenAccept(nothing -> {});
+    return ChunkserverServices.CREATE_COPYSET.call(
+        channelTo(target), members(target, authority, copyset, membership));
   }
 
   @Override
   public CompletionStage<Void> changeMembership(
       ReplicaId target, Authority authority, CopysetKey copyset, Membership wanted) {
-    return call(
-            target,
-            ChunkserverCommandsGrpc.getChangeMembershipMethod(),
-            members(target, authority, copyset, wanted))
-        .thenAccept(nothing -> {});
+    return ChunkserverServices.CHANGE_MEMBERSHIP.call(
+        channelTo(target), members(target, authority, copyset, wanted));
   }
 
   private static CreateCopysetRequest members(
@@ -86,30 +80,26 @@ public final class ChunkserverCommandsClient implements ChunkserverCommands, Aut
   @Override
   public CompletionStage<Void> purgeReplica(
       ReplicaId target, Authority authority, CopysetKey copyset, long removingTransaction) {
-    return call(
-            target,
-            ChunkserverCommandsGrpc.getPurgeReplicaMethod(),
-            PurgeReplicaRequest.newBuilder()
-                .setTarget(PlaceMessages.replica(target))
-                .setAuthority(ChunkserverMessages.authority(authority))
-                .setCopyset(PlaceMessages.copyset(copyset))
-                .setRemovingTransaction(removingTransaction)
-                .build())
-        .thenAccept(nothing -> {});
+    return ChunkserverServices.PURGE_REPLICA.call(
+        channelTo(target),
+        PurgeReplicaRequest.newBuilder()
+            .setTarget(PlaceMessages.replica(target))
+            .setAuthority(ChunkserverMessages.authority(authority))
+            .setCopyset(PlaceMessages.copyset(copyset))
+            .setRemovingTransaction(removingTransaction)
+            .build());
   }
 
   @Override
   public CompletionStage<Void> grant(
       ReplicaId target, Authority authority, CopysetKey copyset, Grant grant) {
-    return call(
-            target,
-            ChunkserverCommandsGrpc.getGrantMethod(),
-            ChunkserverMessages.grant(grant)
-                .setTarget(PlaceMessages.replica(target))
-                .setAuthority(ChunkserverMessages.authority(authority))
-                .setCopyset(PlaceMessages.copyset(copyset))
-                .build())
-        .thenAccept(nothing -> {});
+    return ChunkserverServices.GRANT.call(
+        channelTo(target),
+        ChunkserverMessages.grant(grant)
+            .setTarget(PlaceMessages.replica(target))
+            .setAuthority(ChunkserverMessages.authority(authority))
+            .setCopyset(PlaceMessages.copyset(copyset))
+            .build());
   }
 
   @Override
@@ -119,61 +109,62 @@ public final class ChunkserverCommandsClient implements ChunkserverCommands, Aut
       CopysetKey copyset,
       VolumeId volume,
       long deletingTransaction) {
-    return call(
-            target,
-            ChunkserverCommandsGrpc.getPurgeVolumeMethod(),
-            PurgeVolumeRequest.newBuilder()
-                .setTarget(PlaceMessages.replica(target))
-                .setAuthority(ChunkserverMessages.authority(authority))
-                .setCopyset(PlaceMessages.copyset(copyset))
-                .setVolumeId(volume.value())
-                .setDeletingTransaction(deletingTransaction)
-                .build())
-        .thenAccept(nothing -> {});
+    return ChunkserverServices.PURGE_VOLUME.call(
+        channelTo(target),
+        PurgeVolumeRequest.newBuilder()
+            .setTarget(PlaceMessages.replica(target))
+            .setAuthority(ChunkserverMessages.authority(authority))
+            .setCopyset(PlaceMessages.copyset(copyset))
+            .setVolumeId(volume.value())
+            .setDeletingTransaction(deletingTransaction)
+            .build());
   }
 
   @Override
   public CompletionStage<List<Long>> chunksOf(
       ReplicaId target, CopysetKey copyset, VolumeId volume) {
-    return call(
-            target,
-            ChunkserverCommandsGrpc.getChunksOfMethod(),
-            ChunksOfRequest.newBuilder()
-                .setTarget(PlaceMessages.replica(target))
-                .setCopyset(PlaceMessages.copyset(copyset))
-                .setVolumeId(volume.value())
-                .build())
-        .thenApply(ChunkIds::getIdsList);
+    return ChunkserverServices.CHUNKS_OF.call(
+        channelTo(target),
+        ChunksOfRequest.newBuilder()
+            .setTarget(PlaceMessages.replica(target))
+            .setCopyset(PlaceMessages.copyset(copyset))
+            .setVolumeId(volume.value())
+            .build());
   }
 
   @Override
   public CompletionStage<Void> succeed(
       ReplicaId target, Authority authority, CopysetKey old, CopysetKey next) {
-    return call(
-            target,
-            ChunkserverCommandsGrpc.getSucceedMethod(),
-            SucceedRequest.newBuilder()
-                .setTarget(PlaceMessages.replica(target))
-                .setAuthority(ChunkserverMessages.authority(authority))
-                .setOld(PlaceMessages.copyset(old))
-                .setNext(PlaceMessages.copyset(next))
-                .build())
-        .thenAccept(nothing -> {});
+    return ChunkserverServices.SUCCEED.call(
+        channelTo(target),
+        SucceedRequest.newBuilder()
+            .setTarget(PlaceMessages.replica(target))
+            .setAuthority(ChunkserverMessages.authority(authority))
+            .setOld(PlaceMessages.copyset(old))
+            .setNext(PlaceMessages.copyset(next))
+            .build());
   }
 
   @Override
   public CompletionStage<CopysetContents> contents(ReplicaId target, CopysetKey copyset) {
-    return call(
-            target,
-            ChunkserverCommandsGrpc.getContentsMethod(),
-            ContentsRequest.newBuilder()
-                .setTarget(PlaceMessages.replica(target))
-                .setCopyset(PlaceMessages.copyset(copyset))
-                .build())
-        .thenApply(ChunkserverMessages::contents);
+    return ChunkserverServices.CONTENTS.call(
+        channelTo(target),
+        ContentsRequest.newBuilder()
+            .setTarget(PlaceMessages.replica(target))
+            .setCopyset(PlaceMessages.copyset(copyset))
+            .build());
   }
 
-  private <A, B> CompletableFuture<B> call(
+  private Caller channelTo(ReplicaId target) {
+    return new Caller() {
+      @Override
+      public <A, B> CompletableFuture<B> call(MethodDescriptor<A, B> method, A request) {
+        return send(target, method, request);
+      }
+    };
+  }
+
+  private <A, B> CompletableFuture<B> send(
       ReplicaId target, MethodDescriptor<A, B> method, A request) {
     Optional<HostAndPort> address = controlAddresses.address(target);
     if (address.isEmpty()) {

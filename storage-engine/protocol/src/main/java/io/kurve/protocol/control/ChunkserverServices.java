@@ -1,136 +1,123 @@
 package io.kurve.protocol.control;
 
-import io.grpc.BindableService;
-import io.grpc.stub.StreamObserver;
-import io.kurve.core.id.VolumeId;
+import io.grpc.ServerServiceDefinition;
 import io.kurve.core.metadata.ChunkserverCommands;
+import io.kurve.core.metadata.CopysetContents;
 import io.kurve.protocol.convert.ChunkserverMessages;
 import io.kurve.protocol.convert.Ids;
 import io.kurve.protocol.convert.PlaceMessages;
 import io.kurve.protocol.v1.ChunkIds;
 import io.kurve.protocol.v1.ChunksOfRequest;
 import io.kurve.protocol.v1.ChunkserverCommandsGrpc;
-import io.kurve.protocol.v1.ContentsRecord;
 import io.kurve.protocol.v1.ContentsRequest;
 import io.kurve.protocol.v1.CreateCopysetRequest;
 import io.kurve.protocol.v1.GrantRequest;
-import io.kurve.protocol.v1.Nothing;
 import io.kurve.protocol.v1.PurgeReplicaRequest;
 import io.kurve.protocol.v1.PurgeVolumeRequest;
 import io.kurve.protocol.v1.SucceedRequest;
+import java.util.List;
 
 /** What a chunkserver offers to the MDS. */
 public record ChunkserverServices(ChunkserverCommands commands) implements ControlServices {
-  @Override
-  public String name() {
-    return "chunkserver";
-  }
-
-  BindableService bindable() {
-    return new Commands(commands);
-  }
-
-  private static final class Commands extends ChunkserverCommandsGrpc.ChunkserverCommandsImplBase {
-    private final ChunkserverCommands service;
-
-    Commands(ChunkserverCommands service) {
-      this.service = service;
-    }
-
-    @Override
-    public void createCopyset(CreateCopysetRequest request, StreamObserver<Nothing> out) {
-      Answers.done(
-          out,
-          () ->
+  static final Rpc<ChunkserverCommands, CreateCopysetRequest, Void> CREATE_COPYSET =
+      Rpc.withoutResult(
+          ChunkserverCommandsGrpc.getCreateCopysetMethod(),
+          (service, request) ->
               service.createCopyset(
                   PlaceMessages.replica(request.getTarget()),
                   ChunkserverMessages.authority(request.getAuthority()),
                   PlaceMessages.copyset(request.getCopyset()),
                   PlaceMessages.members(request.getMembership())));
-    }
 
-    @Override
-    public void grant(GrantRequest request, StreamObserver<Nothing> out) {
-      Answers.done(
-          out,
-          () ->
-              service.grant(
-                  PlaceMessages.replica(request.getTarget()),
-                  ChunkserverMessages.authority(request.getAuthority()),
-                  PlaceMessages.copyset(request.getCopyset()),
-                  ChunkserverMessages.grant(request)));
-    }
-
-    @Override
-    public void purgeVolume(PurgeVolumeRequest request, StreamObserver<Nothing> out) {
-      Answers.done(
-          out,
-          () ->
-              service.purgeVolume(
-                  PlaceMessages.replica(request.getTarget()),
-                  ChunkserverMessages.authority(request.getAuthority()),
-                  PlaceMessages.copyset(request.getCopyset()),
-                  Ids.checked(() -> new VolumeId(request.getVolumeId())),
-                  request.getDeletingTransaction()));
-    }
-
-    @Override
-    public void changeMembership(CreateCopysetRequest request, StreamObserver<Nothing> out) {
-      Answers.done(
-          out,
-          () ->
+  static final Rpc<ChunkserverCommands, CreateCopysetRequest, Void> CHANGE_MEMBERSHIP =
+      Rpc.withoutResult(
+          ChunkserverCommandsGrpc.getChangeMembershipMethod(),
+          (service, request) ->
               service.changeMembership(
                   PlaceMessages.replica(request.getTarget()),
                   ChunkserverMessages.authority(request.getAuthority()),
                   PlaceMessages.copyset(request.getCopyset()),
                   PlaceMessages.members(request.getMembership())));
-    }
 
-    @Override
-    public void purgeReplica(PurgeReplicaRequest request, StreamObserver<Nothing> out) {
-      Answers.done(
-          out,
-          () ->
+  static final Rpc<ChunkserverCommands, PurgeReplicaRequest, Void> PURGE_REPLICA =
+      Rpc.withoutResult(
+          ChunkserverCommandsGrpc.getPurgeReplicaMethod(),
+          (service, request) ->
               service.purgeReplica(
                   PlaceMessages.replica(request.getTarget()),
                   ChunkserverMessages.authority(request.getAuthority()),
                   PlaceMessages.copyset(request.getCopyset()),
                   request.getRemovingTransaction()));
-    }
 
-    @Override
-    public void chunksOf(ChunksOfRequest request, StreamObserver<ChunkIds> out) {
-      Answers.answer(
-          out,
-          () ->
+  static final Rpc<ChunkserverCommands, GrantRequest, Void> GRANT =
+      Rpc.withoutResult(
+          ChunkserverCommandsGrpc.getGrantMethod(),
+          (service, request) ->
+              service.grant(
+                  PlaceMessages.replica(request.getTarget()),
+                  ChunkserverMessages.authority(request.getAuthority()),
+                  PlaceMessages.copyset(request.getCopyset()),
+                  ChunkserverMessages.grant(request)));
+
+  static final Rpc<ChunkserverCommands, PurgeVolumeRequest, Void> PURGE_VOLUME =
+      Rpc.withoutResult(
+          ChunkserverCommandsGrpc.getPurgeVolumeMethod(),
+          (service, request) ->
+              service.purgeVolume(
+                  PlaceMessages.replica(request.getTarget()),
+                  ChunkserverMessages.authority(request.getAuthority()),
+                  PlaceMessages.copyset(request.getCopyset()),
+                  Ids.volume(request.getVolumeId()),
+                  request.getDeletingTransaction()));
+
+  static final Rpc<ChunkserverCommands, ChunksOfRequest, List<Long>> CHUNKS_OF =
+      Rpc.of(
+          ChunkserverCommandsGrpc.getChunksOfMethod(),
+          (service, request) ->
               service.chunksOf(
                   PlaceMessages.replica(request.getTarget()),
                   PlaceMessages.copyset(request.getCopyset()),
-                  Ids.checked(() -> new VolumeId(request.getVolumeId()))),
-          ids -> ChunkIds.newBuilder().addAllIds(ids).build());
-    }
+                  Ids.volume(request.getVolumeId())),
+          ids -> ChunkIds.newBuilder().addAllIds(ids).build(),
+          ChunkIds::getIdsList);
 
-    @Override
-    public void succeed(SucceedRequest request, StreamObserver<Nothing> out) {
-      Answers.done(
-          out,
-          () ->
+  static final Rpc<ChunkserverCommands, SucceedRequest, Void> SUCCEED =
+      Rpc.withoutResult(
+          ChunkserverCommandsGrpc.getSucceedMethod(),
+          (service, request) ->
               service.succeed(
                   PlaceMessages.replica(request.getTarget()),
                   ChunkserverMessages.authority(request.getAuthority()),
                   PlaceMessages.copyset(request.getOld()),
                   PlaceMessages.copyset(request.getNext())));
-    }
 
-    @Override
-    public void contents(ContentsRequest request, StreamObserver<ContentsRecord> out) {
-      Answers.answer(
-          out,
-          () ->
+  static final Rpc<ChunkserverCommands, ContentsRequest, CopysetContents> CONTENTS =
+      Rpc.of(
+          ChunkserverCommandsGrpc.getContentsMethod(),
+          (service, request) ->
               service.contents(
                   PlaceMessages.replica(request.getTarget()),
                   PlaceMessages.copyset(request.getCopyset())),
+          ChunkserverMessages::contents,
           ChunkserverMessages::contents);
-    }
+
+  @Override
+  public String name() {
+    return "chunkserver";
+  }
+
+  ServerServiceDefinition bind() {
+    return Rpc.bind(
+        ChunkserverCommandsGrpc.getServiceDescriptor(),
+        commands,
+        List.of(
+            CREATE_COPYSET,
+            CHANGE_MEMBERSHIP,
+            PURGE_REPLICA,
+            GRANT,
+            PURGE_VOLUME,
+            CHUNKS_OF,
+            SUCCEED,
+            CONTENTS));
   }
 }

@@ -1,7 +1,7 @@
 package io.kurve.protocol.control;
 
-import io.grpc.BindableService;
 import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -122,14 +122,14 @@ public final class ControlServer implements AutoCloseable {
 
   private static NettyServerBuilder configured(
       NettyServerBuilder builder, Identity self, ControlServices services) {
-    List<BindableService> bindable =
+    List<ServerServiceDefinition> bound =
         switch (services) {
-          case MdsServices mds -> mds.bindable();
-          case ChunkserverServices chunkserver -> List.of(chunkserver.bindable());
-          case VolumeHostServices host -> List.of(host.bindable());
-          case DiskAgentServices agent -> List.of(agent.bindable());
+          case MdsServices mds -> MdsMethods.bind(mds);
+          case ChunkserverServices chunkserver -> List.of(chunkserver.bind());
+          case VolumeHostServices host -> List.of(host.bind());
+          case DiskAgentServices agent -> List.of(agent.bind());
         };
-    bindable.forEach(builder::addService);
+    bound.forEach(builder::addService);
     return builder
         .addService(new ServerSession.Service())
         .addTransportFilter(new ServerSession.PerConnection(self, MAX_CONNECTIONS))

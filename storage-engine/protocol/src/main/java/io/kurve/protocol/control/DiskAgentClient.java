@@ -4,10 +4,10 @@ import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.protocol.convert.DiskMessages;
 import io.kurve.protocol.handshake.Identity;
-import io.kurve.protocol.v1.DiskAgentGrpc;
 import io.kurve.protocol.v1.Nothing;
 import java.time.Duration;
 import java.util.List;
@@ -32,20 +32,18 @@ public final class DiskAgentClient implements DiskAgent, AutoCloseable {
 
   @Override
   public CompletionStage<List<FoundDisk>> disks() {
-    return call(DiskAgentGrpc.getDisksMethod(), Nothing.getDefaultInstance())
-        .thenApply(list -> list.getDisksList().stream().map(DiskMessages::disk).toList());
+    return DiskAgentServices.DISKS.call(this::call, Nothing.getDefaultInstance());
   }
 
   @Override
   public CompletionStage<Void> format(String identity, StoreId store, boolean overwrite) {
-    return call(DiskAgentGrpc.getFormatMethod(), DiskMessages.order(identity, store, overwrite))
-        .thenAccept(_ -> {});
+    return DiskAgentServices.FORMAT.call(
+        this::call, DiskMessages.order(identity, store, overwrite));
   }
 
   @Override
   public CompletionStage<Void> wipe(String identity, StoreId store) {
-    return call(DiskAgentGrpc.getWipeMethod(), DiskMessages.order(identity, store, false))
-        .thenAccept(_ -> {});
+    return DiskAgentServices.WIPE.call(this::call, DiskMessages.order(identity, store, false));
   }
 
   private <A, B> CompletableFuture<B> call(MethodDescriptor<A, B> method, A request) {

@@ -1,47 +1,45 @@
 package io.kurve.protocol.control;
 
-import io.grpc.BindableService;
-import io.grpc.stub.StreamObserver;
+import io.grpc.ServerServiceDefinition;
 import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.protocol.convert.DiskMessages;
 import io.kurve.protocol.v1.DiskAgentGrpc;
 import io.kurve.protocol.v1.DiskOrder;
 import io.kurve.protocol.v1.FoundDiskList;
 import io.kurve.protocol.v1.Nothing;
+import java.util.List;
 
 /** What a disk agent offers. */
 public record DiskAgentServices(DiskAgent agent) implements ControlServices {
+  static final Rpc<DiskAgent, Nothing, List<FoundDisk>> DISKS =
+      Rpc.of(
+          DiskAgentGrpc.getDisksMethod(),
+          (service, _) -> service.disks(),
+          disks ->
+              FoundDiskList.newBuilder()
+                  .addAllDisks(disks.stream().map(DiskMessages::disk).toList())
+                  .build(),
+          list -> list.getDisksList().stream().map(DiskMessages::disk).toList());
+
+  static final Rpc<DiskAgent, DiskOrder, Void> FORMAT =
+      Rpc.withoutResult(
+          DiskAgentGrpc.getFormatMethod(),
+          (service, request) ->
+              service.format(
+                  request.getIdentity(), DiskMessages.store(request), request.getOverwrite()));
+
+  static final Rpc<DiskAgent, DiskOrder, Void> WIPE =
+      Rpc.withoutResult(
+          DiskAgentGrpc.getWipeMethod(),
+          (service, request) -> service.wipe(request.getIdentity(), DiskMessages.store(request)));
 
   @Override
   public String name() {
     return "disk agent";
   }
 
-  BindableService bindable() {
-    return new DiskAgentGrpc.DiskAgentImplBase() {
-      @Override
-      public void disks(Nothing request, StreamObserver<FoundDiskList> out) {
-        Answers.answer(
-            out,
-            agent::disks,
-            disks ->
-                FoundDiskList.newBuilder()
-                    .addAllDisks(disks.stream().map(DiskMessages::disk).toList())
-                    .build());
-      }
-
-      @Override
-      public void format(DiskOrder order, StreamObserver<Nothing> out) {
-        Answers.done(
-            out,
-            () ->
-                agent.format(order.getIdentity(), DiskMessages.store(order), order.getOverwrite()));
-      }
-
-      @Override
-      public void wipe(DiskOrder order, StreamObserver<Nothing> out) {
-        Answers.done(out, () -> agent.wipe(order.getIdentity(), DiskMessages.store(order)));
-      }
-    };
+  ServerServiceDefinition bind() {
+    return Rpc.bind(DiskAgentGrpc.getServiceDescriptor(), agent, List.of(DISKS, FORMAT, WIPE));
   }
 }

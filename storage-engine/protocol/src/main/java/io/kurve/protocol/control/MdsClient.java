@@ -54,31 +54,31 @@ public final class MdsClient implements AutoCloseable {
   }
 
   public MetadataService metadata() {
-    return new RemoteMetadata(this::call);
+    return new MetadataMethods(this::call);
   }
 
   public VolumeAdmin volumes() {
-    return new RemoteVolumes(this::call);
+    return new VolumeMethods(this::call);
   }
 
   public ChunkserverRegistry chunkservers() {
-    return new RemoteRegistry(this::call);
+    return new RegistryMethods(this::call);
   }
 
   public ClusterRecovery recovery() {
-    return new RemoteRecovery(this::call);
+    return new RecoveryMethods(this::call);
   }
 
   public ClusterInspection inspection() {
-    return new RemoteInspection(this::call);
+    return new InspectionMethods(this::call);
   }
 
   public Provisioning provisioning() {
-    return new RemoteProvisioning(this::call);
+    return new ProvisioningMethods(this::call);
   }
 
   public Maintenance maintenance() {
-    return new RemoteMaintenance(this::call);
+    return new MaintenanceMethods(this::call);
   }
 
   private <A, B> CompletableFuture<B> call(MethodDescriptor<A, B> method, A request) {

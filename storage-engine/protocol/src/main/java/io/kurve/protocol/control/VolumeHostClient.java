@@ -4,12 +4,11 @@ import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.VolumeHostService;
-import io.kurve.protocol.convert.VolumeMessages;
+import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.v1.AttachRequest;
 import io.kurve.protocol.v1.DetachRequest;
 import io.kurve.protocol.v1.Nothing;
-import io.kurve.protocol.v1.VolumeHostGrpc;
 import io.kurve.protocol.v1.VolumeName;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,39 +33,33 @@ public final class VolumeHostClient implements VolumeHostService, AutoCloseable 
 
   @Override
   public CompletionStage<AttachedDevice> attach(String volumeName, Set<AttachmentId> takeOver) {
-    return call(
-            VolumeHostGrpc.getAttachMethod(),
-            AttachRequest.newBuilder()
-                .setName(volumeName)
-                .addAllTakeOver(takeOver.stream().map(AttachmentId::value).sorted().toList())
-                .build())
-        .thenApply(VolumeMessages::device);
+    return VolumeHostServices.ATTACH.call(
+        this::call,
+        AttachRequest.newBuilder()
+            .setName(volumeName)
+            .addAllTakeOver(takeOver.stream().map(AttachmentId::value).sorted().toList())
+            .build());
   }
 
   @Override
   public CompletionStage<Void> detach(String volumeName, boolean force) {
-    return call(
-            VolumeHostGrpc.getDetachMethod(),
-            DetachRequest.newBuilder().setName(volumeName).setForce(force).build())
-        .thenAccept(nothing -> {});
+    return VolumeHostServices.DETACH.call(
+        this::call, DetachRequest.newBuilder().setName(volumeName).setForce(force).build());
   }
 
   @Override
   public CompletionStage<List<AttachedDevice>> list() {
-    return call(VolumeHostGrpc.getListMethod(), Nothing.getDefaultInstance())
-        .thenApply(list -> list.getDevicesList().stream().map(VolumeMessages::device).toList());
+    return VolumeHostServices.LIST.call(this::call, Nothing.getDefaultInstance());
   }
 
   @Override
   public CompletionStage<AttachedDevice> info(String volumeName) {
-    return call(VolumeHostGrpc.getInfoMethod(), named(volumeName))
-        .thenApply(VolumeMessages::device);
+    return VolumeHostServices.INFO.call(this::call, named(volumeName));
   }
 
   @Override
   public CompletionStage<AttachedDevice> resize(String volumeName) {
-    return call(VolumeHostGrpc.getResizeMethod(), named(volumeName))
-        .thenApply(VolumeMessages::device);
+    return VolumeHostServices.RESIZE.call(this::call, named(volumeName));
   }
 
   private static VolumeName named(String name) {

@@ -1,75 +1,70 @@
 package io.kurve.protocol.control;
 
-import io.grpc.BindableService;
-import io.grpc.stub.StreamObserver;
+import io.grpc.ServerServiceDefinition;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.VolumeHostService;
+import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.protocol.convert.Ids;
 import io.kurve.protocol.convert.VolumeMessages;
 import io.kurve.protocol.v1.AttachRequest;
 import io.kurve.protocol.v1.DetachRequest;
 import io.kurve.protocol.v1.DeviceList;
-import io.kurve.protocol.v1.DeviceRecord;
 import io.kurve.protocol.v1.Nothing;
 import io.kurve.protocol.v1.VolumeHostGrpc;
 import io.kurve.protocol.v1.VolumeName;
+import java.util.List;
 import java.util.TreeSet;
 
 /** What a volume host offers on its unix socket. */
 public record VolumeHostServices(VolumeHostService host) implements ControlServices {
-  @Override
-  public String name() {
-    return "volume host";
-  }
-
-  BindableService bindable() {
-    return new Host(host);
-  }
-
-  private static final class Host extends VolumeHostGrpc.VolumeHostImplBase {
-    private final VolumeHostService service;
-
-    Host(VolumeHostService service) {
-      this.service = service;
-    }
-
-    @Override
-    public void attach(AttachRequest request, StreamObserver<DeviceRecord> out) {
-      Answers.answer(
-          out,
-          () ->
+  static final Rpc<VolumeHostService, AttachRequest, AttachedDevice> ATTACH =
+      Rpc.of(
+          VolumeHostGrpc.getAttachMethod(),
+          (service, request) ->
               service.attach(
                   request.getName(),
                   Ids.checked(() ->
                       new TreeSet<>(
                           request.getTakeOverList().stream().map(AttachmentId::new).toList()))),
+          VolumeMessages::device,
           VolumeMessages::device);
-    }
 
-    @Override
-    public void detach(DetachRequest request, StreamObserver<Nothing> out) {
-      Answers.done(out, () -> service.detach(request.getName(), request.getForce()));
-    }
+  static final Rpc<VolumeHostService, DetachRequest, Void> DETACH =
+      Rpc.withoutResult(
+          VolumeHostGrpc.getDetachMethod(),
+          (service, request) -> service.detach(request.getName(), request.getForce()));
 
-    @Override
-    public void list(Nothing request, StreamObserver<DeviceList> out) {
-      Answers.answer(
-          out,
-          service::list,
+  static final Rpc<VolumeHostService, Nothing, List<AttachedDevice>> LIST =
+      Rpc.of(
+          VolumeHostGrpc.getListMethod(),
+          (service, _) -> service.list(),
           devices ->
               DeviceList.newBuilder()
                   .addAllDevices(devices.stream().map(VolumeMessages::device).toList())
-                  .build());
-    }
+                  .build(),
+          list -> list.getDevicesList().stream().map(VolumeMessages::device).toList());
 
-    @Override
-    public void info(VolumeName request, StreamObserver<DeviceRecord> out) {
-      Answers.answer(out, () -> service.info(request.getName()), VolumeMessages::device);
-    }
+  static final Rpc<VolumeHostService, VolumeName, AttachedDevice> INFO =
+      Rpc.of(
+          VolumeHostGrpc.getInfoMethod(),
+          (service, request) -> service.info(request.getName()),
+          VolumeMessages::device,
+          VolumeMessages::device);
 
-    @Override
-    public void resize(VolumeName request, StreamObserver<DeviceRecord> out) {
-      Answers.answer(out, () -> service.resize(request.getName()), VolumeMessages::device);
-    }
+  static final Rpc<VolumeHostService, VolumeName, AttachedDevice> RESIZE =
+      Rpc.of(
+          VolumeHostGrpc.getResizeMethod(),
+          (service, request) -> service.resize(request.getName()),
+          VolumeMessages::device,
+          VolumeMessages::device);
+
+  @Override
+  public String name() {
+    return "volume host";
+  }
+
+  ServerServiceDefinition bind() {
+    return Rpc.bind(
+        VolumeHostGrpc.getServiceDescriptor(), host, List.of(ATTACH, DETACH, LIST, INFO, RESIZE));
   }
 }

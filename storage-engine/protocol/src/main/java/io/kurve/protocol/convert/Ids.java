@@ -1,12 +1,14 @@
 package io.kurve.protocol.convert;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetGeneration;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.StoreId;
+import io.kurve.core.id.VolumeId;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.v1.Uuid;
 import java.util.UUID;
@@ -23,6 +25,22 @@ public final class Ids {
     } catch (IllegalArgumentException | ArithmeticException refused) {
       throw new BadMessage(String.valueOf(refused.getMessage()), refused);
     }
+  }
+
+  public static VolumeId volume(long id) {
+    return checked(() -> new VolumeId(id));
+  }
+
+  public static AttachmentId attachment(long id) {
+    return checked(() -> new AttachmentId(id));
+  }
+
+  public static ChunkserverId chunkserver(long id) {
+    return checked(() -> new ChunkserverId(id));
+  }
+
+  public static CopysetId copyset(long id) {
+    return checked(() -> new CopysetId(id));
   }
 
   public static Uuid uuid(UUID value) {

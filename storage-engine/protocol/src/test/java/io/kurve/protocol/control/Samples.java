@@ -50,6 +50,7 @@ import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.metadata.VolumeHostService.DeviceState;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.testkit.volume.TestVolume;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -71,34 +72,31 @@ final class Samples {
   static final Leader LEADER = new Leader(new HostAndPort("mds-2", 7400), new MdsTerm(77));
   static final Membership MEMBERSHIP = new Membership(List.of(REPLICA), List.of(OTHER));
   static final Volume VOLUME =
-      new Volume(
-          VOLUME_ID,
-          "demo",
-          4L << 30,
-          512,
-          true,
-          5,
-          Volume.State.DELETING,
-          MOMENT,
-          Optional.of(new Volume.Formatted("ext4", "u-u-i-d")),
-          1L << 30);
+      TestVolume.builder()
+          .id(VOLUME_ID)
+          .name("demo")
+          .sizeBytes(4L << 30)
+          .shared(true)
+          .sequence(5)
+          .state(Volume.State.DELETING)
+          .created(MOMENT)
+          .formatted(Optional.of(new Volume.Formatted("ext4", "u-u-i-d")))
+          .mappedBytes(1L << 30)
+          .build();
   static final Attachment ATTACHMENT =
       new Attachment(ATTACHMENT_ID, VOLUME_ID, "demo", "host-a", MOMENT, Attachment.State.FENCING);
   static final VolumeUse USE =
       new VolumeUse(VOLUME, List.of(ATTACHMENT), Optional.of("3 of 64 chunks"), Optional.empty());
   static final VolumeUse BINNED =
       new VolumeUse(
-          new Volume(
-              new VolumeId(22),
-              "demo",
-              1L << 30,
-              4096,
-              false,
-              1,
-              Volume.State.DELETED,
-              MOMENT,
-              Optional.empty(),
-              0),
+          TestVolume.builder()
+              .id(new VolumeId(22))
+              .name("demo")
+              .sizeBytes(1L << 30)
+              .logicalBlockBytes(4096)
+              .state(Volume.State.DELETED)
+              .created(MOMENT)
+              .build(),
           List.of(),
           Optional.empty(),
           Optional.of(new InBin(MOMENT, Duration.ofHours(24))));

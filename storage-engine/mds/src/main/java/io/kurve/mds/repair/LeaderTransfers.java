@@ -1,4 +1,4 @@
-package io.kurve.mds.topology;
+package io.kurve.mds.repair;
 
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.CopysetKey;
@@ -6,8 +6,8 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.record.StoredRecord.CopysetRecord;
-import io.kurve.mds.record.StoredRecord.StopPermitRecord;
+import io.kurve.mds.topology.CopysetRecord;
+import io.kurve.mds.topology.TopologyTable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -23,13 +23,15 @@ import java.util.TreeMap;
  * server may be stopped. That one hands over all that it leads: its machine may be switched off
  * without a signal.
  */
-final class LeaderTransfers {
+public final class LeaderTransfers {
   private static final Duration SETTLED = Duration.ofMinutes(1);
 
   /** A hand-over that fails holds the copyset up for an election timeout. */
   private static final Duration AGAIN = Duration.ofSeconds(30);
 
   private final LeaderContext context;
+  private final RepairTable repairTable;
+  private final TopologyTable topologyTable;
 
   /** Since when each copyset is led by another one, or was asked to change that. */
   private final Map<CopysetId, Long> sinceNanos = new TreeMap<>();
@@ -39,13 +41,15 @@ final class LeaderTransfers {
 
   private record Order(StopPermitRecord permit, int turn, long atNanos) {}
 
-  LeaderTransfers(LeaderContext context) {
+  public LeaderTransfers(LeaderContext context) {
     this.context = context;
+    this.repairTable = context.table(RepairTable.class);
+    this.topologyTable = context.table(TopologyTable.class);
   }
 
   /** What the store is to hand over now, and to whom. */
-  Map<CopysetKey, ReplicaId> of(ChunkserverReport report) {
-    Optional<StopPermitRecord> permit = context.image().stopPermit();
+  public Map<CopysetKey, ReplicaId> of(ChunkserverReport report) {
+    Optional<StopPermitRecord> permit = repairTable.stopPermit();
     if (permit.isPresent()) {
       return isAboutToStop(report, permit.get()) ? all(report, permit.get()) : Map.of();
     }
@@ -89,7 +93,7 @@ final class LeaderTransfers {
   }
 
   private Optional<ReplicaId> successor(CopysetReport copyset) {
-    CopysetRecord record = context.image().copysets().get(copyset.copyset().id());
+    CopysetRecord record = topologyTable.copysets().get(copyset.copyset().id());
     return candidates(copyset).stream()
         .filter(member -> record != null && member.chunkserver().equals(record.preferredLeader()))
         .findFirst();
@@ -97,8 +101,8 @@ final class LeaderTransfers {
 
   private List<ReplicaId> candidates(CopysetReport copyset) {
     CopysetId id = copyset.copyset().id();
-    CopysetRecord record = context.image().copysets().get(id);
-    if (!copyset.leading() || record == null || context.image().moves().containsKey(id)) {
+    CopysetRecord record = topologyTable.copysets().get(id);
+    if (!copyset.leading() || record == null || repairTable.moves().containsKey(id)) {
       return List.of();
     }
     return copyset.caughtUp().stream().filter(record.membership().voters()::contains).toList();

@@ -1,12 +1,15 @@
-package io.kurve.mds.record;
+package io.kurve.mds.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.mds.record.StoredRecord.ClusterRecord;
-import io.kurve.mds.record.StoredRecord.RetiredRecord;
+import io.kurve.mds.Tables;
+import io.kurve.mds.cluster.ClusterRecord;
+import io.kurve.mds.record.RecordCodecTest;
+import io.kurve.mds.record.StoredRecord;
+import io.kurve.mds.repair.RetiredRecord;
 import io.kurve.testkit.golden.GoldenFile;
 import java.time.Instant;
 import java.util.Arrays;
@@ -29,14 +32,14 @@ class MetadataCopyTest {
   @Test
   void itIsReadAndWrittenAsItsGoldenFile() {
     GOLDEN.assertWrites(copy().encode());
-    assertThat(MetadataCopy.decode("f", GOLDEN.read())).isEqualTo(copy());
+    assertThat(MetadataCopy.decode("f", GOLDEN.read(), Tables.codec())).isEqualTo(copy());
   }
 
   /** One record of each kind that there was at first, in its version of that time. */
   @Test
   void recordsOfEarlierVersionsAreRead() {
     GoldenFile first = new GoldenFile(MetadataCopyTest.class, "metadata-copy-v1.hex");
-    MetadataCopy read = MetadataCopy.decode("f", first.read());
+    MetadataCopy read = MetadataCopy.decode("f", first.read(), Tables.codec());
     assertThat(read.records()).hasSize(16).containsAll(copy().records());
     assertThat(read.revision()).isEqualTo(copy().revision());
   }
@@ -60,7 +63,7 @@ class MetadataCopyTest {
   }
 
   private static void assertBad(byte[] file, String why) {
-    assertThatThrownBy(() -> MetadataCopy.decode("f", file))
+    assertThatThrownBy(() -> MetadataCopy.decode("f", file, Tables.codec()))
         .isInstanceOfSatisfying(
             KurveException.class, bad -> assertThat(bad.code()).isEqualTo(ErrorCode.BAD_STORE))
         .hasMessageContaining(why);

@@ -1,7 +1,6 @@
-package io.kurve.mds.state;
+package io.kurve.mds.cluster;
 
-import io.kurve.mds.record.StoredRecord.IdCounterRecord;
-import io.kurve.mds.record.StoredRecord.IdKind;
+import io.kurve.mds.state.Change;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -18,12 +17,12 @@ import java.util.Map;
 public final class Ids {
   static final int RANGE = 4096;
 
-  private final Image image;
+  private final ClusterTable table;
   private final Map<IdKind, Long> next = new EnumMap<>(IdKind.class);
   private long loadSeen = -1;
 
-  public Ids(Image image) {
-    this.image = image;
+  public Ids(ClusterTable table) {
+    this.table = table;
   }
 
   /** The changes must be in the same transaction as the first use of the ids. */
@@ -34,11 +33,11 @@ public final class Ids {
    * a decision that is then not carried out.
    */
   public Taken take(IdKind kind, int count) {
-    if (loadSeen != image.loads()) {
+    if (loadSeen != table.loads()) {
       next.clear();
-      loadSeen = image.loads();
+      loadSeen = table.loads();
     }
-    long reserved = image.reservedThrough(kind);
+    long reserved = table.reservedThrough(kind);
     long first = next.getOrDefault(kind, reserved + 1);
     long last = first + count - 1;
     next.put(kind, last + 1);

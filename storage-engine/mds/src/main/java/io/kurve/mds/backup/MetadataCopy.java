@@ -1,16 +1,19 @@
-package io.kurve.mds.record;
+package io.kurve.mds.backup;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metastore.Bytes;
-import io.kurve.mds.record.StoredRecord.ClusterRecord;
-import io.kurve.mds.record.StoredRecord.RevisionsRecord;
+import io.kurve.mds.cluster.ClusterRecord;
+import io.kurve.mds.cluster.RevisionsRecord;
+import io.kurve.mds.record.RecordCodec;
+import io.kurve.mds.record.RecordReader;
+import io.kurve.mds.record.RecordWriter;
+import io.kurve.mds.record.StoredRecord;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
-import java.util.zip.CRC32C;
 
 /**
  * All that a cluster's metadata store held at one revision, as one file.
@@ -65,14 +68,14 @@ public record MetadataCopy(long revision, Instant made, List<StoredRecord> recor
     out.list(
         records, (w, record) -> w.text(record.key()).bytes(RecordCodec.encode(record).toArray()));
     byte[] body = out.toBytes();
-    return out.i32(checksum(body, body.length)).toBytes();
+    return out.i32(RecordCodec.crc(body, body.length)).toBytes();
   }
 
   /**
    * @param name of the file, for errors
    * @throws KurveException BAD_STORE when it is no such file, damaged, or newer than this software
    */
-  public static MetadataCopy decode(String name, byte[] file) {
+  public static MetadataCopy decode(String name, byte[] file, RecordCodec codec) {
     int bodyBytes = file.length - CRC_BYTES;
     if (bodyBytes < MAGIC.length + Integer.BYTES
         || !Arrays.equals(file, 0, MAGIC.length, MAGIC, 0, MAGIC.length)) {
@@ -84,7 +87,7 @@ public record MetadataCopy(long revision, Instant made, List<StoredRecord> recor
           name + " has version " + version + "; this software knows " + VERSION,
           "use the newer version of Kurve that wrote it");
     }
-    if (ByteBuffer.wrap(file).getInt(bodyBytes) != checksum(file, bodyBytes)) {
+    if (ByteBuffer.wrap(file).getInt(bodyBytes) != RecordCodec.crc(file, bodyBytes)) {
       throw damaged(name, "its checksum does not match");
     }
     int head = MAGIC.length + Integer.BYTES;
@@ -94,7 +97,7 @@ public record MetadataCopy(long revision, Instant made, List<StoredRecord> recor
           new MetadataCopy(
               in.i64(),
               in.instant(),
-              in.list(r -> RecordCodec.decode(r.text(), Bytes.copyOf(r.bytes()))));
+              in.list(r -> codec.decode(r.text(), Bytes.copyOf(r.bytes()))));
       if (in.remaining() != 0) {
         throw damaged(name, "it has more than its records");
       }
@@ -102,12 +105,6 @@ public record MetadataCopy(long revision, Instant made, List<StoredRecord> recor
     } catch (BufferUnderflowException cutOff) {
       throw damaged(name, "it ends too early");
     }
-  }
-
-  private static int checksum(byte[] content, int length) {
-    CRC32C crc = new CRC32C();
-    crc.update(content, 0, length);
-    return (int) crc.getValue();
   }
 
   private static KurveException damaged(String name, String why) {

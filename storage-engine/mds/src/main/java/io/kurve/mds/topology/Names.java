@@ -1,7 +1,6 @@
-package io.kurve.mds.state;
+package io.kurve.mds.topology;
 
 import io.kurve.core.id.CopysetId;
-import io.kurve.mds.record.StoredRecord.ChunkserverRecord;
 import java.util.List;
 import java.util.stream.Collectors;
 

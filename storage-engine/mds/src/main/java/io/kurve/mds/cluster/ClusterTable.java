@@ -1,0 +1,73 @@
+package io.kurve.mds.cluster;
+
+import io.kurve.mds.record.RecordCodec;
+import io.kurve.mds.state.Table;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The cluster's identity, the state of its metadata store and its id counters. */
+public final class ClusterTable implements Table {
+  private @Nullable ClusterRecord cluster;
+  private RevisionsRecord revisions = RevisionsRecord.START;
+  private @Nullable RecoveryRecord recovery;
+  private final Map<IdKind, Long> reservedIds = new EnumMap<>(IdKind.class);
+  private long loads;
+
+  /** Decodes the records that are read before there is an image. */
+  public static RecordCodec codec() {
+    return new RecordCodec(List.of(ClusterRecord.KIND, RevisionsRecord.KIND));
+  }
+
+  @Override
+  public List<Handler<?>> handlers() {
+    return List.of(
+        new Handler<>(ClusterRecord.KIND, (record, _) -> cluster = record, _ -> cluster = null),
+        new Handler<>(
+            RevisionsRecord.KIND,
+            (record, _) -> revisions = record,
+            _ -> revisions = RevisionsRecord.START),
+        new Handler<>(RecoveryRecord.KIND, (record, _) -> recovery = record, _ -> recovery = null),
+        new Handler<>(
+            IdCounterRecord.KIND,
+            (record, _) -> reservedIds.put(record.sequence(), record.reservedThrough()),
+            record -> reservedIds.remove(record.sequence())));
+  }
+
+  @Override
+  public void clear() {
+    cluster = null;
+    revisions = RevisionsRecord.START;
+    recovery = null;
+    reservedIds.clear();
+    loads++;
+  }
+
+  public Optional<ClusterRecord> cluster() {
+    return Optional.ofNullable(cluster);
+  }
+
+  public RevisionsRecord revisions() {
+    return revisions;
+  }
+
+  public Optional<RecoveryRecord> recovery() {
+    return Optional.ofNullable(recovery);
+  }
+
+  /** While true, the store may lack what copysets hold: serve no volume and remove nothing. */
+  public boolean isRecovering() {
+    return recovery != null && !recovery.done();
+  }
+
+  public long reservedThrough(IdKind kind) {
+    return reservedIds.getOrDefault(kind, 0L);
+  }
+
+  /** How often the table has been loaded from the store. */
+  long loads() {
+    return loads;
+  }
+}

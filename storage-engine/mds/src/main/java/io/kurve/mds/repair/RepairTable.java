@@ -1,0 +1,54 @@
+package io.kurve.mds.repair;
+
+import io.kurve.core.id.CopysetId;
+import io.kurve.mds.state.Table;
+import io.kurve.mds.state.Versioned;
+import java.util.Collections;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Moves of replicas, tombstones of replicas, and the permit to stop a server. */
+public final class RepairTable implements Table {
+  private final NavigableMap<CopysetId, MoveRecord> moves = new TreeMap<>();
+  private final NavigableMap<String, Versioned<RetiredRecord>> retired = new TreeMap<>();
+  private @Nullable StopPermitRecord stopPermit;
+
+  @Override
+  public List<Handler<?>> handlers() {
+    return List.of(
+        new Handler<>(
+            MoveRecord.KIND,
+            (record, _) -> moves.put(record.copyset(), record),
+            record -> moves.remove(record.copyset())),
+        new Handler<>(
+            RetiredRecord.KIND,
+            (record, revision) -> retired.put(record.key(), new Versioned<>(record, revision)),
+            record -> retired.remove(record.key())),
+        new Handler<>(
+            StopPermitRecord.KIND, (record, _) -> stopPermit = record, _ -> stopPermit = null));
+  }
+
+  @Override
+  public void clear() {
+    moves.clear();
+    retired.clear();
+    stopPermit = null;
+  }
+
+  /** Replicas that are being moved. */
+  public NavigableMap<CopysetId, MoveRecord> moves() {
+    return Collections.unmodifiableNavigableMap(moves);
+  }
+
+  /** Tombstones of replicas, with the revision that each was written at. */
+  public List<Versioned<RetiredRecord>> retired() {
+    return List.copyOf(retired.values());
+  }
+
+  public Optional<StopPermitRecord> stopPermit() {
+    return Optional.ofNullable(stopPermit);
+  }
+}

@@ -1,0 +1,84 @@
+package io.kurve.mds.topology;
+
+import io.kurve.core.id.ChunkserverId;
+import io.kurve.core.id.ReplicaId;
+import io.kurve.core.id.StoreGeneration;
+import io.kurve.core.id.StoreStart;
+import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
+import io.kurve.mds.record.Keys;
+import io.kurve.mds.record.RecordKind;
+import io.kurve.mds.record.RecordReader;
+import io.kurve.mds.record.RecordWriter;
+import io.kurve.mds.record.StoredRecord;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * A store that has registered.
+ *
+ * @param start the store's last confirmed start
+ * @param suspended why the store may not take part: it is older than what it had reported
+ */
+public record ChunkserverRecord(
+    ReplicaId replica,
+    StoreStart start,
+    Addresses addresses,
+    String failureDomain,
+    String diskName,
+    int slots,
+    Instant registered,
+    Optional<String> suspended)
+    implements StoredRecord {
+
+  /** Version 2 added the id of the start. */
+  static final RecordKind<ChunkserverRecord> KIND =
+      RecordKind.fixedLayout(
+          3, 2, ChunkserverRecord.class, ChunkserverRecord::write, ChunkserverRecord::read);
+
+  public ChunkserverId id() {
+    return replica.chunkserver();
+  }
+
+  public ChunkserverRecord suspendedFor(String why) {
+    return new ChunkserverRecord(
+        replica, start, addresses, failureDomain, diskName, slots, registered, Optional.of(why));
+  }
+
+  @Override
+  public String key() {
+    return Keys.of("chunkserver", id().value());
+  }
+
+  @Override
+  public RecordKind<ChunkserverRecord> kind() {
+    return KIND;
+  }
+
+  private void write(RecordWriter out) {
+    out.replica(replica).i64(start.generation().value());
+    out.address(addresses.data()).address(addresses.control()).address(addresses.metrics());
+    out.text(failureDomain).text(diskName).i32(slots).instant(registered);
+    out.optional(suspended, RecordWriter::text).i64(start.id());
+  }
+
+  private static ChunkserverRecord read(RecordReader in, int version) {
+    ReplicaId replica = in.replica();
+    StoreGeneration generation = new StoreGeneration(in.i64());
+    Addresses addresses = new Addresses(in.address(), in.address(), in.address());
+    String failureDomain = in.text();
+    String diskName = in.text();
+    int slots = in.i32();
+    Instant registered = in.instant();
+    Optional<String> suspended = in.optional(RecordReader::text);
+    long startId = version >= 2 ? in.i64() : StoreStart.UNTOLD;
+    return new ChunkserverRecord(
+        replica,
+        new StoreStart(generation, startId),
+        addresses,
+        failureDomain,
+        diskName,
+        slots,
+        registered,
+        suspended);
+  }
+}

@@ -1,0 +1,127 @@
+package io.kurve.mds.topology;
+
+import io.kurve.core.id.ChunkserverId;
+import io.kurve.core.id.CopysetId;
+import io.kurve.core.id.CopysetKey;
+import io.kurve.core.id.ReplicaId;
+import io.kurve.core.id.StoreId;
+import io.kurve.mds.state.Table;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Disks and copysets. */
+public final class TopologyTable implements Table {
+  private final NavigableMap<ChunkserverId, ChunkserverRecord> chunkservers = new TreeMap<>();
+  private final Map<StoreId, ChunkserverId> chunkserverOfStore = new TreeMap<>();
+  private final Map<ChunkserverId, DurableRecord> durable = new TreeMap<>();
+  private final NavigableMap<ChunkserverId, DrainRecord> drains = new TreeMap<>();
+  private final NavigableMap<CopysetId, CopysetRecord> copysets = new TreeMap<>();
+  private final Map<CopysetId, Long> copysetRevisions = new TreeMap<>();
+
+  @Override
+  public List<Handler<?>> handlers() {
+    return List.of(
+        new Handler<>(
+            ChunkserverRecord.KIND, (record, _) -> putChunkserver(record), this::removeChunkserver),
+        new Handler<>(
+            DurableRecord.KIND,
+            (record, _) -> durable.put(record.chunkserver(), record),
+            record -> durable.remove(record.chunkserver())),
+        new Handler<>(
+            DrainRecord.KIND,
+            (record, _) -> drains.put(record.chunkserver(), record),
+            record -> drains.remove(record.chunkserver())),
+        new Handler<>(CopysetRecord.KIND, this::putCopyset, this::removeCopyset));
+  }
+
+  @Override
+  public void clear() {
+    chunkservers.clear();
+    chunkserverOfStore.clear();
+    durable.clear();
+    drains.clear();
+    copysets.clear();
+    copysetRevisions.clear();
+  }
+
+  private void putChunkserver(ChunkserverRecord record) {
+    chunkservers.put(record.id(), record);
+    chunkserverOfStore.put(record.replica().store(), record.id());
+  }
+
+  private void removeChunkserver(ChunkserverRecord record) {
+    chunkservers.remove(record.id());
+    chunkserverOfStore.remove(record.replica().store());
+  }
+
+  private void putCopyset(CopysetRecord record, long revision) {
+    copysets.put(record.copyset().id(), record);
+    copysetRevisions.put(record.copyset().id(), revision);
+  }
+
+  private void removeCopyset(CopysetRecord record) {
+    copysets.remove(record.copyset().id());
+    copysetRevisions.remove(record.copyset().id());
+  }
+
+  public NavigableMap<ChunkserverId, ChunkserverRecord> chunkservers() {
+    return Collections.unmodifiableNavigableMap(chunkservers);
+  }
+
+  public Optional<ChunkserverRecord> chunkserver(ChunkserverId id) {
+    return Optional.ofNullable(chunkservers.get(id));
+  }
+
+  public Optional<ChunkserverRecord> chunkserverOf(StoreId store) {
+    return Optional.ofNullable(chunkserverOfStore.get(store)).flatMap(this::chunkserver);
+  }
+
+  public Optional<DurableRecord> durable(ChunkserverId id) {
+    return Optional.ofNullable(durable.get(id));
+  }
+
+  /** Disks that are to be emptied. */
+  public NavigableMap<ChunkserverId, DrainRecord> drains() {
+    return Collections.unmodifiableNavigableMap(drains);
+  }
+
+  public NavigableMap<CopysetId, CopysetRecord> copysets() {
+    return Collections.unmodifiableNavigableMap(copysets);
+  }
+
+  /** The revision of the last change of the copyset's record. */
+  public long changedAt(CopysetId copyset) {
+    return copysetRevisions.getOrDefault(copyset, 0L);
+  }
+
+  /** Whether the MDS counts this replica to the copyset. */
+  public boolean belongs(ReplicaId replica, CopysetKey copyset) {
+    CopysetRecord record = copysets.get(copyset.id());
+    return record != null && record.copyset().equals(copyset) && record.hasMember(replica);
+  }
+
+  /** Voters that are not alone in their failure domain: a disk was put into another server. */
+  public List<ReplicaId> sharingAServer(CopysetRecord copyset) {
+    List<ReplicaId> sharing = new ArrayList<>();
+    for (ReplicaId one : copyset.membership().voters()) {
+      for (ReplicaId other : copyset.membership().voters()) {
+        if (!one.equals(other) && areOnOneServer(one, other)) {
+          sharing.add(one);
+          break;
+        }
+      }
+    }
+    return sharing;
+  }
+
+  private boolean areOnOneServer(ReplicaId one, ReplicaId other) {
+    ChunkserverRecord here = chunkservers.get(one.chunkserver());
+    ChunkserverRecord there = chunkservers.get(other.chunkserver());
+    return here != null && there != null && here.failureDomain().equals(there.failureDomain());
+  }
+}

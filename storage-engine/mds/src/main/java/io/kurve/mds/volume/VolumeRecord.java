@@ -1,0 +1,170 @@
+package io.kurve.mds.volume;
+
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.mds.record.Keys;
+import io.kurve.mds.record.RecordKind;
+import io.kurve.mds.record.RecordReader;
+import io.kurve.mds.record.RecordWriter;
+import io.kurve.mds.record.StoredRecord;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * A volume. A DELETING record is not written again before it is removed, so its modify revision
+ * identifies the deleting transaction.
+ *
+ * @param requestId of the create request
+ * @param binned present in the state DELETED only
+ */
+public record VolumeRecord(
+    VolumeId id,
+    String name,
+    long sizeBytes,
+    int logicalBlockBytes,
+    boolean shared,
+    long sequence,
+    Volume.State state,
+    Instant created,
+    Optional<Volume.Formatted> formatted,
+    String requestId,
+    Optional<Binned> binned)
+    implements StoredRecord {
+
+  /** Version 2 added the stay in the recycle bin. */
+  static final RecordKind<VolumeRecord> KIND =
+      RecordKind.fixedLayout(6, 2, VolumeRecord.class, VolumeRecord::write, VolumeRecord::read);
+
+  public static VolumeRecord create(VolumeId id, String requestId, NewVolume wanted, Instant now) {
+    return new VolumeRecord(
+        id,
+        wanted.name(),
+        wanted.sizeBytes(),
+        wanted.logicalBlockBytes(),
+        wanted.shared(),
+        1,
+        Volume.State.ACTIVE,
+        now,
+        Optional.empty(),
+        requestId,
+        Optional.empty());
+  }
+
+  /** Whether a retry of the create request asks for this volume, which may have grown since. */
+  boolean matches(NewVolume wanted) {
+    return name.equals(wanted.name())
+        && logicalBlockBytes == wanted.logicalBlockBytes()
+        && shared == wanted.shared()
+        && sizeBytes >= wanted.sizeBytes();
+  }
+
+  /** The volume as clients see it. */
+  Volume describe(long mappedBytes) {
+    return new Volume(
+        id,
+        name,
+        sizeBytes,
+        logicalBlockBytes,
+        shared,
+        sequence,
+        state,
+        created,
+        formatted,
+        mappedBytes);
+  }
+
+  public VolumeRecord withSize(long newSizeBytes) {
+    return with(name, newSizeBytes, state, binned);
+  }
+
+  public VolumeRecord withFileSystem(Volume.Formatted fileSystem) {
+    return new VolumeRecord(
+        id,
+        name,
+        sizeBytes,
+        logicalBlockBytes,
+        shared,
+        sequence,
+        state,
+        created,
+        Optional.of(fileSystem),
+        requestId,
+        binned);
+  }
+
+  public VolumeRecord deleted(Binned since) {
+    return with(name, sizeBytes, Volume.State.DELETED, Optional.of(since));
+  }
+
+  public VolumeRecord undeleted(String newName) {
+    return with(newName, sizeBytes, Volume.State.ACTIVE, Optional.empty());
+  }
+
+  public VolumeRecord deleting() {
+    return with(name, sizeBytes, Volume.State.DELETING, Optional.empty());
+  }
+
+  private VolumeRecord with(
+      String newName, long newSizeBytes, Volume.State newState, Optional<Binned> newBinned) {
+    return new VolumeRecord(
+        id,
+        newName,
+        newSizeBytes,
+        logicalBlockBytes,
+        shared,
+        sequence,
+        newState,
+        created,
+        formatted,
+        requestId,
+        newBinned);
+  }
+
+  @Override
+  public String key() {
+    return Keys.of("volume", id.value());
+  }
+
+  @Override
+  public RecordKind<VolumeRecord> kind() {
+    return KIND;
+  }
+
+  private void write(RecordWriter out) {
+    out.i64(id.value()).text(name).i64(sizeBytes).i32(logicalBlockBytes).flag(shared).i64(sequence);
+    out.u8(
+        switch (state) {
+          case ACTIVE -> 1;
+          case DELETING -> 2;
+          case DELETED -> 3;
+        });
+    out.instant(created);
+    out.optional(formatted, (w, f) -> w.text(f.fileSystem()).text(f.uuid()));
+    out.text(requestId);
+    out.optional(
+        binned, (w, b) -> w.instant(b.deleted()).i64(b.atMillis()).duration(b.retention()));
+  }
+
+  private static VolumeRecord read(RecordReader in, int version) {
+    return new VolumeRecord(
+        new VolumeId(in.i64()),
+        in.text(),
+        in.i64(),
+        in.i32(),
+        in.flag(),
+        in.i64(),
+        switch (in.u8()) {
+          case 1 -> Volume.State.ACTIVE;
+          case 2 -> Volume.State.DELETING;
+          case 3 -> Volume.State.DELETED;
+          default -> throw new IllegalArgumentException("its state is unknown");
+        },
+        in.instant(),
+        in.optional(r -> new Volume.Formatted(r.text(), r.text())),
+        in.text(),
+        version >= 2
+            ? in.optional(r -> new Binned(r.instant(), r.i64(), r.duration()))
+            : Optional.empty());
+  }
+}

@@ -1,0 +1,182 @@
+package io.kurve.mds.volume;
+
+import io.kurve.core.id.CopysetId;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.unit.Geometry;
+import io.kurve.mds.state.Table;
+import io.kurve.mds.state.Versioned;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** Volumes, their segments, and the settings for all volumes. */
+public final class VolumeTable implements Table {
+  private VolumePolicy policy = VolumePolicy.STANDARD;
+  private RetentionClockRecord retentionClock = RetentionClockRecord.START;
+  private final NavigableMap<VolumeId, Versioned<VolumeRecord>> volumes = new TreeMap<>();
+  private final Map<String, VolumeId> activeNames = new TreeMap<>();
+  private final Map<VolumeId, NavigableMap<Long, SegmentRecord>> segments = new TreeMap<>();
+  private final Map<CopysetId, Long> reservedChunks = new TreeMap<>();
+  private final Map<CopysetId, Long> mappedChunks = new TreeMap<>();
+
+  @Override
+  public List<Handler<?>> handlers() {
+    return List.of(
+        new Handler<>(
+            PolicyRecord.KIND,
+            (record, _) -> policy = record.policy(),
+            _ -> policy = VolumePolicy.STANDARD),
+        new Handler<>(
+            RetentionClockRecord.KIND,
+            (record, _) -> retentionClock = record,
+            _ -> retentionClock = RetentionClockRecord.START),
+        new Handler<>(VolumeRecord.KIND, this::putVolume, this::removeVolume),
+        new Handler<>(SegmentRecord.KIND, (record, _) -> putSegment(record), this::removeSegment));
+  }
+
+  @Override
+  public void clear() {
+    policy = VolumePolicy.STANDARD;
+    retentionClock = RetentionClockRecord.START;
+    volumes.clear();
+    activeNames.clear();
+    segments.clear();
+    reservedChunks.clear();
+    mappedChunks.clear();
+  }
+
+  private void removeVolume(VolumeRecord record) {
+    volumes.remove(record.id());
+    activeNames.remove(record.name(), record.id());
+  }
+
+  private void putSegment(SegmentRecord record) {
+    segments
+        .computeIfAbsent(record.map().volume(), _ -> new TreeMap<>())
+        .put(record.map().index(), record);
+    count(record, 1);
+  }
+
+  private void removeSegment(SegmentRecord record) {
+    count(record, -1);
+    NavigableMap<Long, SegmentRecord> ofVolume = segments.get(record.map().volume());
+    if (ofVolume != null) {
+      ofVolume.remove(record.map().index());
+      if (ofVolume.isEmpty()) {
+        segments.remove(record.map().volume());
+      }
+    }
+  }
+
+  private void putVolume(VolumeRecord r, long atRevision) {
+    long chunksBefore = chunksOf(r.id());
+    volumes.put(r.id(), new Versioned<>(r, atRevision));
+    long chunksNow = chunksOf(r.id());
+    for (SegmentRecord segment : segmentsOf(r.id()).values()) {
+      reserve(segment, chunksBefore, chunksNow, 1);
+    }
+    switch (r.state()) {
+      case ACTIVE -> activeNames.put(r.name(), r.id());
+      case DELETED, DELETING -> activeNames.remove(r.name(), r.id());
+    }
+  }
+
+  private void count(SegmentRecord segment, int sign) {
+    reserve(segment, 0, chunksOf(segment.map().volume()), sign);
+    segment
+        .map()
+        .copysets()
+        .forEach(copyset -> mappedChunks.merge(copyset, (long) sign, Long::sum));
+  }
+
+  /** Counts those chunks of a segment whose index in the volume is in [from, to). */
+  private void reserve(SegmentRecord segment, long from, long to, int sign) {
+    long first = segment.map().index() * Geometry.CHUNKS_PER_SEGMENT;
+    for (int i = 0; i < segment.map().copysets().size(); i++) {
+      if (first + i >= from && first + i < to) {
+        reservedChunks.merge(segment.map().copysets().get(i), (long) sign, Long::sum);
+      }
+    }
+  }
+
+  private long chunksOf(VolumeId volume) {
+    Versioned<VolumeRecord> found = volumes.get(volume);
+    return found == null ? 0 : found.record().sizeBytes() / Geometry.CHUNK_BYTES;
+  }
+
+  public VolumePolicy policy() {
+    return policy;
+  }
+
+  public RetentionClockRecord retentionClock() {
+    return retentionClock;
+  }
+
+  /** With the revision of the record's last change. */
+  public NavigableMap<VolumeId, Versioned<VolumeRecord>> volumes() {
+    return Collections.unmodifiableNavigableMap(volumes);
+  }
+
+  public Optional<VolumeRecord> volume(VolumeId id) {
+    return Optional.ofNullable(volumes.get(id)).map(Versioned::record);
+  }
+
+  public Optional<VolumeRecord> activeVolume(String name) {
+    return Optional.ofNullable(activeNames.get(name)).flatMap(this::volume);
+  }
+
+  public SortedMap<Long, SegmentRecord> segmentsOf(VolumeId volume) {
+    NavigableMap<Long, SegmentRecord> found = segments.get(volume);
+    return found == null ? Collections.emptySortedMap() : Collections.unmodifiableSortedMap(found);
+  }
+
+  /**
+   * Every copyset that a grant of this volume may ever have been sent to: grants go only to
+   * copysets that a segment names, and segments stay until the volume is purged.
+   */
+  public NavigableSet<CopysetId> everGranted(VolumeId volume) {
+    return segmentsOf(volume).values().stream()
+        .flatMap(segment -> segment.map().copysets().stream())
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** Whether a grant of this volume may ever have been sent there. */
+  public boolean mayHaveGrant(VolumeId volume, CopysetId copyset) {
+    return segmentsOf(volume).values().stream()
+        .anyMatch(segment -> segment.map().copysets().contains(copyset));
+  }
+
+  /** The copyset's chunks that lie before their volume's end, whether written yet or not. */
+  public long reservedChunks(CopysetId copyset) {
+    return reservedChunks.getOrDefault(copyset, 0L);
+  }
+
+  /** The reserved chunks, and those that become reserved when their volumes grow. */
+  public long mappedChunks(CopysetId copyset) {
+    return mappedChunks.getOrDefault(copyset, 0L);
+  }
+
+  public Volume describe(VolumeRecord record) {
+    return record.describe(mappedBytes(record.id()));
+  }
+
+  /** The bytes in mapped segments, up to the volume's end. */
+  private long mappedBytes(VolumeId volume) {
+    long end = chunksOf(volume);
+    long chunks = 0;
+    for (long index : segmentsOf(volume).keySet()) {
+      long first = index * Geometry.CHUNKS_PER_SEGMENT;
+      chunks += Math.max(0, Math.min(Geometry.CHUNKS_PER_SEGMENT, end - first));
+    }
+    return chunks * Geometry.CHUNK_BYTES;
+  }
+}

@@ -1,0 +1,154 @@
+package io.kurve.protocol.control;
+
+import io.kurve.core.id.AttachmentId;
+import io.kurve.core.id.CopysetId;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.CopysetPlacement;
+import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.SegmentMapping;
+import io.kurve.core.metadata.TakeOver;
+import io.kurve.core.metadata.Volume;
+import io.kurve.protocol.convert.Ids;
+import io.kurve.protocol.convert.PlaceMessages;
+import io.kurve.protocol.convert.VolumeMessages;
+import io.kurve.protocol.v1.AttachmentIds;
+import io.kurve.protocol.v1.CloseRequest;
+import io.kurve.protocol.v1.MetadataGrpc;
+import io.kurve.protocol.v1.OpenVolumeRequest;
+import io.kurve.protocol.v1.PlacementsRequest;
+import io.kurve.protocol.v1.RenewRequest;
+import io.kurve.protocol.v1.SegmentRequest;
+import io.kurve.protocol.v1.VolumeRef;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/** The methods of {@link MetadataService} on the wire, and their client stub. */
+record MetadataMethods(Caller mds) implements MetadataService {
+  private static final Rpc<MetadataService, OpenVolumeRequest, Opened> OPEN =
+      Rpc.of(
+          MetadataGrpc.getOpenMethod(),
+          (service, request) ->
+              service.open(
+                  request.getVolumeName(),
+                  request.getHost(),
+                  request.getRequestId(),
+                  VolumeMessages.mode(request.getMode()),
+                  VolumeMessages.takeOver(request)),
+          VolumeMessages::opened,
+          VolumeMessages::opened);
+
+  @Override
+  public CompletionStage<Opened> open(
+      String volumeName, String host, String requestId, AccessMode mode, TakeOver takeOver) {
+    return OPEN.call(
+        mds,
+        VolumeMessages.takeOver(takeOver)
+            .setVolumeName(volumeName)
+            .setHost(host)
+            .setRequestId(requestId)
+            .setMode(VolumeMessages.mode(mode))
+            .build());
+  }
+
+  private static final Rpc<MetadataService, RenewRequest, List<AttachmentId>> RENEW =
+      Rpc.of(
+          MetadataGrpc.getRenewMethod(),
+          (service, request) ->
+              service.renew(
+                  request.getHost(),
+                  request.getAttachmentIdsList().stream().map(Ids::attachment).toList()),
+          fenced ->
+              AttachmentIds.newBuilder()
+                  .addAllIds(fenced.stream().map(AttachmentId::value).toList())
+                  .build(),
+          fenced -> fenced.getIdsList().stream().map(Ids::attachment).toList());
+
+  @Override
+  public CompletionStage<List<AttachmentId>> renew(String host, List<AttachmentId> attachments) {
+    return RENEW.call(
+        mds,
+        RenewRequest.newBuilder()
+            .setHost(host)
+            .addAllAttachmentIds(attachments.stream().map(AttachmentId::value).toList())
+            .build());
+  }
+
+  private static final Rpc<MetadataService, CloseRequest, Void> CLOSE =
+      Rpc.withoutResult(
+          MetadataGrpc.getCloseMethod(),
+          (service, request) ->
+              service.close(request.getHost(), Ids.attachment(request.getAttachmentId())));
+
+  @Override
+  public CompletionStage<Void> close(String host, AttachmentId attachment) {
+    return CLOSE.call(
+        mds, CloseRequest.newBuilder().setHost(host).setAttachmentId(attachment.value()).build());
+  }
+
+  private static final Rpc<MetadataService, SegmentRequest, SegmentMapping> SEGMENT =
+      Rpc.of(
+          MetadataGrpc.getSegmentMethod(),
+          (service, request) ->
+              service.segment(
+                  Ids.volume(request.getVolumeId()),
+                  Ids.attachment(request.getAttachmentId()),
+                  request.getSegmentIndex(),
+                  request.getAllocate()),
+          VolumeMessages::segment,
+          VolumeMessages::segment);
+
+  @Override
+  public CompletionStage<SegmentMapping> segment(
+      VolumeId volume, AttachmentId attachment, long segmentIndex, boolean allocate) {
+    return SEGMENT.call(
+        mds,
+        SegmentRequest.newBuilder()
+            .setVolumeId(volume.value())
+            .setAttachmentId(attachment.value())
+            .setSegmentIndex(segmentIndex)
+            .setAllocate(allocate)
+            .build());
+  }
+
+  private static final Rpc<MetadataService, PlacementsRequest, List<CopysetPlacement>> PLACEMENTS =
+      Rpc.of(
+          MetadataGrpc.getPlacementsMethod(),
+          (service, request) ->
+              service.placements(request.getCopysetIdsList().stream().map(Ids::copyset).toList()),
+          PlaceMessages::placements,
+          PlaceMessages::placements);
+
+  @Override
+  public CompletionStage<List<CopysetPlacement>> placements(List<CopysetId> copysets) {
+    return PLACEMENTS.call(
+        mds,
+        PlacementsRequest.newBuilder()
+            .addAllCopysetIds(copysets.stream().map(CopysetId::value).toList())
+            .build());
+  }
+
+  private static final Rpc<MetadataService, VolumeRef, Volume> VOLUME =
+      Rpc.of(
+          MetadataGrpc.getVolumeMethod(),
+          (service, request) -> service.volume(Ids.volume(request.getId())),
+          VolumeMessages::volume,
+          VolumeMessages::volume);
+
+  @Override
+  public CompletionStage<Volume> volume(VolumeId volume) {
+    return VOLUME.call(mds, VolumeRef.newBuilder().setId(volume.value()).build());
+  }
+
+  static final MdsMethods.Service<MetadataService> TABLE =
+      new MdsMethods.Service<>(
+          MetadataService.class,
+          MetadataGrpc.getServiceDescriptor(),
+          MdsServices::metadata,
+          List.of(
+              OPEN.requires(Precondition.READY),
+              RENEW.requires(Precondition.READY),
+              CLOSE.requires(Precondition.READY),
+              SEGMENT.requires(Precondition.READY),
+              PLACEMENTS.requires(Precondition.CURRENT_METADATA),
+              VOLUME.requires(Precondition.READY)));
+}

@@ -1,0 +1,120 @@
+package io.kurve.testkit.volume;
+
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import java.time.Instant;
+import java.util.Optional;
+
+/** Builds the volumes of tests, so that a new field of a volume changes no test but this file. */
+public final class TestVolume {
+  private VolumeId id = new VolumeId(1);
+  private String name = "demo";
+  private long sizeBytes = 1L << 30;
+  private int logicalBlockBytes = 512;
+  private boolean shared;
+  private long sequence = 1;
+  private Volume.State state = Volume.State.ACTIVE;
+  private Instant created = Instant.EPOCH;
+  private Optional<Volume.Formatted> formatted = Optional.empty();
+  private long mappedBytes;
+
+  private TestVolume() {}
+
+  /** An active, exclusive, unformatted volume, until a method says otherwise. */
+  public static TestVolume builder() {
+    return new TestVolume();
+  }
+
+  public static TestVolume from(Volume volume) {
+    return builder()
+        .id(volume.id())
+        .name(volume.name())
+        .sizeBytes(volume.sizeBytes())
+        .logicalBlockBytes(volume.logicalBlockBytes())
+        .shared(volume.shared())
+        .sequence(volume.sequence())
+        .state(volume.state())
+        .created(volume.created())
+        .formatted(volume.formatted())
+        .mappedBytes(volume.mappedBytes());
+  }
+
+  /** The volume that the request creates. */
+  public static TestVolume from(NewVolume request) {
+    return builder()
+        .name(request.name())
+        .sizeBytes(request.sizeBytes())
+        .logicalBlockBytes(request.logicalBlockBytes())
+        .shared(request.shared());
+  }
+
+  /** A request for an exclusive volume with 4 KiB blocks. */
+  public static NewVolume request(String name, long sizeBytes) {
+    return new NewVolume(name, sizeBytes, 4096, false);
+  }
+
+  public TestVolume id(VolumeId value) {
+    id = value;
+    return this;
+  }
+
+  public TestVolume name(String value) {
+    name = value;
+    return this;
+  }
+
+  public TestVolume sizeBytes(long value) {
+    sizeBytes = value;
+    return this;
+  }
+
+  public TestVolume logicalBlockBytes(int value) {
+    logicalBlockBytes = value;
+    return this;
+  }
+
+  public TestVolume shared(boolean value) {
+    shared = value;
+    return this;
+  }
+
+  public TestVolume sequence(long value) {
+    sequence = value;
+    return this;
+  }
+
+  public TestVolume state(Volume.State value) {
+    state = value;
+    return this;
+  }
+
+  public TestVolume created(Instant value) {
+    created = value;
+    return this;
+  }
+
+  public TestVolume formatted(Optional<Volume.Formatted> value) {
+    formatted = value;
+    return this;
+  }
+
+  public TestVolume mappedBytes(long value) {
+    mappedBytes = value;
+    return this;
+  }
+
+  public Volume build() {
+    return new Volume(
+        id,
+        name,
+        sizeBytes,
+        logicalBlockBytes,
+        shared,
+        sequence,
+        state,
+        created,
+        formatted,
+        mappedBytes);
+  }
+}
