@@ -22,7 +22,7 @@ import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.Maintenance.StopRefusal;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.mds.ClusterBootstrap;
-import io.kurve.mds.record.StoredRecord.ClusterRecord;
+import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.metastore.embedded.EmbeddedMetaStore;
 import io.kurve.protocol.handshake.ClusterKey;
 import java.io.ByteArrayOutputStream;

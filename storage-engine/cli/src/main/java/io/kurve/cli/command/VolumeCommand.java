@@ -11,7 +11,6 @@ import io.kurve.cli.playground.Settings;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
-import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
@@ -19,7 +18,6 @@ import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHostService;
 import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.unit.ByteSize;
-import io.kurve.core.unit.Moment;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +28,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,9 +42,6 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true)
 public final class VolumeCommand {
   static final Duration LIMIT = Duration.ofSeconds(30);
-
-  /** Hosts that share a volume can't write less than a block safely. */
-  private static final int SHARED_BLOCK_BYTES = 4096;
 
   private final Session session;
 
@@ -64,50 +58,17 @@ public final class VolumeCommand {
       },
       mixinStandardHelpOptions = true)
   int create(
-      @Parameters(paramLabel = "NAME", description = "lower-case letters, digits, '-', '_' and '.'")
-          String name,
-      @Option(
-              names = "--size",
-              required = true,
-              paramLabel = "SIZE",
-              description = "such as 64MiB or 1GiB; without a unit: bytes",
-              converter = SizeConverter.class)
-          ByteSize size,
-      @Option(
-              names = "--block-size",
-              paramLabel = "512|4096",
-              description =
-                  "the logical block size of the volume's devices; can't be changed later"
-                      + " (default: 512)")
-          @Nullable Integer blockBytes,
-      @Option(
-              names = "--shared",
-              description =
-                  "let several hosts attach the volume at once; sets the block size to 4096")
-          boolean shared,
+      @Mixin VolumeView.CreateOptions options,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
-    long bytes = VolumeSizes.rounded(name, size, session.console());
-    int wanted = blockBytes == null ? 512 : blockBytes;
-    if (shared && blockBytes != null && blockBytes != SHARED_BLOCK_BYTES) {
-      session
-          .console()
-          .progress(
-              "%s gets a block size of %d, not %d, because it is shared"
-                  .formatted(name, SHARED_BLOCK_BYTES, blockBytes));
-    }
-    Volume volume =
-        call(
-            volumes(cluster)
-                .create(
-                    UUID.randomUUID().toString(),
-                    new NewVolume(name, bytes, shared ? SHARED_BLOCK_BYTES : wanted, shared)));
+    NewVolume wanted = options.toRequest(session.console());
+    Volume volume = call(volumes(cluster).create(UUID.randomUUID().toString(), wanted));
     session
         .console()
         .result(
             output.json(),
             VolumeView.of(volume, List.of()),
-            () -> "volume " + name + " of " + human(volume.sizeBytes()) + " created");
+            () -> "volume " + volume.name() + " of " + human(volume.sizeBytes()) + " created");
     return 0;
   }
 
@@ -141,7 +102,7 @@ public final class VolumeCommand {
                       human(use.volume().sizeBytes()),
                       human(use.volume().mappedBytes()),
                       use.purgeProgress().orElse(VolumeView.lower(use.volume().state())),
-                      hosts(use)));
+                      VolumeView.hosts(use)));
               return table.toString();
             });
     return 0;
@@ -156,23 +117,7 @@ public final class VolumeCommand {
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     VolumeUse use = call(volumes(cluster).info(name));
-    Volume volume = use.volume();
-    session
-        .console()
-        .result(
-            output.json(),
-            VolumeView.of(use),
-            () ->
-                new Table("VOLUME", volume.name())
-                    .row("id", volume.id().value())
-                    .row("size", human(volume.sizeBytes()))
-                    .row("mapped", human(volume.mappedBytes()))
-                    .row("block size", volume.logicalBlockBytes())
-                    .row("shared", volume.shared() ? "yes" : "no")
-                    .row("state", VolumeView.lower(volume.state()))
-                    .row("created", Moment.toHuman(volume.created()))
-                    .row("attached to", hosts(use))
-                    .toString());
+    session.console().result(output.json(), VolumeView.of(use), () -> VolumeView.info(use));
     return 0;
   }
 
@@ -430,20 +375,6 @@ public final class VolumeCommand {
         settings,
         session.connections(),
         session.console()::progress);
-  }
-
-  private static String hosts(VolumeUse use) {
-    return use.attachments().isEmpty()
-        ? "-"
-        : use.attachments().stream()
-            .map(attachment ->
-                attachment.host()
-                    + " since "
-                    + Moment.toHuman(attachment.since())
-                    + (attachment.state() == Attachment.State.OPEN
-                        ? ""
-                        : " (" + VolumeView.lower(attachment.state()) + ")"))
-            .collect(Collectors.joining(", "));
   }
 
   private static String human(long bytes) {
