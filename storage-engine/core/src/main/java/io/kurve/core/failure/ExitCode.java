@@ -7,17 +7,17 @@ import java.nio.file.NoSuchFileException;
 /** How a command or a server ended, for scripts. The numbers never change their meaning. */
 public enum ExitCode {
   OK(0, "done"),
-  INTERNAL(1, "a fault in Kurve itself; the text says where"),
-  USAGE(2, "a wrong argument, size, name or configuration; nothing was changed"),
+  INTERNAL(1, "a bug in Kurve; the message says where"),
+  USAGE(2, "invalid argument, size, name or configuration; nothing was changed"),
   NOT_FOUND(3, "no such volume, disk, host, process, file or playground"),
-  ALREADY_EXISTS(4, "the name is taken, or the playground has other sizes"),
-  IN_USE(5, "attached, mounted or open somewhere; the text says where and since when"),
-  NO_SPACE(6, "no room on the disk or in the pool; the text has both figures"),
+  ALREADY_EXISTS(4, "the name is taken, or the playground has different sizes"),
+  IN_USE(5, "attached, mounted or open; the message says where and since when"),
+  NO_SPACE(6, "not enough space on the disk or in the pool"),
   UNAVAILABLE(7, "a server or a quorum does not answer; nothing is known to have changed"),
-  REFUSED(8, "another cluster, key, version or store; a fenced attachment; a damaged store"),
-  UNSUPPORTED(9, "this machine lacks something; the text names it and the cure"),
-  FINDINGS(10, "a check ran to its end and found damage"),
-  NOT_NOW(11, "it would do harm now; the text says why: ask again later");
+  REFUSED(8, "wrong cluster, key, version or store; fenced attachment; damaged store"),
+  UNSUPPORTED(9, "this machine lacks a prerequisite; the message names it"),
+  FINDINGS(10, "a check completed and found damage"),
+  NOT_NOW(11, "unsafe right now; the message says why; try again later");
 
   private final int number;
   private final String meaning;
