@@ -1,8 +1,10 @@
 package io.kurve.csi;
 
-import io.kurve.core.CommandLine;
 import io.kurve.core.Release;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.option.CommandLine;
+import io.kurve.core.option.Option;
+import io.kurve.core.option.Syntax;
 import io.kurve.csi.call.ClusterFolder;
 import io.kurve.csi.call.Driver;
 import io.kurve.csi.call.IdentityService;
@@ -19,7 +21,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
@@ -31,31 +32,41 @@ public final class CsiMain {
 
   private static final Logger LOG = LoggerFactory.getLogger(CsiMain.class);
 
-  private static final String HELP =
-      """
-      Usage: kurve csi --socket FILE --clusters DIR --volumes-per-node N --metrics HOST:PORT
-               [--node NAME --registration FILE --state-dir DIR]
+  private static final Option<Path> SOCKET =
+      Option.path(
+              "--socket",
+              "FILE",
+              "the CSI socket; for a node plug-in, the path as the kubelet sees it")
+          .required();
+  private static final Option<Path> CLUSTERS =
+      Option.path(
+              "--clusters",
+              "DIR",
+              "has one file for each cluster, from the Secret that the operator maintains")
+          .required();
+  private static final Option<Integer> VOLUMES_PER_NODE =
+      Option.number("--volumes-per-node", "how many volumes may be published to one node")
+          .required();
+  private static final Option<HostAndPort> METRICS = Option.metrics();
+  private static final Option<String> NODE =
+      Option.text("--node", "NAME", "run as the plug-in of this node");
+  private static final Option<Path> REGISTRATION =
+      Option.path("--registration", "FILE", "the socket in the kubelet's plug-in registry")
+          .required()
+          .onlyWith(NODE);
+  private static final Option<Path> STATE_DIR =
+      Option.path(
+              "--state-dir",
+              "DIR",
+              "holds the node's staging records and the volume hosts' sockets")
+          .required()
+          .onlyWith(NODE);
 
-      The CSI driver csi.kurve.io: its controller, or with --node a node's plug-in.
-
-        --socket FILE          where it serves; of a plug-in the path that the kubelet sees
-        --clusters DIR         a file for each cluster, as the operator keeps them in a Secret
-        --volumes-per-node N   that may be published to one node
-        --metrics HOST:PORT    /metrics, /healthz and /readyz
-        --node NAME            the node's name
-        --registration FILE    its socket in the kubelet's folder of plug-ins
-        --state-dir DIR        of the node: its notes, and the volume hosts' sockets
-      """;
-
-  private static final Set<String> OPTIONS =
-      Set.of(
-          "--socket",
-          "--clusters",
-          "--volumes-per-node",
-          "--metrics",
-          "--node",
-          "--registration",
-          "--state-dir");
+  private static final Syntax SYNTAX =
+      new Syntax(
+          "csi",
+          "Runs the CSI driver csi.kurve.io: the controller, or with --node a node plug-in.\n",
+          List.of(SOCKET, CLUSTERS, VOLUMES_PER_NODE, METRICS, NODE, REGISTRATION, STATE_DIR));
 
   private static final int REPAIR_TRIES = 120;
   private static final Duration REPAIR_PAUSE = Duration.ofSeconds(5);
@@ -66,17 +77,16 @@ public final class CsiMain {
 
   /** Serves until the process is ended. */
   public static void run(List<String> arguments) throws IOException, InterruptedException {
-    if (arguments.contains("--help")) {
-      System.out.print(HELP);
+    if (SYNTAX.printHelpIfRequested(arguments)) {
       return;
     }
-    CommandLine line = new CommandLine("csi", OPTIONS, arguments);
-    Path socket = line.required("--socket", Path::of);
-    Path contacts = line.required("--clusters", Path::of);
-    int volumesPerNode = line.required("--volumes-per-node", Integer::parseInt);
-    HostAndPort metrics = line.required("--metrics", HostAndPort::parse);
+    CommandLine line = SYNTAX.parse(arguments);
+    Path socket = line.get(SOCKET);
+    Path contacts = line.get(CLUSTERS);
+    int volumesPerNode = line.get(VOLUMES_PER_NODE);
+    HostAndPort metrics = line.get(METRICS);
     IdentityService identity = new IdentityService();
-    Optional<String> node = line.optional("--node", name -> name);
+    Optional<String> node = line.find(NODE);
     if (node.isEmpty()) {
       SocketServer.start(
           socket,
@@ -84,8 +94,8 @@ public final class CsiMain {
           new ControllerService(new ClusterFolder(contacts, contacts), volumesPerNode));
       observe(metrics, List.of(socket), Optional::empty);
     } else {
-      Path state = line.required("--state-dir", Path::of);
-      Path introduction = line.required("--registration", Path::of);
+      Path state = line.get(STATE_DIR);
+      Path introduction = line.get(REGISTRATION);
       NodeService service =
           new NodeService(
               node.get(),

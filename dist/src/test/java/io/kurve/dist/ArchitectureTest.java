@@ -149,7 +149,7 @@ final class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("picocli..", "com.fasterxml..")
-          .because("servers have few options and no JSON");
+          .because("servers have no JSON, and picocli would slow the keeper's start (ADR 005)");
 
   @ArchTest
   static final ArchRule kubernetesStaysInTheOperator =

@@ -4,8 +4,10 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.api.config.LeaderElectionConfigurationBuilder;
-import io.kurve.core.CommandLine;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.option.CommandLine;
+import io.kurve.core.option.Option;
+import io.kurve.core.option.Syntax;
 import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.cluster.EtcdCertificate;
 import io.kurve.operator.cluster.OperatorContext;
@@ -19,22 +21,27 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 
 /** {@code kurve operator}: the wiring. */
 public final class OperatorMain {
 
-  private static final String HELP =
-      """
-      Usage: kurve operator --namespace NAME --image IMAGE --metrics HOST:PORT
+  private static final Option<String> NAMESPACE =
+      Option.text("--namespace", "NAME", "the namespace of the operator and of all clusters' pods")
+          .required();
+  private static final Option<String> IMAGE =
+      Option.text("--image", "IMAGE", "the container image for clusters that do not name one")
+          .required();
+  private static final Option<HostAndPort> METRICS = Option.metrics();
 
-      Keeps the KurveClusters of the Kubernetes cluster that it runs in. Of several one leads.
-
-        --namespace NAME      where it runs, and the pods of all clusters
-        --image IMAGE         for clusters that name none
-        --metrics HOST:PORT   /metrics, /healthz and /readyz
-      """;
+  private static final Syntax SYNTAX =
+      new Syntax(
+          "operator",
+          """
+          Reconciles the KurveCluster and KurveVolume resources of the Kubernetes cluster that it runs in.
+          If several operators run, they elect a leader.
+          """,
+          List.of(NAMESPACE, IMAGE, METRICS));
 
   private static final int PASSES_AT_ONCE = 4;
 
@@ -42,15 +49,13 @@ public final class OperatorMain {
 
   /** Serves until the process is ended, which it does itself when it loses the lead. */
   public static void run(List<String> arguments) throws InterruptedException {
-    if (arguments.contains("--help")) {
-      System.out.print(HELP);
+    if (SYNTAX.printHelpIfRequested(arguments)) {
       return;
     }
-    CommandLine line =
-        new CommandLine("operator", Set.of("--namespace", "--image", "--metrics"), arguments);
-    String namespace = line.required("--namespace", text -> text);
-    String image = line.required("--image", text -> text);
-    HostAndPort metrics = line.required("--metrics", HostAndPort::parse);
+    CommandLine line = SYNTAX.parse(arguments);
+    String namespace = line.get(NAMESPACE);
+    String image = line.get(IMAGE);
+    HostAndPort metrics = line.get(METRICS);
     KubernetesClient client = new KubernetesClientBuilder().build();
     OperatorContext context =
         new OperatorContext(

@@ -1,22 +1,22 @@
 package io.kurve.mds;
 
-import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.option.CommandLine;
+import io.kurve.core.option.Option;
+import io.kurve.core.option.Syntax;
+import io.kurve.core.option.Syntax.Leniency;
 import io.kurve.core.unit.TimeSpan;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.metastore.etcd.EtcdAccess;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** The command line of {@code kurve mds}. */
 record MdsArguments(
@@ -24,75 +24,158 @@ record MdsArguments(
     Place place,
     ClusterId cluster,
     Path keyFile,
-    Optional<Birth> bootstrap,
+    Optional<Bootstrap> bootstrap,
     RepairPolicy repair,
     Optional<Path> readyFile) {
-  static final String HELP =
-      """
-      Usage: kurve mds --data-dir DIR --cluster-id ID --key-file FILE [options]
-             kurve mds --metastore etcd:HOST:PORT[,...] --cluster-id ID --key-file FILE [options]
-
-        --data-dir DIR       the embedded metadata store; made if missing, one process at a time
-        --metastore etcd:HOST:PORT[,HOST:PORT...]
-                             the members of an etcd cluster instead, for several MDS of which one
-                             leads; each cluster has keys of its own in it
-        --etcd-ca FILE       speak TLS with etcd; its certificates are signed by this one (PEM)
-        --etcd-cert FILE, --etcd-key FILE
-                             own certificate and key (PEM, PKCS 8), where etcd asks for one
-        --etcd-login FILE    with the lines user=NAME and password=WORD, readable by its owner only
-        --cluster-id ID      the cluster's UUID; another cluster's store is refused
-        --key-file FILE      the cluster's key
-        --bind HOST          where to listen (127.0.0.1)
-        --port N             control plane (7400; 0 takes a free one)
-        --advertise HOST:PORT  where others find it, which standbys tell (bind and port)
-        --metrics-port N     /metrics, /healthz and /readyz (7401; 0 takes a free one)
-        --grace S            a disk may be silent for S seconds before its replicas are rebuilt on
-                             other disks (600)
-        --bootstrap          make the cluster, once; with it:
-          --replicas N         of each copyset (3)
-          --chunkservers N     that must have registered before the pool is made (3)
-          --copysets N         of the pool (16)
-          --overcommit F       the sizes of all volumes may be F times what the pool holds (1.0)
-          --retention TIME     how long a deleted volume can be had back (24h; 0: not at all)
-        --ready-file FILE    gets pid, address and metrics, a line each, when the MDS serves, or
-                             stands by for another that leads
-      """;
-
   private static final String ETCD = "etcd:";
-  private static final String CLUSTER_ID = "--cluster-id";
-  private static final Set<String> FLAGS = Set.of("--bootstrap");
-  private static final Set<String> OPTIONS =
-      Set.of(
-          "--data-dir",
-          "--metastore",
-          "--etcd-ca",
-          "--etcd-cert",
-          "--etcd-key",
-          "--etcd-login",
-          "--advertise",
-          CLUSTER_ID,
-          "--key-file",
-          "--bind",
-          "--port",
-          "--metrics-port",
-          "--replicas",
-          "--chunkservers",
-          "--copysets",
-          "--grace",
-          "--overcommit",
-          "--retention",
-          "--ready-file");
 
-  record Birth(int replicas, int chunkservers, int copysets, VolumePolicy policy) {}
+  private static final Option<ClusterId> CLUSTER_ID = Option.clusterId();
+  private static final Option<Path> KEY_FILE = Option.keyFile().notBlank();
+  private static final Option<List<HostAndPort>> METASTORE =
+      Option.of(
+          "--metastore",
+          "etcd:HOST:PORT[,...]",
+          "the members of an etcd cluster to keep the metadata in; several clusters can share one etcd",
+          MdsArguments::members);
+  private static final Option<Path> DATA_DIR =
+      Option.path(
+              "--data-dir",
+              "DIR",
+              "the embedded metadata store, for one MDS at a time; created if missing")
+          .notBlank()
+          .required()
+          .onlyWithout(METASTORE);
+  private static final Option<Path> ETCD_CA =
+      Option.path("--etcd-ca", "FILE", "use TLS, and verify etcd with this CA certificate (PEM)")
+          .notBlank()
+          .onlyWith(METASTORE);
+  private static final Option<Path> ETCD_CERT =
+      Option.path("--etcd-cert", "FILE", "the client certificate (PEM), if etcd requires one")
+          .notBlank()
+          .onlyWith(METASTORE);
+  private static final Option<Path> ETCD_KEY =
+      Option.path("--etcd-key", "FILE", "the client certificate's key (PEM, PKCS 8)")
+          .notBlank()
+          .onlyWith(METASTORE);
+  private static final Option<Path> ETCD_LOGIN =
+      Option.path(
+              "--etcd-login",
+              "FILE",
+              "has the lines user=NAME and password=WORD; must be readable only by its owner")
+          .onlyWith(METASTORE);
+  private static final Option<String> BIND =
+      Option.text("--bind", "HOST", "the address to listen on").withDefault("127.0.0.1");
+  private static final Option<Integer> PORT =
+      Option.port("--port", "the port of the control plane").withDefault("7400");
+  private static final Option<Integer> METRICS_PORT =
+      Option.port("--metrics-port", "the port of /metrics, /healthz and /readyz")
+          .withDefault("7401");
+  private static final Option<HostAndPort> ADVERTISE =
+      Option.of(
+          "--advertise",
+          "HOST:PORT",
+          "the address that standbys send clients to, if it differs from --bind and --port",
+          MdsArguments::address);
+  private static final Option<Duration> GRACE =
+      Option.of(
+              "--grace",
+              "TIME",
+              "how long a disk may be unresponsive before its replicas are rebuilt on other disks",
+              MdsArguments::grace)
+          .withDefault("10m");
+  private static final Option<Path> READY_FILE =
+      Option.path(
+          "--ready-file",
+          "FILE",
+          "receives the lines pid=, address= and metrics= once this MDS leads or stands by");
+  private static final Option<String> BOOTSTRAP =
+      Option.flag("--bootstrap", "create the cluster; omit it on later starts");
+  private static final Option<Integer> REPLICAS =
+      Option.number("--replicas", 1, 7, "the number of replicas of each copyset")
+          .withDefault("3")
+          .onlyWith(BOOTSTRAP);
+  private static final Option<Integer> CHUNKSERVERS =
+      Option.number(
+              "--chunkservers",
+              1,
+              10_000,
+              "how many chunkservers must register before the pool is created")
+          .withDefault("3")
+          .onlyWith(BOOTSTRAP);
+  private static final Option<Integer> COPYSETS =
+      Option.number("--copysets", 1, 4096, "the number of copysets in the pool")
+          .withDefault("16")
+          .onlyWith(BOOTSTRAP);
+  private static final Option<Integer> OVERCOMMIT =
+      Option.of(
+              "--overcommit",
+              "FACTOR",
+              "the volumes' total size may be this multiple of the pool's capacity",
+              VolumePolicy::overcommitPercent)
+          .withDefault(String.valueOf(VolumePolicy.STANDARD.overcommitPercent() / 100.0))
+          .onlyWith(BOOTSTRAP);
+  private static final Option<Duration> RETENTION =
+      Option.of(
+              "--retention",
+              "TIME",
+              "how long a deleted volume can be restored; 0 deletes it at once",
+              TimeSpan::parse)
+          .withDefault(VolumePolicy.STANDARD.retention().toHours() + "h")
+          .onlyWith(BOOTSTRAP);
+
+  private static final List<Option<?>> ETCD_OPTIONS =
+      List.of(ETCD_CA, ETCD_CERT, ETCD_KEY, ETCD_LOGIN);
+
+  static final Syntax SYNTAX =
+      new Syntax(
+          "mds",
+          """
+          Runs the metadata server (MDS). One MDS can use the embedded store in --data-dir. Several MDS share
+          etcd through --metastore and elect a leader. The MDS refuses a store of another cluster.
+          A TIME is a whole number and a unit, such as 30s, 15m, 24h or 7d.
+          """,
+          List.of(
+              CLUSTER_ID,
+              KEY_FILE,
+              DATA_DIR,
+              METASTORE,
+              ETCD_CA,
+              ETCD_CERT,
+              ETCD_KEY,
+              ETCD_LOGIN,
+              BIND,
+              PORT,
+              METRICS_PORT,
+              ADVERTISE,
+              GRACE,
+              READY_FILE,
+              BOOTSTRAP,
+              REPLICAS,
+              CHUNKSERVERS,
+              COPYSETS,
+              OVERCOMMIT,
+              RETENTION),
+          Set.of(Leniency.LAST_VALUE_WINS));
+
+  /** The options that name a store, which export and import pass on. */
+  private static final Syntax STORE_SYNTAX =
+      new Syntax(
+          SYNTAX.server(),
+          SYNTAX.description(),
+          Stream.concat(
+                  Stream.<Option<?>>of(CLUSTER_ID, DATA_DIR, METASTORE), ETCD_OPTIONS.stream())
+              .toList());
+
+  record Bootstrap(int replicas, int chunkservers, int copysets, VolumePolicy policy) {}
 
   /**
-   * @param advertised to be told to others, if that is not where it listens
+   * @param advertised the address that others connect to, if it differs from {@code listen}
    */
   record Place(HostAndPort listen, HostAndPort metrics, Optional<HostAndPort> advertised) {}
 
-  /** Where the cluster's state is. */
+  /** Where the cluster's metadata is stored. */
   sealed interface Metastore {
-    /** In the words of an error. */
+    /** The name of the store in an error message. */
     String shown();
 
     record Embedded(Path directory) implements Metastore {
@@ -111,187 +194,100 @@ record MdsArguments(
     }
   }
 
-  /** A store and whose it is to be. */
+  /** A store, and the cluster that it must belong to. */
   record ClusterStore(Metastore metastore, ClusterId cluster) {}
 
   /**
-   * Of the same options, those that name the store alone.
-   *
+   * @param arguments only the options that name the store and the cluster
    * @throws KurveException INVALID_ARGUMENT
    */
   static ClusterStore store(List<String> arguments) {
-    Map<String, String> given = given(arguments);
-    return new ClusterStore(metastore(given), cluster(required(given, CLUSTER_ID)));
-  }
-
-  private static Map<String, String> given(List<String> arguments) {
-    Map<String, String> given = new HashMap<>();
-    Deque<String> left = new ArrayDeque<>(arguments);
-    while (!left.isEmpty()) {
-      String name = left.remove();
-      if (FLAGS.contains(name)) {
-        given.put(name, "");
-      } else if (OPTIONS.contains(name) && !left.isEmpty()) {
-        given.put(name, left.remove());
-      } else {
-        throw invalid(
-            OPTIONS.contains(name) ? name + " needs a value" : "'" + name + "' is no option");
-      }
-    }
-    return given;
+    CommandLine line = STORE_SYNTAX.parse(arguments);
+    return new ClusterStore(metastore(line), line.get(CLUSTER_ID));
   }
 
   /**
    * @throws KurveException INVALID_ARGUMENT
    */
   static MdsArguments parse(List<String> arguments) {
-    Map<String, String> given = given(arguments);
-    String host = given.getOrDefault("--bind", "127.0.0.1");
-    Optional<Birth> birth =
-        given.containsKey("--bootstrap")
-            ? Optional.of(
-                new Birth(
-                    number(given, "--replicas", 3, 1, 7),
-                    number(given, "--chunkservers", 3, 1, 10_000),
-                    number(given, "--copysets", 16, 1, 4096),
-                    policy(given)))
-            : Optional.empty();
+    CommandLine line = SYNTAX.parse(arguments);
     Place place =
         new Place(
-            new HostAndPort(host, number(given, "--port", 7400, 0, 65535)),
-            new HostAndPort(host, number(given, "--metrics-port", 7401, 0, 65535)),
-            Optional.ofNullable(given.get("--advertise")).map(MdsArguments::address));
-    Metastore metastore = metastore(given);
-    if (metastore instanceof Metastore.Etcd
-        && place.listen().port() == 0
-        && place.advertised().isEmpty()) {
-      throw invalid("--port 0 with etcd needs --advertise: others must find this MDS");
+            new HostAndPort(line.get(BIND), line.get(PORT)),
+            new HostAndPort(line.get(BIND), line.get(METRICS_PORT)),
+            line.find(ADVERTISE));
+    if (line.has(METASTORE) && place.listen().port() == 0 && place.advertised().isEmpty()) {
+      throw SYNTAX.invalid(
+          "--port 0 with etcd needs --advertise, so that others can find this MDS");
     }
     return new MdsArguments(
-        metastore,
+        metastore(line),
         place,
-        cluster(required(given, CLUSTER_ID)),
-        Path.of(required(given, "--key-file")),
-        birth,
-        RepairPolicy.standard().withGrace(grace(given.getOrDefault("--grace", "10m"))),
-        Optional.ofNullable(given.get("--ready-file")).map(Path::of));
+        line.get(CLUSTER_ID),
+        line.get(KEY_FILE),
+        line.has(BOOTSTRAP) ? Optional.of(bootstrap(line)) : Optional.empty(),
+        RepairPolicy.standard().withGrace(line.get(GRACE)),
+        line.find(READY_FILE));
   }
 
-  private static Duration grace(String text) {
+  private static Bootstrap bootstrap(CommandLine line) {
     try {
-      Duration grace = TimeSpan.parse(text);
-      if (grace.compareTo(Duration.ofSeconds(1)) < 0) {
-        throw invalid("--grace " + text + " is less than 1s: a restart would move replicas");
+      return new Bootstrap(
+          line.get(REPLICAS),
+          line.get(CHUNKSERVERS),
+          line.get(COPYSETS),
+          new VolumePolicy(line.get(OVERCOMMIT), line.get(RETENTION)));
+    } catch (IllegalArgumentException outOfRange) {
+      throw SYNTAX.invalid(String.valueOf(outOfRange.getMessage()));
+    }
+  }
+
+  private static Metastore metastore(CommandLine line) {
+    if (!line.has(METASTORE)) {
+      for (Option<?> option : ETCD_OPTIONS) {
+        if (line.has(option)) {
+          throw SYNTAX.invalid(option.name() + " is for --metastore etcd:HOST:PORT");
+        }
       }
-      return grace;
-    } catch (IllegalArgumentException wrong) {
-      throw invalid("--grace: " + wrong.getMessage());
+      return new Metastore.Embedded(line.get(DATA_DIR));
     }
+    if (line.has(DATA_DIR)) {
+      throw SYNTAX.invalid("--data-dir is for the embedded metadata store, not for --metastore");
+    }
+    return new Metastore.Etcd(line.get(METASTORE), tls(line), line.find(ETCD_LOGIN));
   }
 
-  private static VolumePolicy policy(Map<String, String> given) {
-    String overcommit = given.get("--overcommit");
-    String retention = given.get("--retention");
-    try {
-      return new VolumePolicy(
-          overcommit == null
-              ? VolumePolicy.STANDARD.overcommitPercent()
-              : VolumePolicy.overcommitPercent(overcommit),
-          retention == null ? VolumePolicy.STANDARD.retention() : TimeSpan.parse(retention));
-    } catch (IllegalArgumentException wrong) {
-      throw invalid(String.valueOf(wrong.getMessage()));
+  private static Optional<EtcdAccess.Tls> tls(CommandLine line) {
+    if (line.has(ETCD_CERT) != line.has(ETCD_KEY)) {
+      throw SYNTAX.invalid("--etcd-cert and --etcd-key belong together: give both or neither");
     }
+    if (line.has(ETCD_CERT) && !line.has(ETCD_CA)) {
+      throw SYNTAX.invalid("--etcd-cert needs --etcd-ca");
+    }
+    Optional<EtcdAccess.Own> own =
+        line.find(ETCD_CERT)
+            .map(certificate -> new EtcdAccess.Own(certificate, line.get(ETCD_KEY)));
+    return line.find(ETCD_CA).map(trusted -> new EtcdAccess.Tls(trusted, own));
   }
 
-  private static Metastore metastore(Map<String, String> given) {
-    String wanted = given.get("--metastore");
-    if (wanted == null) {
-      List.of("--etcd-ca", "--etcd-cert", "--etcd-key", "--etcd-login").stream()
-          .filter(given::containsKey)
-          .findFirst()
-          .ifPresent(option -> {
-            throw invalid(option + " is for --metastore etcd:HOST:PORT");
-          });
-      return new Metastore.Embedded(Path.of(required(given, "--data-dir")));
+  private static List<HostAndPort> members(String text) {
+    if (!text.startsWith(ETCD)) {
+      throw new IllegalArgumentException("the value is not etcd:HOST:PORT[,HOST:PORT...]");
     }
-    if (given.containsKey("--data-dir")) {
-      throw invalid("--data-dir is for the embedded metadata store, not for --metastore");
-    }
-    if (!wanted.startsWith(ETCD)) {
-      throw invalid("--metastore " + wanted + " is not etcd:HOST:PORT[,HOST:PORT...]");
-    }
-    List<HostAndPort> members =
-        List.of(wanted.substring(ETCD.length()).split(",", -1)).stream()
-            .map(MdsArguments::address)
-            .toList();
-    return new Metastore.Etcd(
-        members, tls(given), Optional.ofNullable(given.get("--etcd-login")).map(Path::of));
-  }
-
-  private static Optional<EtcdAccess.Tls> tls(Map<String, String> given) {
-    boolean own = given.containsKey("--etcd-cert");
-    if (own != given.containsKey("--etcd-key")) {
-      throw invalid("--etcd-cert and --etcd-key belong together");
-    }
-    if (!given.containsKey("--etcd-ca")) {
-      if (own) {
-        throw invalid("--etcd-cert needs --etcd-ca");
-      }
-      return Optional.empty();
-    }
-    return Optional.of(
-        new EtcdAccess.Tls(
-            Path.of(required(given, "--etcd-ca")),
-            own
-                ? Optional.of(
-                    new EtcdAccess.Own(
-                        Path.of(required(given, "--etcd-cert")),
-                        Path.of(required(given, "--etcd-key"))))
-                : Optional.empty()));
+    return Stream.of(text.substring(ETCD.length()).split(",", -1))
+        .map(MdsArguments::address)
+        .toList();
   }
 
   private static HostAndPort address(String text) {
-    try {
-      return HostAndPort.parse(text.strip());
-    } catch (IllegalArgumentException notAnAddress) {
-      throw invalid(String.valueOf(notAnAddress.getMessage()));
-    }
+    return HostAndPort.parse(text.strip());
   }
 
-  private static ClusterId cluster(String text) {
-    try {
-      return ClusterId.parse(text);
-    } catch (IllegalArgumentException notAnId) {
-      throw invalid("--cluster-id '" + text + "' is not a UUID");
+  private static Duration grace(String text) {
+    Duration grace = TimeSpan.parse(text);
+    if (grace.compareTo(Duration.ofSeconds(1)) < 0) {
+      throw new IllegalArgumentException("less than 1s, so every restart would move replicas");
     }
-  }
-
-  private static String required(Map<String, String> given, String name) {
-    String value = given.get(name);
-    if (value == null || value.isBlank()) {
-      throw invalid(name + " is missing");
-    }
-    return value;
-  }
-
-  private static int number(
-      Map<String, String> given, String name, int standard, int least, int most) {
-    String text = given.get(name);
-    if (text == null) {
-      return standard;
-    }
-    try {
-      int value = Integer.parseInt(text);
-      if (value >= least && value <= most) {
-        return value;
-      }
-    } catch (NumberFormatException notANumber) {
-      throw invalid(name + " " + text + " is not a number from " + least + " to " + most);
-    }
-    throw invalid(name + " " + text + " is not a number from " + least + " to " + most);
-  }
-
-  private static KurveException invalid(String text) {
-    return new KurveException(ErrorCode.INVALID_ARGUMENT, text, "see `kurve mds --help`");
+    return grace;
   }
 }

@@ -40,8 +40,7 @@ public final class MdsMain {
   private MdsMain() {}
 
   public static void main(String[] arguments) {
-    if (List.of(arguments).contains("--help")) {
-      System.out.print(MdsArguments.HELP);
+    if (MdsArguments.SYNTAX.printHelpIfRequested(List.of(arguments))) {
       return;
     }
     try {

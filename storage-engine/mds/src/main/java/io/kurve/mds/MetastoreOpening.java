@@ -27,16 +27,18 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens the metadata store that the command line names, and looks whose it is. */
+/** Opens the metadata store that the command line names, and checks which cluster it belongs to. */
 final class MetastoreOpening {
   private static final Logger LOG = LoggerFactory.getLogger(MetastoreOpening.class);
 
-  /** Of each call to etcd: two must fit into the time that a leader has without an answer. */
+  /**
+   * The deadline of a call to etcd. Two calls must fit into the time that a leader's lease lasts.
+   */
   private static final Duration CALL_TIMEOUT = Duration.ofMillis(1500);
 
   private static final int HISTORY_REVISIONS = 10_000;
 
-  /** etcd may be starting, too. */
+  /** etcd may still be starting when the MDS starts. */
   private static final int TRIES = 10;
 
   private static final long PAUSE_MILLIS = 500;
@@ -74,9 +76,9 @@ final class MetastoreOpening {
   }
 
   /**
-   * Also while an MDS has it.
+   * Works while an MDS has the store open.
    *
-   * @param folder an empty one, for a copy of an embedded store
+   * @param folder an empty directory, for a copy of an embedded store
    */
   MetaStore openToRead(Path folder, FaultHandler faults) throws IOException {
     return switch (metastore) {
@@ -98,7 +100,7 @@ final class MetastoreOpening {
     if (Files.getPosixFilePermissions(file.get()).stream().anyMatch(OF_OTHERS::contains)) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          "others than its owner can read or write " + file.get() + ", which has a password",
+          file.get() + " contains a password, but users other than its owner can read or write it",
           "chmod 600 " + file.get());
     }
     Properties lines = new Properties();
@@ -109,33 +111,34 @@ final class MetastoreOpening {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
           file.get() + " does not have the two lines user=NAME and password=WORD",
-          "write them, and nothing else");
+          "write those two lines and nothing else");
     }
     return Optional.of(new EtcdAccess.Login(user, password));
   }
 
   /**
-   * An empty store, or another cluster's, is refused here, in one line, before anything listens.
+   * Bootstraps the cluster if asked to. Refuses an empty store, or another cluster's, before any
+   * port opens.
    */
-  void check(MetaStore store, Optional<MdsArguments.Birth> birth) {
-    if (birth.isPresent()) {
+  void check(MetaStore store, Optional<MdsArguments.Bootstrap> bootstrap) {
+    if (bootstrap.isPresent()) {
       ClusterRecord wanted =
           new ClusterRecord(
               cluster,
-              birth.get().replicas(),
-              birth.get().chunkservers(),
-              birth.get().copysets(),
+              bootstrap.get().replicas(),
+              bootstrap.get().chunkservers(),
+              bootstrap.get().copysets(),
               InstantSource.system().instant());
-      ClusterRecord born =
-          patiently(() -> ClusterBootstrap.bootstrap(store, wanted, birth.get().policy()));
-      LOG.info("cluster {} was born at {}", born.cluster(), born.created());
+      ClusterRecord stored =
+          patiently(() -> ClusterBootstrap.bootstrap(store, wanted, bootstrap.get().policy()));
+      LOG.info("cluster {} was created at {}", stored.cluster(), stored.created());
       return;
     }
     check(store);
   }
 
   /**
-   * @throws KurveException REFUSED when there is no cluster in it, or another one
+   * @throws KurveException REFUSED when the store holds no cluster, or another one
    */
   void check(MetaStore store) {
     ClusterRecord found =
@@ -145,12 +148,12 @@ final class MetastoreOpening {
                     ErrorCode.REFUSED,
                     metastore.shown() + " has no cluster " + inIt() + "in it",
                     "if this is a new cluster, start once with --bootstrap; if not, the store"
-                        + " is lost or another's: restore it, never bootstrap"));
+                        + " is lost or the wrong one: restore it, and do not bootstrap"));
     if (!found.cluster().equals(cluster)) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          metastore.shown() + " is of cluster " + found.cluster() + ", not " + cluster,
-          "name the right --data-dir or --cluster-id");
+          metastore.shown() + " belongs to cluster " + found.cluster() + ", not " + cluster,
+          "correct --data-dir or --cluster-id");
     }
   }
 
@@ -161,7 +164,7 @@ final class MetastoreOpening {
     };
   }
 
-  /** As long as the store may just be starting. */
+  /** Retries while the store may still be starting. */
   <T> T patiently(Supplier<CompletionStage<T>> call) {
     for (int tries = 1; ; tries++) {
       try {
@@ -175,7 +178,7 @@ final class MetastoreOpening {
         if (!again || tries == TRIES) {
           throw known;
         }
-        LOG.info("{} does not answer yet: {}", metastore.shown(), known.text());
+        LOG.info("{} does not respond yet: {}", metastore.shown(), known.text());
       }
       pause();
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.metastore.etcd.EtcdAccess;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -60,6 +61,35 @@ class MdsArgumentsTest {
     assertThat(read.place().advertised()).contains(new HostAndPort("mds-2", 7400));
   }
 
+  @Test
+  void bootstrapHasDefaults() {
+    assertThat(parse("--data-dir d --bootstrap").bootstrap())
+        .contains(new MdsArguments.Bootstrap(3, 3, 16, VolumePolicy.STANDARD));
+    assertThat(parse("--data-dir d --bootstrap --overcommit 1.5 --retention 0").bootstrap())
+        .map(MdsArguments.Bootstrap::policy)
+        .contains(new VolumePolicy(150, Duration.ZERO));
+  }
+
+  @Test
+  void theOptionsOfBootstrapAreIgnoredWithoutIt() {
+    assertThat(parse("--data-dir d --replicas many").bootstrap()).isEmpty();
+  }
+
+  @Test
+  void theLastValueWins() {
+    assertThat(parse("--data-dir d --port x --port 2").place().listen().port()).isEqualTo(2);
+  }
+
+  @Test
+  void aStoreIsNamedWithoutAKeyFile() {
+    assertThat(
+            MdsArguments.store(
+                List.of("--data-dir", "d", "--cluster-id", TestCluster.CLUSTER.toString())))
+        .isEqualTo(
+            new MdsArguments.ClusterStore(
+                new MdsArguments.Metastore.Embedded(Path.of("d")), TestCluster.CLUSTER));
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -77,6 +107,9 @@ class MdsArgumentsTest {
           --metastore etcd:a:1 --port 0                   | needs --advertise
           --data-dir d --grace 600                        | '600' is not a length of time
           --data-dir d --grace 100ms                      | less than 1s
+          --data-dir d --bootstrap --replicas 8           | not a number from 1 to 7
+          --data-dir d --bootstrap --overcommit 500       | is not between
+          --data-dir d --cluster-id x                     | not a UUID
           """)
   void whatDoesNotFitIsNamed(String line, String why) {
     assertThatThrownBy(() -> parse(line)).hasMessageContaining(why);

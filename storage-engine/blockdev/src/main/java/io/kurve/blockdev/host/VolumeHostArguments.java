@@ -1,26 +1,23 @@
 package io.kurve.blockdev.host;
 
 import io.kurve.blockdev.keeper.RestartedBy;
-import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.option.CommandLine;
+import io.kurve.core.option.Option;
+import io.kurve.core.option.Syntax;
+import io.kurve.core.option.Syntax.Leniency;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
- * The volume host's command line: {@code --name value} pairs.
+ * The command line of {@code kurve volume-host}.
  *
- * @param mds all of them, one leads
- * @param host the name under which its attachments are known to the cluster
- * @param readyFile written when the API can be used
+ * @param host the name under which the cluster records this host's attachments
+ * @param readyFile written once the API is serving
  */
 public record VolumeHostArguments(
     List<HostAndPort> mds,
@@ -31,99 +28,77 @@ public record VolumeHostArguments(
     HostAndPort metrics,
     Path readyFile,
     RestartedBy restartedBy) {
-  static final String HELP =
-      """
-      Usage: kurve volume-host --mds HOST:PORT[,...] --cluster-id ID --key-file FILE --host NAME
-               --run-dir DIR --socket FILE --metrics HOST:PORT --ready-file FILE [--link-dir DIR]
-               [--keeper FILE [--restarted-by keeper|supervisor]]
-        --mds HOST:PORT,...  all MDS
-        --cluster-id ID      the cluster's UUID
-        --key-file FILE      the cluster's key
-        --host NAME          under which the cluster knows this host's attachments
-        --run-dir DIR        for its mounts, one host at a time
-        --socket FILE        unix socket of its API
-        --metrics HOST:PORT  /metrics, /healthz and /readyz
-        --ready-file FILE    gets the address of the metrics when the API serves
-        --link-dir DIR       where the devices get stable names (/dev/kurve)
-        --keeper FILE        socket of the keeper that starts this host and holds its devices; without
-                             one they die with it
-        --restarted-by WHO   supervisor: not the keeper starts it. Asked to stop, it then leaves its
-                             devices to the keeper, and waits for one if none is there (keeper)
-      """;
+  private static final Option<List<HostAndPort>> MDS = Option.mds();
+  private static final Option<ClusterId> CLUSTER_ID = Option.clusterId();
+  private static final Option<Path> KEY_FILE = Option.keyFile();
+  private static final Option<String> HOST =
+      Option.text(
+              "--host", "NAME", "the name under which the cluster records this host's attachments")
+          .required();
+  private static final Option<Path> RUN_DIR =
+      Option.path("--run-dir", "DIR", "holds the mounts; only one volume host can use it at a time")
+          .required();
+  private static final Option<Path> SOCKET =
+      Option.path("--socket", "FILE", "the Unix socket of the volume host's API").required();
+  private static final Option<HostAndPort> METRICS = Option.metrics();
+  private static final Option<Path> READY_FILE =
+      Option.path("--ready-file", "FILE", "receives the metrics address once the API is serving")
+          .required();
+  private static final Option<Path> LINK_DIR =
+      Option.path("--link-dir", "DIR", "holds a link with a stable name for each device")
+          .withDefault("/dev/kurve");
+  private static final Option<Path> KEEPER =
+      Option.path(
+          "--keeper",
+          "FILE",
+          "the socket of the keeper, which holds the devices open while this process restarts; without a keeper the devices fail when this process ends");
+  private static final Option<RestartedBy> RESTARTED_BY =
+      Option.of(
+              "--restarted-by",
+              "keeper|supervisor",
+              "what starts this process; under a supervisor, a stopping volume host leaves its devices to the keeper, and waits for the keeper if it is down",
+              RestartedBy::parse)
+          .withDefault("keeper");
 
-  private static final String DEFAULT_LINK_DIRECTORY = "/dev/kurve";
-  private static final Set<String> REQUIRED =
-      Set.of("mds", "cluster-id", "key-file", "host", "run-dir", "socket", "metrics", "ready-file");
-  private static final String LINK_DIRECTORY = "link-dir";
-  private static final String KEEPER = "keeper";
-  private static final String RESTARTED_BY = "restarted-by";
+  static final Syntax SYNTAX =
+      new Syntax(
+          "volume-host",
+          "Attaches volumes as block devices on this machine and serves their I/O.\n",
+          List.of(
+              MDS,
+              CLUSTER_ID,
+              KEY_FILE,
+              HOST,
+              RUN_DIR,
+              SOCKET,
+              METRICS,
+              READY_FILE,
+              LINK_DIR,
+              KEEPER,
+              RESTARTED_BY),
+          Set.of(Leniency.LAST_VALUE_WINS, Leniency.DASHES_OPTIONAL));
 
   /**
-   * @param run this host's own; two hosts can't share one
-   * @param socket of the API
-   * @param links where the devices' stable names are made
-   * @param keeper its socket
+   * @param run this host's own directory; two hosts cannot share one
+   * @param socket the socket of the API
+   * @param links the directory of the devices' stable names
+   * @param keeper the keeper's socket
    */
   public record Places(Path run, Path socket, Path links, Optional<Path> keeper) {}
 
   /**
-   * @throws KurveException INVALID_ARGUMENT with all that is wrong
+   * @throws KurveException INVALID_ARGUMENT that names everything that is wrong
    */
   public static VolumeHostArguments parse(String... arguments) {
-    Map<String, String> values = new TreeMap<>();
-    List<String> problems = new ArrayList<>();
-    for (int i = 0; i < arguments.length; i += 2) {
-      String name = arguments[i].startsWith("--") ? arguments[i].substring(2) : arguments[i];
-      if (!REQUIRED.contains(name)
-          && !List.of(LINK_DIRECTORY, KEEPER, RESTARTED_BY).contains(name)) {
-        problems.add("unknown: " + arguments[i]);
-      } else if (i + 1 == arguments.length) {
-        problems.add("no value: " + arguments[i]);
-      } else {
-        values.put(name, arguments[i + 1]);
-      }
-    }
-    Set<String> missing = new TreeSet<>(REQUIRED);
-    missing.removeAll(values.keySet());
-    missing.forEach(name -> problems.add("missing: --" + name));
-    if (!problems.isEmpty()) {
-      throw wrong(String.join(", ", problems));
-    }
-    try {
-      return of(values);
-    } catch (IllegalArgumentException e) {
-      throw wrong(String.valueOf(e.getMessage()));
-    }
-  }
-
-  private static VolumeHostArguments of(Map<String, String> values) {
+    CommandLine line = SYNTAX.parse(List.of(arguments));
     return new VolumeHostArguments(
-        Arrays.stream(value(values, "mds").split(",", -1)).map(HostAndPort::parse).toList(),
-        ClusterId.parse(value(values, "cluster-id")),
-        Path.of(value(values, "key-file")),
-        value(values, "host"),
-        new Places(
-            Path.of(value(values, "run-dir")),
-            Path.of(value(values, "socket")),
-            Path.of(values.getOrDefault(LINK_DIRECTORY, DEFAULT_LINK_DIRECTORY)),
-            Optional.ofNullable(values.get(KEEPER)).map(Path::of)),
-        HostAndPort.parse(value(values, "metrics")),
-        Path.of(value(values, "ready-file")),
-        RestartedBy.parse(values.getOrDefault(RESTARTED_BY, KEEPER)));
-  }
-
-  private static String value(Map<String, String> values, String name) {
-    String value = values.get(name);
-    if (value == null) {
-      throw new IllegalArgumentException("missing: --" + name);
-    }
-    return value;
-  }
-
-  private static KurveException wrong(String what) {
-    return new KurveException(
-        ErrorCode.INVALID_ARGUMENT,
-        "the volume host's command line is wrong: " + what,
-        "see `kurve volume-host --help`");
+        line.get(MDS),
+        line.get(CLUSTER_ID),
+        line.get(KEY_FILE),
+        line.get(HOST),
+        new Places(line.get(RUN_DIR), line.get(SOCKET), line.get(LINK_DIR), line.find(KEEPER)),
+        line.get(METRICS),
+        line.get(READY_FILE),
+        line.get(RESTARTED_BY));
   }
 }

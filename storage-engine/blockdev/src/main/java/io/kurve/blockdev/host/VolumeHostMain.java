@@ -21,8 +21,7 @@ public final class VolumeHostMain {
 
   @SuppressWarnings("SystemOut") // help, and why it does not start, are for a person
   public static void main(String[] arguments) throws InterruptedException {
-    if (List.of(arguments).contains("--help")) {
-      System.out.print(VolumeHostArguments.HELP);
+    if (VolumeHostArguments.SYNTAX.printHelpIfRequested(List.of(arguments))) {
       return;
     }
     try {

@@ -1,23 +1,22 @@
 package io.kurve.blockdev.keeper;
 
-import io.kurve.core.failure.ErrorCode;
-import io.kurve.core.failure.KurveException;
+import io.kurve.core.option.CommandLine;
+import io.kurve.core.option.Option;
+import io.kurve.core.option.Syntax;
+import io.kurve.core.option.Syntax.Leniency;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
-import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The keeper's command line.
+ * The command line of {@code kurve keeper}.
  *
- * @param run the volume host's
- * @param output where what the volume host prints goes
- * @param listener an inherited descriptor that listens at the socket
- * @param command that starts the volume host; none when a supervisor does
+ * @param run the volume host's run directory
+ * @param output receives what the volume host prints
+ * @param listener an inherited descriptor that already listens on the socket
+ * @param command starts the volume host; empty when a supervisor starts it
  */
 record KeeperArguments(
     Path socket,
@@ -26,90 +25,101 @@ record KeeperArguments(
     Optional<Path> output,
     OptionalInt listener,
     List<String> command) {
-  static final String HELP =
-      """
-      Usage: kurve keeper --socket FILE --run-dir DIR --ready-file FILE [--output FILE] -- COMMAND...
-             kurve keeper --socket FILE --run-dir DIR --ready-file FILE --restarted-by supervisor
-             kurve keeper --replace --socket FILE
-        --socket FILE      unix socket for the volume host: it needs `--keeper FILE`
-        --run-dir DIR      the volume host's
-        --ready-file FILE  written when the socket is there
-        --output FILE      gets what the volume host prints
-        --listener NUMBER  an inherited descriptor that listens at that socket already
-        COMMAND...         starts the volume host: kurve volume-host ...
-        --restarted-by supervisor
-                           somebody else starts the volume host, which is told so too; then
-                           neither stops while the other is away and there are devices
-        --replace          puts a new process, of the files as they are now, in the volume host's
-                           place, under I/O; ends when it serves
-      """;
+  private static final String BEFORE_COMMAND = "--";
 
-  static final String REPLACE = "--replace";
-  private static final Set<String> KNOWN =
-      Set.of("socket", "run-dir", "ready-file", "output", "listener", "restarted-by");
+  private static final Option<String> REPLACE =
+      Option.flag(
+          "--replace",
+          "ask the running keeper to replace its volume host with a new process of the installed version, without failing I/O; returns once the new process is serving");
+  private static final Option<Path> SOCKET =
+      Option.path(
+              "--socket",
+              "FILE",
+              "the keeper's Unix socket; pass the same path to the volume host as --keeper")
+          .required();
+  private static final Option<Path> RUN_DIR =
+      Option.path("--run-dir", "DIR", "the volume host's run directory")
+          .required()
+          .onlyWithout(REPLACE);
+  private static final Option<Path> READY_FILE =
+      Option.path("--ready-file", "FILE", "written once the socket is listening")
+          .required()
+          .onlyWithout(REPLACE);
+  private static final Option<Path> OUTPUT =
+      Option.path("--output", "FILE", "receives what the volume host prints").onlyWithout(REPLACE);
+  private static final Option<Integer> LISTENER =
+      Option.of(
+              "--listener",
+              "N",
+              "an inherited file descriptor that already listens on the socket",
+              KeeperArguments::descriptor)
+          .onlyWithout(REPLACE);
+  private static final Option<RestartedBy> RESTARTED_BY =
+      Option.of(
+              "--restarted-by",
+              "keeper|supervisor",
+              "what starts the volume host, which needs the same option; under a supervisor, neither process stops while the other is down and devices are attached",
+              RestartedBy::parse)
+          .withDefault("keeper")
+          .onlyWithout(REPLACE);
+
+  static final Syntax SYNTAX =
+      new Syntax(
+          "keeper",
+          """
+          Holds a volume host's devices open while the volume host restarts. There are three forms:
+
+            kurve keeper OPTIONS -- COMMAND...              the keeper runs COMMAND: kurve volume-host ...
+            kurve keeper OPTIONS --restarted-by supervisor  a supervisor starts the volume host
+            kurve keeper --replace --socket FILE            replaces the running volume host
+          """,
+          List.of(SOCKET, RUN_DIR, READY_FILE, OUTPUT, LISTENER, RESTARTED_BY, REPLACE),
+          Set.of(Leniency.LAST_VALUE_WINS));
+
+  /** With a command, {@code --help} may be meant for the volume host. */
+  static boolean printHelpIfRequested(List<String> arguments) {
+    return !arguments.contains(BEFORE_COMMAND) && SYNTAX.printHelpIfRequested(arguments);
+  }
+
+  static boolean isReplace(List<String> arguments) {
+    return !arguments.isEmpty() && arguments.getFirst().equals(REPLACE.name());
+  }
+
+  /** The socket of the keeper that is asked to replace its volume host. */
+  static Path socketOf(List<String> arguments) {
+    return SYNTAX.parse(arguments).get(SOCKET);
+  }
 
   static KeeperArguments parse(List<String> arguments) {
-    int end = arguments.indexOf("--");
+    int end = arguments.indexOf(BEFORE_COMMAND);
     List<String> command = end < 0 ? List.of() : arguments.subList(end + 1, arguments.size());
-    Map<String, String> values = values(end < 0 ? arguments : arguments.subList(0, end));
-    String starter = values.getOrDefault("restarted-by", "keeper");
-    if (!starter.equals(command.isEmpty() ? "supervisor" : "keeper")) {
-      throw wrong(
+    CommandLine line = SYNTAX.parse(end < 0 ? arguments : arguments.subList(0, end));
+    if (line.has(REPLACE)) {
+      throw SYNTAX.invalid("--replace must be the first argument");
+    }
+    if (command.isEmpty() != (line.get(RESTARTED_BY) == RestartedBy.SUPERVISOR)) {
+      throw SYNTAX.invalid(
           command.isEmpty()
-              ? "no command of a volume host after --"
-              : "a command of a volume host, and --restarted-by " + starter);
+              ? "the volume host's command is missing after --"
+              : "--restarted-by supervisor cannot be combined with a command");
     }
     return new KeeperArguments(
-        path(values, "socket"),
-        path(values, "run-dir"),
-        path(values, "ready-file"),
-        Optional.ofNullable(values.get("output")).map(Path::of),
-        descriptor(values.get("listener")),
+        line.get(SOCKET),
+        line.get(RUN_DIR),
+        line.get(READY_FILE),
+        line.find(OUTPUT),
+        line.has(LISTENER) ? OptionalInt.of(line.get(LISTENER)) : OptionalInt.empty(),
         List.copyOf(command));
   }
 
-  private static OptionalInt descriptor(@Nullable String number) {
-    if (number != null && !number.matches("[0-9]{1,9}")) {
-      throw wrong("--listener " + number + " is no descriptor's number");
+  private static int descriptor(String number) {
+    if (!number.matches("[0-9]{1,9}")) {
+      throw new IllegalArgumentException("not the number of a file descriptor");
     }
-    return number == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(number));
+    return Integer.parseInt(number);
   }
 
   RestartedBy restartedBy() {
     return command.isEmpty() ? RestartedBy.SUPERVISOR : RestartedBy.KEEPER;
-  }
-
-  /** Of a keeper that is to replace its host. */
-  static Path socketOf(List<String> arguments) {
-    return path(
-        values(arguments.stream().filter(word -> !word.equals(REPLACE)).toList()), "socket");
-  }
-
-  private static Map<String, String> values(List<String> arguments) {
-    Map<String, String> values = new TreeMap<>();
-    for (int i = 0; i < arguments.size(); i += 2) {
-      String word = arguments.get(i);
-      String name = word.startsWith("--") ? word.substring(2) : "";
-      if (!KNOWN.contains(name) || i + 1 == arguments.size()) {
-        throw wrong("unknown, or without a value: " + word);
-      }
-      values.put(name, arguments.get(i + 1));
-    }
-    return values;
-  }
-
-  private static Path path(Map<String, String> values, String name) {
-    String value = values.get(name);
-    if (value == null) {
-      throw wrong("missing: --" + name);
-    }
-    return Path.of(value);
-  }
-
-  private static KurveException wrong(String what) {
-    return new KurveException(
-        ErrorCode.INVALID_ARGUMENT,
-        "the keeper's command line is wrong: " + what,
-        "see `kurve keeper --help`");
   }
 }

@@ -22,12 +22,11 @@ public final class KeeperMain {
   @SuppressWarnings("SystemOut") // help, and why it does not start, are for a person
   public static void main(String[] arguments) throws InterruptedException {
     List<String> words = List.of(arguments);
-    if (words.contains("--help") && !words.contains("--")) {
-      System.out.print(KeeperArguments.HELP);
+    if (KeeperArguments.printHelpIfRequested(words)) {
       return;
     }
     try {
-      if (!words.isEmpty() && words.getFirst().equals(KeeperArguments.REPLACE)) {
+      if (KeeperArguments.isReplace(words)) {
         replace(KeeperArguments.socketOf(words));
         return;
       }

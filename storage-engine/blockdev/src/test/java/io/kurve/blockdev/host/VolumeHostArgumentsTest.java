@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.metadata.HostAndPort;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -34,18 +35,27 @@ class VolumeHostArgumentsTest {
   }
 
   @Test
+  void dashesAreOptionalAndTheLastValueWins() {
+    String[] more = Arrays.copyOf(GOOD, GOOD.length + 2);
+    more[GOOD.length] = "host";
+    more[GOOD.length + 1] = "h2";
+
+    assertThat(VolumeHostArguments.parse(more).host()).isEqualTo("h2");
+  }
+
+  @Test
   void theHelpNamesEveryOption() {
     for (int i = 0; i < GOOD.length; i += 2) {
-      assertThat(VolumeHostArguments.HELP).contains("  " + GOOD[i] + " ");
+      assertThat(VolumeHostArguments.SYNTAX.help()).contains("  " + GOOD[i] + " ");
     }
   }
 
   @Test
   void tellsAllThatIsWrongAtOnce() {
     assertThatThrownBy(() -> VolumeHostArguments.parse("--colour", "red", "--host"))
-        .hasMessageContaining("unknown: --colour")
-        .hasMessageContaining("no value: --host")
-        .hasMessageContaining("missing: --mds");
+        .hasMessageContaining("unknown option '--colour'")
+        .hasMessageContaining("--host has no value")
+        .hasMessageContaining("--mds is missing");
     String[] bad = GOOD.clone();
     bad[1] = "nowhere";
     assertThatThrownBy(() -> VolumeHostArguments.parse(bad))

@@ -1,8 +1,10 @@
 package io.kurve.chunkserver.discovery;
 
-import io.kurve.core.CommandLine;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.option.CommandLine;
+import io.kurve.core.option.Option;
+import io.kurve.core.option.Syntax;
 import io.kurve.protocol.control.ControlServer;
 import io.kurve.protocol.control.DiskAgentServices;
 import io.kurve.protocol.handshake.ClusterKey;
@@ -10,7 +12,6 @@ import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,29 +21,29 @@ public final class DiskAgentMain {
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskAgentMain.class);
 
-  private static final String HELP =
-      """
-      Usage: kurve disk-agent --cluster-id ID --key-file FILE --listen HOST:PORT
+  private static final Option<ClusterId> CLUSTER_ID = Option.clusterId();
+  private static final Option<Path> KEY_FILE = Option.keyFile();
+  private static final Option<HostAndPort> LISTEN =
+      Option.address("--listen", "the address of the agent's control plane").required();
 
-      Tells who has the cluster's key of this machine's disks, and formats one when it is told to.
-      It needs the machine's /dev, /sys and processes.
-
-        --cluster-id ID      the cluster's UUID
-        --key-file FILE      the cluster's key
-        --listen HOST:PORT   control plane
-      """;
+  private static final Syntax SYNTAX =
+      new Syntax(
+          "disk-agent",
+          """
+          Lists this machine's disks, and formats a disk on request, for callers that have the cluster's key.
+          Needs access to the machine's /dev, /sys and processes.
+          """,
+          List.of(CLUSTER_ID, KEY_FILE, LISTEN));
 
   private DiskAgentMain() {}
 
   /** Serves until the process is ended. */
   public static void run(List<String> arguments) throws InterruptedException {
-    if (arguments.contains("--help")) {
-      System.out.print(HELP);
+    if (SYNTAX.printHelpIfRequested(arguments)) {
       return;
     }
-    CommandLine line =
-        new CommandLine("disk-agent", Set.of("--cluster-id", "--key-file", "--listen"), arguments);
-    ClusterId cluster = line.required("--cluster-id", ClusterId::parse);
+    CommandLine line = SYNTAX.parse(arguments);
+    ClusterId cluster = line.get(CLUSTER_ID);
     LocalDisks disks =
         new LocalDisks(
             new BlockDeviceScan(
@@ -52,9 +53,8 @@ public final class DiskAgentMain {
             task -> Thread.ofPlatform().name("disk").start(task));
     ControlServer server =
         ControlServer.start(
-            line.required("--listen", HostAndPort::parse),
-            Identity.of(
-                cluster, ClusterKey.load(line.required("--key-file", Path::of)), Role.DISK_AGENT),
+            line.get(LISTEN),
+            Identity.of(cluster, ClusterKey.load(line.get(KEY_FILE)), Role.DISK_AGENT),
             new DiskAgentServices(disks));
     LOG.info("the disk agent of cluster {} listens on {}", cluster, server.address());
     new CountDownLatch(1).await();

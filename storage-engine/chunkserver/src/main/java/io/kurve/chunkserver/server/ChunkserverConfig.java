@@ -1,26 +1,23 @@
 package io.kurve.chunkserver.server;
 
 import io.kurve.chunkserver.service.ReadMode;
-import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.option.CommandLine;
+import io.kurve.core.option.Option;
+import io.kurve.core.option.Syntax;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 
 /**
- * What a chunkserver is told at its start.
+ * The command line of {@code kurve chunkserver}.
  *
- * @param failureDomain what must differ between the replicas of a copyset: the server's name
- * @param diskName as people call the disk
- * @param reads how its leaders make sure that they lead
+ * @param failureDomain the server's name; the replicas of a copyset are in different domains
+ * @param diskName the name under which users see the disk
+ * @param reads how a leader confirms its leadership before a read
  * @param expected the store that the disk must hold
  */
 public record ChunkserverConfig(
@@ -35,10 +32,10 @@ public record ChunkserverConfig(
     Optional<StoreId> expected) {
 
   /**
-   * Where it listens; port 0 takes a free one.
+   * Where the chunkserver listens; port 0 picks a free port.
    *
-   * @param advertised the host under which others find these ports, if that is not where it listens
-   * @param readyFile gets the addresses once all of them are open
+   * @param advertised the host that others connect to, if it differs from the host listened on
+   * @param readyFile receives the addresses once all ports are open
    */
   public record Ports(
       String host,
@@ -48,133 +45,106 @@ public record ChunkserverConfig(
       Optional<String> advertised,
       Optional<Path> readyFile) {}
 
-  private static final List<String> KEYS =
-      List.of(
-          "store",
-          "store-id",
-          "cluster-id",
-          "key-file",
-          "mds",
-          "bind",
-          "data-port",
-          "control-port",
-          "metrics-port",
-          "advertise",
-          "failure-domain",
-          "disk-name",
-          "reads",
-          "ready-file");
+  private static final Option<Path> STORE =
+      Option.path("--store", "PATH", "the disk or file that holds the store").required();
+  private static final Option<ClusterId> CLUSTER_ID = Option.clusterId();
+  private static final Option<Path> KEY_FILE = Option.keyFile();
+  private static final Option<List<HostAndPort>> MDS = Option.mds();
+  private static final Option<String> FAILURE_DOMAIN =
+      Option.text(
+              "--failure-domain",
+              "NAME",
+              "the server's name; the replicas of a copyset are placed on different servers")
+          .notBlank()
+          .required();
+  private static final Option<String> DISK_NAME =
+      Option.text(
+              "--disk-name",
+              "NAME",
+              "the name under which users see the disk; the store's file name if omitted")
+          .notBlank();
+  private static final Option<StoreId> STORE_ID =
+      Option.of(
+          "--store-id",
+          "UUID",
+          "the store that the disk must hold; any other store is left untouched",
+          StoreId::parse);
+  private static final Option<ReadMode> READS =
+      Option.of(
+              "--reads",
+              "lease|quorum",
+              "whether a leader serves reads under its lease or asks a majority first; use quorum if the machines' clocks are unreliable",
+              ChunkserverConfig::readMode)
+          .withDefault("lease");
+  private static final Option<String> BIND =
+      Option.text("--bind", "HOST", "the address to listen on").notBlank().withDefault("127.0.0.1");
+  private static final Option<Integer> DATA_PORT =
+      Option.port("--data-port", "the port of the data plane").withDefault("0");
+  private static final Option<Integer> CONTROL_PORT =
+      Option.port("--control-port", "the port of the control plane").withDefault("0");
+  private static final Option<Integer> METRICS_PORT =
+      Option.port("--metrics-port", "the port of /metrics, /healthz and /readyz").withDefault("0");
+  private static final Option<String> ADVERTISE =
+      Option.text(
+              "--advertise",
+              "HOST",
+              "the host that others connect to, if it differs from --bind; needed with --bind 0.0.0.0")
+          .notBlank();
+  private static final Option<Path> READY_FILE =
+      Option.path(
+          "--ready-file",
+          "FILE",
+          "receives the pid and addresses, as properties, once the chunkserver listens");
 
-  public static final String USAGE =
-      """
-      kurve chunkserver --store PATH --cluster-id UUID --key-file FILE --mds HOST:PORT[,HOST:PORT...]
-        --failure-domain NAME   the server's name: replicas of a copyset are on different ones
-        --disk-name NAME        as people call the disk; the name of the store's file if not given
-        --store-id UUID         the store that the disk must hold; any other is left untouched
-        --reads lease|quorum    whether a leader answers reads under its lease (if not given) or asks
-                                a majority first, for machines whose clocks can't be trusted
-        --bind HOST             127.0.0.1 if not given
-        --data-port N --control-port N --metrics-port N   0, if not given: any free one
-        --advertise HOST        where others find these ports (bind); needed when it listens on 0.0.0.0
-        --ready-file FILE       gets the addresses, as properties, once the chunkserver listens\
-      """;
+  static final Syntax SYNTAX =
+      new Syntax(
+          "chunkserver",
+          "Stores and serves the replicas on one disk.\n",
+          List.of(
+              STORE,
+              CLUSTER_ID,
+              KEY_FILE,
+              MDS,
+              FAILURE_DOMAIN,
+              DISK_NAME,
+              STORE_ID,
+              READS,
+              BIND,
+              DATA_PORT,
+              CONTROL_PORT,
+              METRICS_PORT,
+              ADVERTISE,
+              READY_FILE));
 
   /**
    * @throws KurveException INVALID_ARGUMENT that names everything that is wrong
    */
   public static ChunkserverConfig parse(String... arguments) {
-    List<String> errors = new ArrayList<>();
-    Map<String, String> given = pairs(arguments, errors);
-    Reader in = new Reader(given, errors);
-    Optional<Path> store = in.required("store", Path::of);
-    Optional<ClusterId> cluster = in.required("cluster-id", ClusterId::parse);
-    Optional<Path> keyFile = in.required("key-file", Path::of);
-    Optional<List<HostAndPort>> mds = in.required("mds", ChunkserverConfig::addresses);
-    Optional<String> domain = in.required("failure-domain", ChunkserverConfig::name);
-    Optional<String> disk = in.optional("disk-name", ChunkserverConfig::name);
-    Optional<StoreId> expected = in.optional("store-id", StoreId::parse);
-    Optional<ReadMode> reads = in.optional("reads", ChunkserverConfig::readMode);
-    Ports ports =
-        new Ports(
-            in.optional("bind", ChunkserverConfig::name).orElse("127.0.0.1"),
-            in.optional("data-port", ChunkserverConfig::port).orElse(0),
-            in.optional("control-port", ChunkserverConfig::port).orElse(0),
-            in.optional("metrics-port", ChunkserverConfig::port).orElse(0),
-            in.optional("advertise", ChunkserverConfig::name),
-            in.optional("ready-file", Path::of));
-    if (!errors.isEmpty()) {
-      throw new KurveException(
-          ErrorCode.INVALID_ARGUMENT, String.join("; ", errors), "see `kurve chunkserver --help`");
-    }
+    CommandLine line = SYNTAX.parse(List.of(arguments));
+    Path store = line.get(STORE);
     return new ChunkserverConfig(
-        store.orElseThrow(),
-        cluster.orElseThrow(),
-        keyFile.orElseThrow(),
-        mds.orElseThrow(),
-        ports,
-        domain.orElseThrow(),
-        disk.orElseGet(() -> String.valueOf(store.orElseThrow().getFileName())),
-        reads.orElse(ReadMode.LEASE),
-        expected);
-  }
-
-  private static Map<String, String> pairs(String[] arguments, List<String> errors) {
-    Map<String, String> given = new LinkedHashMap<>();
-    for (int i = 0; i < arguments.length; i += 2) {
-      String key = arguments[i].startsWith("--") ? arguments[i].substring(2) : "";
-      if (!KEYS.contains(key)) {
-        errors.add("'" + arguments[i] + "' is none of its options");
-      } else if (i + 1 == arguments.length) {
-        errors.add("--" + key + " has no value");
-      } else if (given.putIfAbsent(key, arguments[i + 1]) != null) {
-        errors.add("--" + key + " is given twice");
-      }
-    }
-    return given;
-  }
-
-  private static List<HostAndPort> addresses(String text) {
-    return Arrays.stream(text.split(",", -1)).map(HostAndPort::parse).toList();
+        store,
+        line.get(CLUSTER_ID),
+        line.get(KEY_FILE),
+        line.get(MDS),
+        new Ports(
+            line.get(BIND),
+            line.get(DATA_PORT),
+            line.get(CONTROL_PORT),
+            line.get(METRICS_PORT),
+            line.find(ADVERTISE),
+            line.find(READY_FILE)),
+        line.get(FAILURE_DOMAIN),
+        line.find(DISK_NAME).orElse(String.valueOf(store.getFileName())),
+        line.get(READS),
+        line.find(STORE_ID));
   }
 
   private static ReadMode readMode(String text) {
     return switch (text) {
       case "lease" -> ReadMode.LEASE;
       case "quorum" -> ReadMode.QUORUM;
-      default -> throw new IllegalArgumentException("it is neither lease nor quorum");
+      default -> throw new IllegalArgumentException("neither lease nor quorum");
     };
-  }
-
-  private static String name(String text) {
-    if (text.isBlank()) {
-      throw new IllegalArgumentException("it is empty");
-    }
-    return text;
-  }
-
-  private static int port(String text) {
-    return HostAndPort.parse("port:" + text).port();
-  }
-
-  private record Reader(Map<String, String> given, List<String> errors) {
-    <T> Optional<T> required(String key, Function<String, T> parse) {
-      if (!given.containsKey(key)) {
-        errors.add("--" + key + " is missing");
-      }
-      return optional(key, parse);
-    }
-
-    <T> Optional<T> optional(String key, Function<String, T> parse) {
-      String text = given.get(key);
-      if (text == null) {
-        return Optional.empty();
-      }
-      try {
-        return Optional.of(parse.apply(text));
-      } catch (IllegalArgumentException e) {
-        errors.add("--" + key + " '" + text + "': " + e.getMessage());
-        return Optional.empty();
-      }
-    }
   }
 }

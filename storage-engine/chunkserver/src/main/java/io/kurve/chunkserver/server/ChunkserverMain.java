@@ -24,8 +24,7 @@ public final class ChunkserverMain {
   private ChunkserverMain() {}
 
   public static void main(String[] arguments) {
-    if (List.of(arguments).contains("--help")) {
-      System.out.println(ChunkserverConfig.USAGE);
+    if (ChunkserverConfig.SYNTAX.printHelpIfRequested(List.of(arguments))) {
       return;
     }
     try {
