@@ -67,8 +67,8 @@
     <kurve.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dsofa.middleware.log.disable=true -Dcom.google.protobuf.use_unsafe_pre22_gencode=true -Dio.netty.jfr.enabled=false ${kurve.http.limits}</kurve.jvm.flags>
     <!-- -Dkurve.test.args="-Dkurve.simulation.seeds=5000" reaches the test JVM -->
     <kurve.test.args />
-    <!-- After which the process tests of a module are ended. -->
-    <kurve.test.seconds>3000</kurve.test.seconds>
+    <!-- The process tests are killed after this time. It only detects a hang. -->
+    <kurve.test.seconds>9000</kurve.test.seconds>
     <!-- Tests that only `./check long` runs. -->
     <excludedGroups>long</excludedGroups>
     <!-- Tests live for seconds: optimizing them costs more than it brings. -->
@@ -386,7 +386,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <argLine>${kurve.jvm.flags} -Xmx1536m ${kurve.test.args}</argLine>
+            <argLine>${kurve.jvm.flags} -Xmx1536m -XX:TieredStopAtLevel=1 ${kurve.test.args}</argLine>
             <!-- The same on each machine, whatever its file system lists first. -->
             <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
@@ -447,7 +447,7 @@
         <configuration>
           <argLine>@{jacoco.args} ${kurve.jvm.flags} -Dslf4j.internal.verbosity=ERROR -Xmx2g ${kurve.test.jvm} ${kurve.test.args}</argLine>
           <trimStackTrace>false</trimStackTrace>
-          <forkedProcessTimeoutInSeconds>1500</forkedProcessTimeoutInSeconds>
+          <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
           <!-- A test that hangs fails with its name and the stacks of all threads. -->
           <properties>
             <configurationParameters>

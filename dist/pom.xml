@@ -116,6 +116,14 @@
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- No other module is being built by now, so the second core is free. -->
+          <forkCount>2</forkCount>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <executions>
           <execution>
@@ -152,7 +160,7 @@
     </plugins>
   </build>
   <profiles>
-    <!-- For builds that test several rooms at a time: process tests need the machine for themselves. -->
+    <!-- For builds that test several modules at a time: process tests need the machine for themselves. -->
     <profile>
       <id>process-tests-last</id>
       <dependencies>

@@ -157,7 +157,7 @@ relay() {
   ip netns exec "$relay_net" "$e2e/lib/relay" 7999 "$3" "$4" >"$run/log/relay.log" 2>&1 </dev/null &
   remember relay $!
   disown
-  pause=0.1 within 10 "the relay listens" grep -q listening "$run/log/relay.log"
+  pause=0.1 within 120 "the relay listens" grep -q listening "$run/log/relay.log"
   ip netns exec "$relay_net" nft --file - <<END
 table ip relay {
   chain new { type nat hook prerouting priority -110; ip saddr $address ip daddr != ${address%.*}.0/24 tcp dport $2 redirect to :7999; }
@@ -173,7 +173,7 @@ end_relay() {
 
 # Waits for that; later connections go their own way again.
 relay_holds() {
-  pause=0.1 within 90 "the relay holds something back" grep -q holding "$run/log/relay.log"
+  pause=0.1 within 120 "the relay holds something back" grep -q holding "$run/log/relay.log"
   ip netns exec "$relay_net" nft delete table ip relay
 }
 

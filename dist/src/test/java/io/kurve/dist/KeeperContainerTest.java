@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What runs in a keeper's container: the image's launcher, kurve-listen and the keeper, whose JVM
  * starts when the test lets it (ADR 053).
  */
-@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("slow")
 final class KeeperContainerTest {
   private static final Path IMAGE = Path.of("src/image").toAbsolutePath();

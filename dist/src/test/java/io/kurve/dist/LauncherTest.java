@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The launcher's training run, with a Java that only notes how it was called. */
-@Timeout(120)
+@Timeout(300)
 final class LauncherTest {
   private static final Path ROOT = Path.of("..");
 

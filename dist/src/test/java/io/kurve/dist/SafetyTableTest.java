@@ -78,8 +78,9 @@ final class SafetyTableTest {
               SHOWN
                   .matcher(rule.group("tests"))
                   .results()
-                  .map(shown -> shown.group("type"))
-                  .filter(type -> !SOURCES.getOrDefault(type, "").contains("@LongTest")))
+                  .filter(shown ->
+                      CheckedTests.in(SOURCES.getOrDefault(shown.group("type"), "")).stream()
+                          .anyMatch(test -> test.startsWith(shown.group("prefix")))))
           .as("rule " + rule.group("number"))
           .hasSizeGreaterThan(rule.group("number").equals("10") ? -1 : 0);
     }

@@ -37,7 +37,10 @@ final class TidyTest {
 
   private static final Pattern MOCK = Pattern.compile("(?i)mockito|easymock|@Mock\\b|\\bmock\\(");
 
-  /** What shows how Kurve must behave runs in ./check, always. */
+  /**
+   * These classes define how Kurve must behave. Variants may be tagged long, but not all tests of
+   * one.
+   */
   private static final Set<String> ALWAYS =
       Set.of(
           "DamageIT",
@@ -114,7 +117,7 @@ final class TidyTest {
       String name = file.getFileName().toString().replace(".java", "");
       if (ALWAYS.contains(name)) {
         found.add(name);
-        assertThat(Files.readString(file)).as(name).doesNotContain("@LongTest");
+        assertThat(CheckedTests.in(Files.readString(file))).as(name).isNotEmpty();
       }
     }
     assertThat(found).containsExactlyInAnyOrderElementsOf(ALWAYS);

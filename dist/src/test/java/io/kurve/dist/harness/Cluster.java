@@ -83,7 +83,11 @@ final class Cluster implements AutoCloseable {
         bug.isPresent()
             ? Optional.of(bug.get().line().compile(folder.resolve("planted")))
             : Optional.empty();
-    this.flags = List.of(Files.readString(DISTRIBUTION.resolve("jvm.flags")).strip().split("\\s+"));
+    String all =
+        Files.readString(DISTRIBUTION.resolve("jvm.flags"))
+            + " "
+            + System.getenv().getOrDefault("KURVE_SERVER_FLAGS", "");
+    this.flags = List.of(all.strip().split("\\s+"));
     this.key = ClusterKey.create(folder.resolve("cluster.key"));
     this.mds = new Server(MDS, folder.resolve(MDS), this::mdsCommand);
     for (int number = 1; number <= CHUNKSERVERS; number++) {

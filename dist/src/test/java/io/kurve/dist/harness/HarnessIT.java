@@ -2,13 +2,12 @@ package io.kurve.dist.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kurve.dist.process.LongTest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,12 +17,11 @@ import org.junit.jupiter.params.provider.EnumSource;
  * {@code -Dkurve.harness.minutes} says how long, {@code -Dkurve.harness.seed} with what seed; else
  * each run takes another.
  */
-@LongTest
-@Order(Integer.MAX_VALUE)
+@Tag("long")
 final class HarnessIT {
   private static final Path FOLDER = Path.of("target", "harness").toAbsolutePath();
   private static final int MINUTES = 5;
-  private static final Duration FINDS = Duration.ofMinutes(3);
+  private static final Duration FINDS = Duration.ofMinutes(6);
 
   /** What it leaves behind when it fails is there until the same seed runs again. */
   @Test

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which ends of a server the harness complains of. A shell plays the server. */
-@Timeout(60)
+@Timeout(300)
 class ServerTest {
   private static final Duration ENDS = Duration.ofSeconds(20);
 

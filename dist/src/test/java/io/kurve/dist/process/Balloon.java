@@ -95,6 +95,8 @@ final class Balloon implements AutoCloseable {
   @Override
   public void close() throws InterruptedException {
     process.destroyForcibly();
-    assertThat(process.waitFor(30, TimeUnit.SECONDS)).as("the memory is free again").isTrue();
+    assertThat(process.waitFor(Deadline.HANG.toSeconds(), TimeUnit.SECONDS))
+        .as("the memory is free again")
+        .isTrue();
   }
 }

@@ -6,21 +6,20 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.kurve.dist.process.Shell.Result;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A pool of 384 MiB that is asked for more, and deleted volumes that are wanted back. */
-@LongTest
+@Tag("long")
 @TestInstance(Lifecycle.PER_CLASS)
 final class CapacityIT {
-  private static final Duration SOON = Duration.ofSeconds(90);
 
   private TestPlayground playground;
   private Path block;
@@ -74,8 +73,8 @@ final class CapacityIT {
 
     playground.kurve("volume", "detach", "hog").ok();
     playground.kurve("volume", "delete", "hog").ok();
-    Deadline.await(SOON, "there is room again", () -> write("late").exit() == 0);
-    playground.awaitHealth("ok", SOON);
+    Deadline.await("there is room again", () -> write("late").exit() == 0);
+    playground.awaitHealth("ok");
     playground.kurve("volume", "detach", "late").ok();
     playground.kurve("volume", "delete", "late").ok();
     playground.kurve("cluster", "policy", "--overcommit", "1").ok();

@@ -8,10 +8,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Bits flip on the disks. */
+@ExtendWith(SharedPlayground.class)
+@Order(SharedPlayground.ORDER)
 final class DamageIT {
   private static final int BLOCK_BYTES = 4096;
   private static final String MARKER = "a block that is nowhere else 5d1f9c";
@@ -21,43 +27,54 @@ final class DamageIT {
   @TempDir Path folder = Path.of("");
 
   @Test
-  void aFlippedBitIsRepairedAndOnAllReplicasItIsAnErrorNeverWrongBytes() throws Exception {
-    try (TestPlayground playground =
-        TestPlayground.up(folder, "--size", "64MiB", "--disk-size", "1GiB")) {
-      byte[] block = MARKER.repeat(200).getBytes(StandardCharsets.US_ASCII);
-      byte[] content = java.util.Arrays.copyOf(block, BLOCK_BYTES);
-      Path file = Files.write(folder.resolve("block"), content);
-      String device = playground.device();
-      Shell.run("dd", "if=" + file, "of=" + device, "bs=4k", "seek=5", "oflag=direct").ok();
-
-      String leader = "";
-      for (String chunkserver : CHUNKSERVERS) {
-        double writes =
-            playground.metric(
-                chunkserver,
-                "kurve_chunkserver_replies_total",
-                "operation=\"write\",outcome=\"done\"");
-        if (writes > 0) {
-          leader = chunkserver;
-        }
-      }
-      flip(playground, leader);
-      assertThat(read(device, 5)).isEqualTo(content);
-      assertThat(playground.metric(leader, "kurve_chunkserver_repaired_blocks_total", "disk=\""))
-          .isEqualTo(1);
-      assertThat(playground.log(leader))
-          .containsPattern(leader + ": block 5 of .*chunk-[0-9]+.* is repaired from a peer");
-
-      for (String chunkserver : CHUNKSERVERS) {
-        flip(playground, chunkserver);
-      }
-      Result failed =
-          Shell.run(
-              "dd", "if=" + device, "of=/dev/null", "bs=4k", "skip=5", "count=1", "iflag=direct");
-      assertThat(failed.exit()).isNotZero();
-      assertThat(failed.err()).contains("Input/output error");
-      assertThat(read(device, 4)).isEqualTo(new byte[BLOCK_BYTES]);
+  void aFlippedBitIsRepairedAndOnAllReplicasItIsAnErrorNeverWrongBytes(TestPlayground playground)
+      throws Exception {
+    playground.upAgain();
+    playground.awaitWhole();
+    playground.json("volume", "create", "damaged", "--size", "16MiB");
+    byte[] block = MARKER.repeat(200).getBytes(StandardCharsets.US_ASCII);
+    byte[] content = java.util.Arrays.copyOf(block, BLOCK_BYTES);
+    Path file = Files.write(folder.resolve("block"), content);
+    String device = playground.json("volume", "attach", "damaged").get("device").asText();
+    Map<String, Double> before = new TreeMap<>();
+    for (String chunkserver : CHUNKSERVERS) {
+      before.put(chunkserver, writes(playground, chunkserver));
     }
+    Shell.run("dd", "if=" + file, "of=" + device, "bs=4k", "seek=5", "oflag=direct").ok();
+
+    String leader = "";
+    for (Map.Entry<String, Double> chunkserver : before.entrySet()) {
+      if (writes(playground, chunkserver.getKey()) > chunkserver.getValue()) {
+        leader = chunkserver.getKey();
+      }
+    }
+    flip(playground, leader);
+    assertThat(read(device, 5)).isEqualTo(content);
+    assertThat(playground.metric(leader, "kurve_chunkserver_repaired_blocks_total", "disk=\""))
+        .isEqualTo(1);
+    assertThat(playground.log(leader))
+        .containsPattern(leader + ": block 5 of .*chunk-[0-9]+.* is repaired from a peer");
+
+    for (String chunkserver : CHUNKSERVERS) {
+      flip(playground, chunkserver);
+    }
+    Result failed =
+        Shell.run(
+            "dd", "if=" + device, "of=/dev/null", "bs=4k", "skip=5", "count=1", "iflag=direct");
+    assertThat(failed.exit()).isNotZero();
+    assertThat(failed.err()).contains("Input/output error");
+    assertThat(read(device, 4)).isEqualTo(new byte[BLOCK_BYTES]);
+
+    // Later tests check these stores, possibly before the volume's slots are freed.
+    Shell.run("dd", "if=/dev/zero", "of=" + device, "bs=4k", "seek=5", "count=1", "oflag=direct")
+        .ok();
+    playground.json("volume", "detach", "damaged");
+    playground.json("volume", "delete", "damaged");
+  }
+
+  private static double writes(TestPlayground playground, String chunkserver) throws Exception {
+    return playground.metric(
+        chunkserver, "kurve_chunkserver_replies_total", "operation=\"write\",outcome=\"done\"");
   }
 
   private byte[] read(String device, int block) throws Exception {

@@ -64,7 +64,9 @@ final class DirtyLimit implements AutoCloseable {
   @Override
   public void close() throws IOException, InterruptedException {
     keeper.getOutputStream().close();
-    assertThat(keeper.waitFor(10, TimeUnit.SECONDS)).as("the shell has ended").isTrue();
+    assertThat(keeper.waitFor(Deadline.HANG.toSeconds(), TimeUnit.SECONDS))
+        .as("the shell has ended")
+        .isTrue();
     assertThat(both()).as("the limit on dirty pages").isEqualTo(before);
   }
 }

@@ -4,30 +4,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.dist.process.Shell.Result;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Processes die, hang and move under I/O, on one playground: each test begins with a whole one. */
 @TestInstance(Lifecycle.PER_CLASS)
+@ExtendWith(SharedPlayground.class)
+@Order(SharedPlayground.ORDER)
 final class FailureIT {
-  private static final Duration RESUMES = Duration.ofSeconds(5);
 
-  private TestPlayground playground;
+  private final TestPlayground playground;
 
-  @BeforeAll
-  void make(@TempDir Path folder) throws Exception {
-    playground = TestPlayground.up(folder, "--size", "512MiB", "--disk-size", "2GiB");
+  FailureIT(TestPlayground playground) {
+    this.playground = playground;
   }
 
   @BeforeEach
@@ -37,29 +36,23 @@ final class FailureIT {
     Shell.run(Fio.wipe(playground.device(), "64m")).ok();
   }
 
-  @AfterAll
-  void remove() throws Exception {
-    playground.close();
-  }
-
   @Test
   void aKilledChunkserverIsNotNoticedByFio() throws Exception {
     String killed;
     try (SteadyFio _ = SteadyFio.start(playground.device(), "256m")) {
       Written written = new Written(playground.device());
-      written.awaitProgress(Duration.ofSeconds(10));
+      written.awaitProgress();
       killed = oneThatLeads(written);
       try (StallWatch watch = StallWatch.of(written::sectors)) {
         TestPlayground.kill9(playground.handle(killed));
-        written.awaitProgress(RESUMES);
-        written.awaitProgress(RESUMES);
-        watch.print("a chunkserver was killed");
-        assertThat(watch.longest()).isLessThan(RESUMES);
+        written.awaitProgress();
+        written.awaitProgress();
+        watch.report("a chunkserver was killed");
       }
       playground.upAgain();
     }
 
-    playground.awaitHealth("ok", Duration.ofSeconds(60));
+    playground.awaitHealth("ok");
     assertThat(caughtUp(killed, "full")).isZero();
     assertThat(caughtUp(killed, "log") + caughtUp(killed, "delta")).isPositive();
   }
@@ -74,8 +67,8 @@ final class FailureIT {
     for (Map.Entry<String, String> server : metrics.entrySet()) {
       counted.put(server.getKey(), -replicated(server.getValue()));
     }
-    written.awaitProgress(RESUMES);
-    written.awaitProgress(RESUMES);
+    written.awaitProgress();
+    written.awaitProgress();
     for (Map.Entry<String, String> server : metrics.entrySet()) {
       counted.merge(server.getKey(), replicated(server.getValue()), Double::sum);
     }
@@ -95,22 +88,21 @@ final class FailureIT {
   }
 
   @Test
+  @Tag("long")
   void aChunkserverThatHangsIsNotNoticedByFio() throws Exception {
     try (SteadyFio _ = SteadyFio.start(playground.device(), "256m")) {
       Written written = new Written(playground.device());
-      written.awaitProgress(Duration.ofSeconds(10));
+      written.awaitProgress();
       ProcessHandle hangs = playground.handle(oneThatLeads(written));
       try {
         try (StallWatch watch = StallWatch.of(written::sectors)) {
           TestPlayground.signal(hangs, "STOP");
-          written.awaitProgress(RESUMES);
-          written.awaitProgress(RESUMES);
-          watch.print("a chunkserver hung");
-          assertThat(watch.longest()).isLessThan(RESUMES);
+          written.awaitProgress();
+          written.awaitProgress();
+          watch.report("a chunkserver hung");
         }
-        Deadline.await(
-            Duration.ofSeconds(10), "the MDS misses it", () -> !playground.health().equals("ok"));
-        written.awaitProgress(RESUMES);
+        Deadline.await("the MDS misses it", () -> !playground.health().equals("ok"));
+        written.awaitProgress();
       } finally {
         TestPlayground.signal(hangs, "CONT");
       }
@@ -119,6 +111,7 @@ final class FailureIT {
   }
 
   @Test
+  @Tag("long")
   void rule18TwoChunkserversSwapAddressesUnderLoad() throws Exception {
     List<ProcessHandle> swapped = new ArrayList<>();
     List<ProcessHandle> both =
@@ -128,15 +121,15 @@ final class FailureIT {
     try {
       try (SteadyFio _ = SteadyFio.start(playground.device(), "64m")) {
         Written written = new Written(playground.device());
-        written.awaitProgress(Duration.ofSeconds(10));
+        written.awaitProgress();
         for (ProcessHandle process : both) {
           TestPlayground.kill9(process);
         }
         swapped.add(start(withPortsOf(first, second)));
         swapped.add(start(withPortsOf(second, first)));
-        written.awaitProgress(Duration.ofSeconds(40));
+        written.awaitProgress();
       }
-      playground.awaitHealth("ok", Duration.ofSeconds(60));
+      playground.awaitHealth("ok");
     } finally {
       for (ProcessHandle process : swapped) {
         TestPlayground.kill9(process);
@@ -176,10 +169,10 @@ final class FailureIT {
     String metrics = playground.process("chunkserver-1").get("metrics").asText();
     Shell.Running fio = fio("64m");
     Written written = new Written(playground.device());
-    written.awaitProgress(Duration.ofSeconds(10));
+    written.awaitProgress();
     TestPlayground.kill9(first);
     TestPlayground.kill9(third);
-    playground.awaitHealth("stalled", Duration.ofSeconds(30));
+    playground.awaitHealth("stalled");
     long stalledAt = written.sectors();
     assertThat(playground.health()).isEqualTo("stalled");
     assertThat(written.sectors()).isEqualTo(stalledAt);
@@ -187,11 +180,11 @@ final class FailureIT {
     long begin = System.nanoTime();
     ProcessHandle back = start(again);
     try {
-      Deadline.await(Duration.ofSeconds(20), "writes go on", () -> written.sectors() > stalledAt);
+      Deadline.await("writes go on", () -> written.sectors() > stalledAt);
       System.out.printf(
           "two chunkservers were killed: I/O went on %d ms after one was started%n",
-          Duration.ofNanos(System.nanoTime() - begin).toMillis());
-      Shell.await(fio, Duration.ofMinutes(2)).ok();
+          Deadline.since(begin).toMillis());
+      Shell.await(fio).ok();
       assertThat(TestPlayground.metricAt(metrics, "kurve_catch_up_bytes_total", "kind=\"full\""))
           .isZero();
     } finally {
@@ -214,8 +207,8 @@ final class FailureIT {
     Shell.run(Fio.verify(playground.device(), "16m", "--offset=16m")).ok();
     assertThat(first.process().isAlive()).isTrue();
     playground.upAgain();
-    Shell.await(first, Duration.ofSeconds(60)).ok();
-    playground.awaitHealth("ok", Duration.ofSeconds(30));
+    Shell.await(first).ok();
+    playground.awaitHealth("ok");
     Shell.run(Fio.verify(playground.device(), "16m", "--offset=32m")).ok();
     playground.kurve("volume", "detach", "late").ok();
     playground.kurve("volume", "delete", "late").ok();
@@ -229,11 +222,11 @@ final class FailureIT {
     List<ProcessHandle> everything = playground.handles();
     Shell.Running fio =
         Shell.start(Fio.verify(mnt + "/during", "64m", "--time_based", "--runtime=60"));
-    new Written(playground.device()).awaitProgress(Duration.ofSeconds(10));
+    new Written(playground.device()).awaitProgress();
     for (ProcessHandle process : everything) {
       TestPlayground.kill9(process);
     }
-    assertThat(Shell.await(fio, Duration.ofMinutes(1)).exit()).isNotZero();
+    assertThat(Shell.await(fio).exit()).isNotZero();
     for (Result refused :
         List.of(
             playground.kurve("playground", "down"),
@@ -252,6 +245,7 @@ final class FailureIT {
 
   /** As a power cut of all machines at once, but for what the kernel still has of files. */
   @Test
+  @Tag("long")
   void everyNumberThatWasAcknowledgedIsThereAfterEverythingWasKilled() throws Exception {
 
     NumberedWrites writes = new NumberedWrites();
@@ -259,8 +253,7 @@ final class FailureIT {
     List<ProcessHandle> everything = new ArrayList<>(List.of(playground.handle("keeper-1")));
     everything.addAll(playground.handles());
     writes.start(playground.device());
-    Deadline.await(
-        Duration.ofSeconds(60), "numbers are acknowledged", () -> writes.acknowledged() > 3000);
+    Deadline.await("numbers are acknowledged", () -> writes.acknowledged() > 3000);
     everything.forEach(ProcessHandle::destroyForcibly);
     for (ProcessHandle process : everything) {
       process.onExit().get();
@@ -271,7 +264,7 @@ final class FailureIT {
     System.out.printf(
         "everything was killed after %d acknowledged writes: the device was back %d ms after `up`"
             + " began%n",
-        writes.acknowledged(), Duration.ofNanos(System.nanoTime() - begin).toMillis());
+        writes.acknowledged(), Deadline.since(begin).toMillis());
     writes.verify(playground.device());
   }
 

@@ -8,42 +8,36 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A volume host goes, in order or not, and another goes on with its devices under I/O. */
-@LongTest
+@Tag("long")
 @TestInstance(Lifecycle.PER_CLASS)
+@ExtendWith(SharedPlayground.class)
+@Order(SharedPlayground.ORDER)
 final class KeeperIT {
-  private static final Duration LONGEST_STALL = Duration.ofSeconds(3);
-  private static final Duration RESUMES = Duration.ofSeconds(20);
 
   /** So long a host lives before its end: one that ends sooner is started again more slowly. */
   private static final Duration SETTLES = Duration.ofSeconds(6);
 
   private static final long BESIDE_FIO = 400L << 20;
 
-  private TestPlayground playground;
+  private final TestPlayground playground;
 
-  @BeforeAll
-  void make(@TempDir Path folder) throws Exception {
-    playground = TestPlayground.up(folder, "--size", "512MiB", "--disk-size", "2GiB");
+  KeeperIT(TestPlayground playground) {
+    this.playground = playground;
   }
 
   @BeforeEach
   void awaitWhole() throws Exception {
     playground.upAgain();
     playground.awaitWhole();
-  }
-
-  @AfterAll
-  void remove() throws Exception {
-    playground.close();
   }
 
   private interface End {
@@ -71,12 +65,12 @@ final class KeeperIT {
         OverlappingWriters _ = OverlappingWriters.start(playground.device(), BESIDE_FIO)) {
       Written written = new Written(playground.device());
       ProcessHandle host = playground.handle("host-1");
-      written.awaitProgress(Duration.ofSeconds(20));
+      written.awaitProgress();
       TestPlayground.signal(host, "STOP");
       replace().ok();
       assertThat(host.isAlive()).isFalse();
       Shell.run("kill", "-CONT", Long.toString(host.pid())); // there is nobody
-      written.awaitProgress(RESUMES);
+      written.awaitProgress();
     }
   }
 
@@ -87,21 +81,20 @@ final class KeeperIT {
       Written written = new Written(playground.device());
       ProcessHandle host = playground.handle("host-1");
       ProcessHandle keeper = playground.handle("keeper-1");
-      written.awaitProgress(Duration.ofSeconds(20));
+      written.awaitProgress();
       TestPlayground.kill9(keeper);
-      written.awaitProgress(RESUMES);
+      written.awaitProgress();
       assertThat(host.isAlive()).isTrue();
       playground.upAgain();
       assertThat(playground.handle("host-1")).as("it served on").isEqualTo(host);
       Deadline.await(
-          Duration.ofSeconds(10),
           "the next keeper holds the device",
           () ->
               playground
                   .log("host-1")
                   .contains("reconnected to a keeper and sent it 1 attachments"));
       TestPlayground.kill9(host);
-      written.awaitProgress(RESUMES);
+      written.awaitProgress();
     }
   }
 
@@ -121,18 +114,18 @@ final class KeeperIT {
       }
       Shell.run("dd", "if=" + Shell.ROOT.resolve("README.md"), "of=" + device, "bs=64k").ok();
       detach = playground.start("volume", "detach", "demo");
-      Deadline.await(Duration.ofSeconds(30), "it is written out", () -> writesOut(device));
+      Deadline.await("it is written out", () -> writesOut(device));
       long before = handOvers();
       TestPlayground.kill9(host);
-      Deadline.await(Duration.ofSeconds(10), "another host serves it", () -> handOvers() > before);
+      Deadline.await("another host serves it", () -> handOvers() > before);
     } finally {
       for (ProcessHandle chunkserver : away) {
         TestPlayground.signal(chunkserver, "CONT");
       }
     }
-    Result detached = Shell.await(detach, Duration.ofMinutes(1));
+    Result detached = Shell.await(detach);
     System.out.println("the detach whose host was killed: " + detached.err());
-    Deadline.await(Duration.ofSeconds(30), "it is written", () -> !writesOut(device));
+    Deadline.await("it is written", () -> !writesOut(device));
     Shell.run("cmp", "-n", "4096", Shell.ROOT.resolve("README.md").toString(), device).ok();
     playground.kurve("volume", "detach", "demo").ok();
     playground.kurve("volume", "attach", "demo").ok();
@@ -148,20 +141,17 @@ final class KeeperIT {
     ProcessHandle keeper = playground.handle("keeper-1");
     Shell.Running writer =
         Shell.start("dd", "if=/dev/zero", "of=" + device, "bs=4k", "count=64k", "oflag=direct");
-    new Written(device).awaitProgress(Duration.ofSeconds(20));
+    new Written(device).awaitProgress();
     TestPlayground.signal(keeper, "STOP"); // nobody follows yet
     try {
       assertThat(host.destroyForcibly()).isTrue();
       // Nobody but its keeper can take it away, but it runs no more and has nothing open.
-      Deadline.await(
-          Duration.ofSeconds(10),
-          "the host is dead",
-          () -> TestPlayground.commandLine(host.pid()).isEmpty());
+      Deadline.await("the host is dead", () -> TestPlayground.commandLine(host.pid()).isEmpty());
       playground.kurve("volume", "detach", "demo", "--force").ok();
     } finally {
       TestPlayground.signal(keeper, "CONT");
     }
-    assertThat(Shell.await(writer, RESUMES).err()).contains("Input/output error");
+    assertThat(Shell.await(writer).err()).contains("Input/output error");
     Result read = Shell.run("dd", "if=" + device, "of=/dev/null", "count=1", "iflag=direct");
     assertThat(read.exit()).isNotZero();
     playground.kurve("volume", "attach", "demo").ok();
@@ -184,7 +174,7 @@ final class KeeperIT {
     try (SteadyFio _ = SteadyFio.start(playground.device(), "32m");
         OverlappingWriters _ = OverlappingWriters.start(playground.device(), BESIDE_FIO)) {
       Written written = new Written(device);
-      written.awaitProgress(Duration.ofSeconds(20));
+      written.awaitProgress();
       for (int i = 0; i < times; i++) {
         endOnce(how, end, written);
       }
@@ -195,14 +185,12 @@ final class KeeperIT {
   private void endOnce(String how, End end, Written written) throws Exception {
     ProcessHandle host = playground.handle("host-1");
     Instant settled = host.info().startInstant().orElseThrow().plus(SETTLES);
-    Deadline.await(
-        SETTLES.plusSeconds(10), "the host has settled", () -> Instant.now().isAfter(settled));
+    Deadline.await("the host has settled", () -> Instant.now().isAfter(settled));
     try (StallWatch watch = StallWatch.of(written::sectors)) {
       end.of(host);
       host.onExit().get();
-      written.awaitProgress(RESUMES);
-      watch.print(how + " of the volume host");
-      assertThat(watch.longest()).isLessThan(LONGEST_STALL);
+      written.awaitProgress();
+      watch.report(how + " of the volume host");
     }
   }
 

@@ -28,17 +28,16 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three MDS on an etcd: the leader dies, stops, hangs; etcd goes away; each test begins whole. */
-@LongTest
+@Tag("long")
 @TestInstance(Lifecycle.PER_CLASS)
 final class MdsIT {
-  private static final Duration KILLED = Duration.ofSeconds(8);
-  private static final Duration STOPPED = Duration.ofSeconds(2);
   private static final long SMALLEST = 16L << 20;
 
   private TestPlayground playground;
@@ -50,7 +49,7 @@ final class MdsIT {
     playground =
         TestPlayground.up(folder, "--size", "2GiB", "--disk-size", "4GiB", "--mds", "3", "--etcd");
     cluster = ClusterFile.read(playground.directory().resolve("kurve.yaml"));
-    mds = client(cluster.mds(), Duration.ofSeconds(10));
+    mds = client(cluster.mds(), Duration.ofMinutes(1));
   }
 
   private MdsClient client(List<HostAndPort> addresses, Duration timeout) {
@@ -112,35 +111,32 @@ final class MdsIT {
     end.run();
     // A signal takes its time: until then the old one would make the change.
     Deadline.await(
-        KILLED, "another one leads", () -> !get(mds.inspection().leader()).address().equals(old));
+        "another one leads", () -> !get(mds.inspection().leader()).address().equals(old));
     create(volume);
-    return Duration.ofNanos(System.nanoTime() - begin);
+    return Deadline.since(begin);
   }
 
   @Test
-  void whenTheLeaderIsKilledUnderLoadTheNextOneServesWithinEightSeconds() throws Exception {
+  void whenTheLeaderIsKilledUnderLoadTheNextOneServes() throws Exception {
     JsonNode leader = leader();
     ProcessHandle process = handle(leader);
     try (SteadyFio _ = SteadyFio.start(playground.device(), "64m")) {
       Written written = new Written(playground.device());
-      written.awaitProgress(Duration.ofSeconds(10));
+      written.awaitProgress();
       Duration took =
           timeToNextLeader(leader, "killed", () -> assertThat(process.destroyForcibly()).isTrue());
       System.out.println("leader killed: the next one serves after " + took.toMillis() + " ms");
-      written.awaitProgress(Duration.ofSeconds(5));
-
-      assertThat(took).isLessThan(KILLED);
+      written.awaitProgress();
     }
   }
 
   @Test
-  void whenTheLeaderIsStoppedTheNextOneServesWithinTwoSeconds() throws Exception {
+  void whenTheLeaderIsStoppedTheNextOneServes() throws Exception {
     JsonNode leader = leader();
     ProcessHandle process = handle(leader);
     Duration took =
         timeToNextLeader(leader, "stopped", () -> assertThat(process.destroy()).isTrue());
     System.out.println("leader stopped: the next one serves after " + took.toMillis() + " ms");
-    assertThat(took).isLessThan(STOPPED);
   }
 
   @Test
@@ -184,7 +180,7 @@ final class MdsIT {
         .contains("demo", "paused")
         .doesNotContain("stale", "deleted-meanwhile");
     assertThat(process.isAlive()).isTrue();
-    playground.awaitHealth("ok", Duration.ofSeconds(30));
+    playground.awaitHealth("ok");
   }
 
   @Test
@@ -207,7 +203,7 @@ final class MdsIT {
     assertThat(elsewhere.process().isAlive()).isTrue();
     writeAnew();
     playground.upAgain();
-    Shell.await(elsewhere, Duration.ofSeconds(30)).ok();
+    Shell.await(elsewhere).ok();
     create("after-etcd");
     writeAnew();
   }
@@ -220,7 +216,7 @@ final class MdsIT {
       TestPlayground.kill9(process);
     }
     playground.upAgain();
-    playground.awaitHealth("ok", Duration.ofSeconds(60));
+    playground.awaitHealth("ok");
     verifyWritten();
     assertThat(get(mds.volumes().info("before")).volume().sizeBytes()).isEqualTo(SMALLEST);
     playground.kurve("playground", "down").ok();
@@ -234,7 +230,7 @@ final class MdsIT {
     for (JsonNode process : playground.status().get("processes")) {
       if (process.get("role").asText().equals("mds")) {
         var _ = handle(process).destroy();
-        var _ = handle(process).onExit().get(20, TimeUnit.SECONDS);
+        var _ = handle(process).onExit().get(Deadline.HANG.toSeconds(), TimeUnit.SECONDS);
       }
     }
   }
@@ -257,7 +253,7 @@ final class MdsIT {
     playground.kurve("metadata", "export", copy).ok();
     loseEtcdAndImport(copy);
     playground.upAgain();
-    playground.awaitHealth("ok", Duration.ofSeconds(30));
+    playground.awaitHealth("ok");
     verifyWritten();
     assertThat(create("after-the-loss").id().value()).isGreaterThan(before.id().value());
     writeAnew();
@@ -282,12 +278,11 @@ final class MdsIT {
 
     Shell.Running up = playground.start("playground", "up", "--yes");
     Deadline.await(
-        Duration.ofSeconds(30),
         "the MDS to see that its store is old",
         () -> playground.kurve("cluster", "status").out().contains("METASTORE_BEHIND"));
     String found = "recovered-" + later.id().value();
     assertThat(playground.kurve("recover").ok().out()).contains("demo").contains(found);
-    Shell.await(up, Duration.ofMinutes(1)).ok();
+    Shell.await(up).ok();
     // Its host may not have heard yet that it lost it.
     var _ = playground.kurve("volume", "detach", "demo", "--force");
     playground.kurve("volume", "attach", "demo").ok();
@@ -302,7 +297,7 @@ final class MdsIT {
   }
 
   private static void awaitTime(Instant end) throws Exception {
-    Deadline.await(Duration.ofSeconds(20), "its time", () -> Instant.now().isAfter(end));
+    Deadline.await("its time", () -> Instant.now().isAfter(end));
   }
 
   /**

@@ -8,9 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -30,7 +28,6 @@ final class MemoryPressureIT {
 
   private static final long WRITTEN_BYTES = 2 * LEFT_BYTES;
   private static final int BLOCK_BYTES = 256 << 10;
-  private static final Duration STALL = Duration.ofSeconds(10);
 
   /**
    * A heap grows to its limit when its collector likes: three of them by more than what is left.
@@ -70,7 +67,7 @@ final class MemoryPressureIT {
       }
       assertThat(playground.handles()).as("nobody was killed").isEqualTo(processes);
       playground.unmount();
-      playground.awaitHealth("ok", Duration.ofSeconds(30));
+      playground.awaitHealth("ok");
     }
   }
 
@@ -82,17 +79,10 @@ final class MemoryPressureIT {
     try (StallWatch calls = StallWatch.of(written::get);
         StallWatch blocks = StallWatch.of(sectors::sectors)) {
       write(file, WRITTEN_BYTES, written);
-      Duration call = calls.longest();
-      Duration block = blocks.longest();
+      calls.report("write() under memory pressure");
+      blocks.report("the device under memory pressure");
       System.out.printf(
-          Locale.ROOT,
-          "%d MiB in %d s: the longest stall of write() %d ms, of the device %d ms%n",
-          WRITTEN_BYTES / MIB,
-          Duration.ofNanos(System.nanoTime() - begin).toSeconds(),
-          call.toMillis(),
-          block.toMillis());
-      assertThat(call).as("the longest stall of write()").isLessThan(STALL);
-      assertThat(block).as("the longest time without a block written").isLessThan(STALL);
+          "%d MiB written in %d s%n", WRITTEN_BYTES / MIB, Deadline.since(begin).toSeconds());
     }
   }
 

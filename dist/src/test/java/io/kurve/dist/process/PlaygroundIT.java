@@ -13,34 +13,36 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The life of a playground and of the file systems on its volume, which grows from test to test.
  */
 @TestInstance(Lifecycle.PER_CLASS)
+@ExtendWith(SharedPlayground.class)
+@Order(SharedPlayground.LAST)
 @TestMethodOrder(OrderAnnotation.class)
 final class PlaygroundIT {
-  private TestPlayground playground;
+  private final TestPlayground playground;
 
-  @BeforeAll
-  void make(@TempDir Path folder) throws Exception {
-    playground = TestPlayground.up(folder, "--size", "512MiB", "--disk-size", "2GiB");
+  PlaygroundIT(TestPlayground playground) {
+    this.playground = playground;
   }
 
-  @AfterAll
-  void remove() throws Exception {
-    playground.close();
+  @BeforeAll
+  void start() throws Exception {
+    playground.upAgain();
+    playground.awaitWhole();
   }
 
   @Test
@@ -115,9 +117,9 @@ final class PlaygroundIT {
         .isEqualTo(status);
     assertThat(Path.of("/dev/kurve/demo").toRealPath()).isEqualTo(Path.of(playground.device()));
 
-    Shell.run("mkfs.ext4", "-q", playground.device()).ok();
+    Shell.run("mkfs.ext4", "-q", "-F", playground.device()).ok();
     Path mnt = playground.mount();
-    Shell.run(Duration.ofMinutes(3), Fio.verify(mnt + "/file", "32m")).ok();
+    Shell.run(Fio.verify(mnt + "/file", "32m")).ok();
     Files.writeString(mnt.resolve("letter"), "kept");
     Result refused = playground.kurve("playground", "down");
     assertThat(refused.exit()).isEqualTo(5);
@@ -183,10 +185,11 @@ final class PlaygroundIT {
 
   @Test
   @Order(3)
+  @Tag("long")
   void xfsLivesOnTheVolumeAndGrowsOnline() throws Exception {
     Shell.run("mkfs.xfs", "-q", "-f", playground.device()).ok();
     Path mnt = playground.mount();
-    Shell.run(Duration.ofMinutes(3), Fio.verify(mnt + "/file", "32m")).ok();
+    Shell.run(Fio.verify(mnt + "/file", "32m")).ok();
 
     playground.kurve("volume", "resize", "demo", "--size", "896MiB").ok();
     Shell.run("xfs_growfs", mnt.toString()).ok();

@@ -8,14 +8,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a disk held that dies for good, or is drained, goes to the fourth disk, under I/O. */
-@LongTest
+@Tag("long")
 final class RebuildIT {
   private static final Duration GRACE = Duration.ofSeconds(10);
-  private static final Duration REBUILT = Duration.ofMinutes(2);
 
   @Test
   void rule15AfterTheGracePeriodAllCopysetsHaveThreeReplicasAgain(@TempDir Path folder)
@@ -35,26 +35,23 @@ final class RebuildIT {
       Shell.run(atRest(device, "--end_fsync=1")).ok();
       SteadyFio fio = SteadyFio.gentle(device);
       Written written = new Written(device);
-      written.awaitProgress(Duration.ofSeconds(20));
+      written.awaitProgress();
       playground.kill9("chunkserver-1");
       long begin = System.nanoTime();
       Deadline.await(
-          GRACE.multipliedBy(2),
-          "its replicas begin to move",
-          () -> reasons(playground).contains("REPLICAS_MOVING"));
+          "its replicas begin to move", () -> reasons(playground).contains("REPLICAS_MOVING"));
       Deadline.await(
-          REBUILT,
           "only the disk itself is missing",
           () -> reasons(playground).equals(Set.of("DISK_OFFLINE")));
       System.out.printf(
           "chunkserver killed for good: three replicas again after %d ms, %d ms of them grace%n",
-          Duration.ofNanos(System.nanoTime() - begin).toMillis(), GRACE.toMillis());
+          Deadline.since(begin).toMillis(), GRACE.toMillis());
       playground.kurve("disk", "remove", "chunkserver-1").ok();
       assertThat(playground.json("cluster", "status").toString())
           .as("nobody hears of it any more")
           .doesNotContain("chunkserver-1");
-      playground.awaitHealth("ok", REBUILT);
-      written.awaitProgress(Duration.ofSeconds(10));
+      playground.awaitHealth("ok");
+      written.awaitProgress();
       fio.close();
 
       // Without the new replicas none of its copysets has a majority now.
@@ -63,10 +60,9 @@ final class RebuildIT {
       Shell.run(Fio.verify(device, "16m")).ok();
 
       playground.upAgain();
-      playground.awaitHealth("ok", REBUILT);
+      playground.awaitHealth("ok");
       // A disk that was removed is not missed: the cluster is well before it is heard of again.
       Deadline.await(
-          REBUILT,
           "what it held before belongs to nobody",
           () ->
               playground
@@ -85,11 +81,10 @@ final class RebuildIT {
       Shell.run(atRest(device, "--end_fsync=1")).ok();
       SteadyFio fio = SteadyFio.gentle(device);
       Written written = new Written(device);
-      written.awaitProgress(Duration.ofSeconds(20));
+      written.awaitProgress();
       playground.kurve("disk", "replace", "chunkserver-1", "chunkserver-4").ok();
       long begin = System.nanoTime();
       Deadline.await(
-          Duration.ofSeconds(20),
           "its replicas begin to move",
           () ->
               playground.json("cluster", "status").get("reasons").findValuesAsText("text").stream()
@@ -97,7 +92,6 @@ final class RebuildIT {
       playground.kill9("mds-1");
       playground.upAgain();
       Deadline.await(
-          REBUILT,
           "it is empty",
           () -> {
             JsonNode disk = playground.disk("chunkserver-1");
@@ -106,11 +100,10 @@ final class RebuildIT {
                 && disk.get("used_bytes").asLong() == 0;
           });
       System.out.printf(
-          "chunkserver drained: empty after %d ms%n",
-          Duration.ofNanos(System.nanoTime() - begin).toMillis());
-      written.awaitProgress(Duration.ofSeconds(10));
+          "chunkserver drained: empty after %d ms%n", Deadline.since(begin).toMillis());
+      written.awaitProgress();
       fio.close();
-      playground.awaitHealth("ok", REBUILT);
+      playground.awaitHealth("ok");
 
       // It is missed by nobody, and each of the others can be.
       playground.kill9("chunkserver-1");
@@ -118,7 +111,7 @@ final class RebuildIT {
       Shell.run(atRest(device, "--verify_only")).ok();
       Shell.run(Fio.verify(device, "16m")).ok();
       playground.upAgain();
-      playground.awaitHealth("ok", REBUILT);
+      playground.awaitHealth("ok");
       playground.kurve("disk", "undrain", "chunkserver-1").ok();
       assertThat(playground.disk("chunkserver-1").get("draining").asBoolean()).isFalse();
     }
@@ -133,7 +126,6 @@ final class RebuildIT {
       playground.kill9("chunkserver-1");
       playground.kill9("chunkserver-2");
       Deadline.await(
-          Duration.ofSeconds(30),
           "both are given up by the MDS",
           () -> playground.kurve("copyset", "recover").out().contains("demo"));
       assertThat(reasons(playground)).contains("COPYSET_NO_QUORUM");

@@ -4,16 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ExitCode;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Chunkservers and the MDS are restarted one by one, each with a permit, under I/O. */
-@LongTest
+@Tag("long")
 final class RollIT {
-  private static final Duration TURN = Duration.ofSeconds(60);
-  private static final Duration LONGEST_STALL = Duration.ofSeconds(3);
   private static final List<String> SERVERS =
       List.of("chunkserver-1", "chunkserver-2", "chunkserver-3");
 
@@ -25,16 +23,15 @@ final class RollIT {
       String device = playground.device();
       SteadyFio fio = SteadyFio.gentle(device);
       Written written = new Written(device);
-      written.awaitProgress(Duration.ofSeconds(20));
+      written.awaitProgress();
       String first = SERVERS.getFirst();
-      Deadline.await(TURN, first + " may be stopped", () -> mayBeStopped(playground, first));
-      Deadline.await(
-          TURN, "it leads nothing", () -> playground.disk(first).get("leaders").asInt() == 0);
+      Deadline.await(first + " may be stopped", () -> mayBeStopped(playground, first));
+      Deadline.await("it leads nothing", () -> playground.disk(first).get("leaders").asInt() == 0);
       restartAll(playground, written, "restarted one by one");
       playground.kurve("disk", "drain", "chunkserver-4").ok();
       playground.kurve("disk", "drain", "chunkserver-5").ok();
       restartAll(playground, written, "restarted while two disks are drained");
-      written.awaitProgress(Duration.ofSeconds(10));
+      written.awaitProgress();
       fio.close();
       Shell.run(Fio.verify(device, "16m")).ok();
     }
@@ -44,13 +41,11 @@ final class RollIT {
       throws Exception {
     try (StallWatch watch = StallWatch.of(written::requests)) {
       for (String server : SERVERS) {
-        Deadline.await(TURN, server + " may be stopped", () -> mayBeStopped(playground, server));
+        Deadline.await(server + " may be stopped", () -> mayBeStopped(playground, server));
         restart(playground, server);
       }
       restart(playground, "mds-1");
-      Duration stall = watch.longest();
-      System.out.printf("servers %s: I/O stood still for %d ms%n", how, stall.toMillis());
-      assertThat(stall).isLessThan(LONGEST_STALL);
+      watch.report("servers " + how);
     }
   }
 

@@ -14,8 +14,6 @@ final class Shell {
   /** Where the checkout is. */
   static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
-  static final Duration KURVE_LIMIT = Duration.ofSeconds(180);
-
   record Result(List<String> command, int exit, String out, String err) {
     Result ok() {
       if (exit != 0) {
@@ -27,19 +25,15 @@ final class Shell {
 
   private Shell() {}
 
-  static Result run(Duration limit, String... command) throws IOException, InterruptedException {
-    return await(start(command), limit);
-  }
-
   static Result run(String... command) throws IOException, InterruptedException {
-    return run(Duration.ofSeconds(120), command);
+    return await(start(command));
   }
 
   static Result kurve(String... arguments) throws IOException, InterruptedException {
     String[] command = new String[arguments.length + 1];
     command[0] = ROOT.resolve("kurve").toString();
     System.arraycopy(arguments, 0, command, 1, arguments.length);
-    return run(KURVE_LIMIT, command);
+    return run(command);
   }
 
   /** A program that runs while the test goes on. */
@@ -62,6 +56,10 @@ final class Shell {
     running.process().destroyForcibly().waitFor();
     Files.deleteIfExists(running.out());
     Files.deleteIfExists(running.err());
+  }
+
+  static Result await(Running running) throws IOException, InterruptedException {
+    return await(running, Deadline.HANG);
   }
 
   static Result await(Running running, Duration limit) throws IOException, InterruptedException {

@@ -1,9 +1,11 @@
 package io.kurve.dist.process;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
-/** Notes for how long at most a count stood still, from its start until it is closed. */
+/** Measures the longest time for which a counter does not change. */
 final class StallWatch implements AutoCloseable {
   interface Count {
     long now() throws Exception;
@@ -47,15 +49,12 @@ final class StallWatch implements AutoCloseable {
     }
   }
 
-  /** Ends the watch. */
-  Duration longest() throws InterruptedException {
+  /** Ends the watch, prints the longest stall for docs/FAILURES.md, and fails if it was a hang. */
+  void report(String event) throws InterruptedException {
     close();
-    return Duration.ofNanos(longestNanos);
-  }
-
-  /** Ends the watch and says what it saw, for docs/FAILURES.md. */
-  void print(String why) throws InterruptedException {
-    System.out.printf("%s: I/O stood still for %d ms%n", why, longest().toMillis());
+    Duration longest = Duration.ofNanos(longestNanos);
+    System.out.printf("%s: I/O stalled for %d ms%n", event, longest.toMillis());
+    assertThat(longest).as("%s: the longest stall", event).isLessThan(Deadline.HANG);
   }
 
   @Override

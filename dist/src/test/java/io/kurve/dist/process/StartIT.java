@@ -13,30 +13,32 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a server or a playground finds when it starts, and says in one line. */
 @TestInstance(Lifecycle.PER_CLASS)
+@ExtendWith(SharedPlayground.class)
+@Order(SharedPlayground.ORDER)
 final class StartIT {
   private static final int PAGE_BYTES = 4096;
   private static final int VERSION_OFFSET = 8;
 
-  private TestPlayground playground;
+  private final TestPlayground playground;
 
-  @BeforeAll
-  void make(@TempDir Path folder) throws Exception {
-    playground = TestPlayground.up(folder, "--size", "64MiB", "--disk-size", "512MiB");
-    playground.kurve("playground", "down").ok();
+  StartIT(TestPlayground playground) {
+    this.playground = playground;
   }
 
-  @AfterAll
-  void remove() throws Exception {
-    playground.close();
+  @BeforeAll
+  void stop() throws Exception {
+    playground.kurve("playground", "down").ok();
   }
 
   private Path disk(int number) {
@@ -150,14 +152,18 @@ final class StartIT {
   }
 
   @Test
-  void upSaysInOneLineWhatIsInItsWayAndGoesOnWhenItIsGone() throws Exception {
+  void upNamesABusyPortAndStartsNothing() throws Exception {
     String address = playground.process("chunkserver-2").get("address").asText();
     int port = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
     try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       assertThat(failedUp(5)).contains("port " + taken.getLocalPort() + " is in use");
     }
     assertThat(playground.status().get("processes")).allMatch(p -> p.get("pid").isNull());
+  }
 
+  @Test
+  @Tag("long")
+  void upNamesADamagedStoreAndSucceedsOnceItIsRestored() throws Exception {
     Path kept = disk(3).resolveSibling("kept");
     Files.move(disk(3), kept);
     Files.write(disk(3), new byte[8 << 20]);
@@ -196,6 +202,7 @@ final class StartIT {
   }
 
   @Test
+  @Tag("long")
   void withoutRootItSaysWhatItSkipsAndServesWhoStandsInItsFolder() throws Exception {
     String kurve = Shell.ROOT.resolve("kurve").toString();
     String folder = playground.directory().toString();

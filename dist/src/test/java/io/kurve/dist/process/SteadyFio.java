@@ -3,7 +3,6 @@ package io.kurve.dist.process;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -49,7 +48,7 @@ final class SteadyFio implements AutoCloseable {
   public void close() throws IOException, InterruptedException {
     Files.createFile(stop);
     try {
-      Shell.await(running, Duration.ofMinutes(2)).ok();
+      Shell.await(running).ok();
     } finally {
       Files.delete(stop);
     }

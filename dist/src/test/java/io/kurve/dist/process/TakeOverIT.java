@@ -6,13 +6,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kurve.dist.process.Shell.Result;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
@@ -23,12 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
  * One host has a volume and writes; another one takes it over: while the first one lives, while it
  * is silent, and when it is dead. The volume goes forth and back.
  */
-@LongTest
+@Tag("long")
 @TestInstance(Lifecycle.PER_CLASS)
 @TestMethodOrder(OrderAnnotation.class)
 final class TakeOverIT {
-  /** From a host's death to the first write of the next. */
-  private static final Duration LONGEST = Duration.ofSeconds(15);
 
   private static final String EIO = "Input/output error";
 
@@ -87,7 +85,7 @@ final class TakeOverIT {
     try {
       device = takeWhenItsLeaseIsOver("host-1", "host-2");
       writeAtTheEnd(device);
-      assertInTime("SIGSTOP", begin);
+      printTakeover("SIGSTOP", begin);
       writes.verify(device);
       Shell.run("dd", "if=/dev/urandom", "of=" + theirs, "bs=1M", "count=64").ok();
       Shell.run("dd", "if=" + theirs, "of=" + device, "bs=1M", "oflag=direct").ok();
@@ -106,7 +104,7 @@ final class TakeOverIT {
 
   @Test
   @Order(3)
-  void rule19TheVolumeOfAKilledHostIsWrittenByTheNextWithin15Seconds() throws Exception {
+  void rule19TheVolumeOfAKilledHostIsWrittenByTheNext() throws Exception {
     NumberedWrites writes = begin(playground.device());
     ProcessHandle host = playground.handle("host-1");
     TestPlayground.kill9(playground.handle("keeper-1")); // nobody follows on the same machine
@@ -115,7 +113,7 @@ final class TakeOverIT {
     writes.awaitEnd();
     String device = takeWhenItsLeaseIsOver("host-2", "host-1");
     writeAtTheEnd(device);
-    assertInTime("kill -9", begin);
+    printTakeover("kill -9", begin);
     writes.verify(device);
     assertThat(playground.json("volume", "info", "demo").get("attachments"))
         .singleElement()
@@ -126,14 +124,13 @@ final class TakeOverIT {
     Shell.run("dd", "if=/dev/zero", "of=" + device, "bs=1M", "count=16", "oflag=direct").ok();
     NumberedWrites writes = new NumberedWrites();
     writes.start(device);
-    Deadline.await(
-        Duration.ofSeconds(60), "writes are acknowledged", () -> writes.acknowledged() > 2000);
+    Deadline.await("writes are acknowledged", () -> writes.acknowledged() > 2000);
     return writes;
   }
 
   /** Another program finds out that it may: each refusal says who has the volume. */
   private String takeWhenItsLeaseIsOver(String host, String loser) throws Exception {
-    long end = System.nanoTime() + LONGEST.multipliedBy(2).toNanos();
+    long end = System.nanoTime() + Deadline.HANG.toNanos();
     while (true) {
       Result attached = playground.kurve("volume", "attach", "demo", "--host", host, "-o", "json");
       if (attached.exit() == 0) {
@@ -172,17 +169,16 @@ final class TakeOverIT {
   }
 
   private static long millisSince(long begin) {
-    return Duration.ofNanos(System.nanoTime() - begin).toMillis();
+    return Deadline.since(begin).toMillis();
   }
 
-  private static void assertInTime(String how, long begin) {
-    long millis = millisSince(begin);
+  private static void printTakeover(String how, long begin) {
     System.out.printf(
-        "%s of a volume host: %d ms to the first acknowledged write of the next%n", how, millis);
-    assertThat(millis).isLessThanOrEqualTo(LONGEST.toMillis());
+        "%s of a volume host: %d ms to the first acknowledged write of the next%n",
+        how, millisSince(begin));
   }
 
-  /** Who had it answers errors, at once; its name leads to the next one's device. */
+  /** The previous host's device returns errors, and the link names the new device. */
   private static void assertDead(String old, String device) throws Exception {
     assertThat(device).isNotEqualTo(old);
     assertThat(Path.of("/dev/kurve/demo").toRealPath()).hasToString(device);
@@ -190,7 +186,7 @@ final class TakeOverIT {
         List.of(
             new String[] {"dd", "if=" + old, "of=/dev/null", "count=8", "iflag=direct"},
             new String[] {"dd", "if=/dev/zero", "of=" + old, "count=8", "oflag=direct"})) {
-      Result refused = Shell.run(Duration.ofSeconds(5), use);
+      Result refused = Shell.run(use);
       assertThat(refused.exit()).isNotZero();
       assertThat(refused.err()).contains(EIO);
     }

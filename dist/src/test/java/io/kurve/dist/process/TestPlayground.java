@@ -16,7 +16,6 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -44,21 +43,30 @@ final class TestPlayground implements AutoCloseable {
    * @param flags for the JVMs of the servers that this starts
    */
   static TestPlayground upWithFlags(Path folder, String flags, String... options) throws Exception {
+    return make(Shell.ROOT, folder, flags, options);
+  }
+
+  /**
+   * @param root of the built source tree whose launcher and servers run
+   */
+  static TestPlayground upWithBuild(Path root, Path folder, String... options) throws Exception {
+    return make(root, folder, "", options);
+  }
+
+  private static TestPlayground make(Path root, Path folder, String flags, String... options)
+      throws Exception {
     TestPlayground playground = new TestPlayground(folder.resolve("playground"));
     String all = System.getenv().getOrDefault("KURVE_SERVER_FLAGS", "") + " " + flags;
     Stream<String> up =
         Stream.of(
             "env",
             "KURVE_SERVER_FLAGS=" + all,
-            Shell.ROOT.resolve("kurve").toString(),
+            root.resolve("kurve").toString(),
             "playground",
             "up",
             "--yes");
     try {
-      Shell.run(
-              Shell.KURVE_LIMIT,
-              Stream.concat(up, Stream.of(playground.here(options))).toArray(String[]::new))
-          .ok();
+      Shell.run(Stream.concat(up, Stream.of(playground.here(options))).toArray(String[]::new)).ok();
       return playground;
     } catch (AssertionError | Exception e) {
       playground.close();
@@ -79,7 +87,14 @@ final class TestPlayground implements AutoCloseable {
 
   /** Runs a command with {@code --dir}, as people do. */
   Result kurve(String... arguments) throws Exception {
-    return Shell.kurve(here(arguments));
+    return kurveOf(Shell.ROOT, arguments);
+  }
+
+  /** The same with the command line of another built source tree. */
+  Result kurveOf(Path root, String... arguments) throws Exception {
+    return Shell.run(
+        Stream.concat(Stream.of(root.resolve("kurve").toString()), Stream.of(here(arguments)))
+            .toArray(String[]::new));
   }
 
   private String[] here(String... arguments) {
@@ -172,7 +187,7 @@ final class TestPlayground implements AutoCloseable {
 
   /** All are there, and the cluster is well. */
   void awaitWhole() throws Exception {
-    awaitHealth("ok", Duration.ofSeconds(60));
+    awaitHealth("ok");
     assertThat(status().get("processes")).allMatch(process -> process.get("pid").isNumber());
   }
 
@@ -184,8 +199,8 @@ final class TestPlayground implements AutoCloseable {
     return json("cluster", "status").get("health").asText();
   }
 
-  void awaitHealth(String wanted, Duration limit) throws Exception {
-    Deadline.await(limit, "health is " + wanted, () -> health().equals(wanted));
+  void awaitHealth(String wanted) throws Exception {
+    Deadline.await("health is " + wanted, () -> health().equals(wanted));
   }
 
   /**
@@ -198,25 +213,28 @@ final class TestPlayground implements AutoCloseable {
 
   /** The same of who serves its metrics there: asking for that takes long while a process hangs. */
   static double metricAt(String address, String metric, String labels) throws Exception {
-    try (HttpClient http = HttpClient.newHttpClient()) {
-      String text =
-          http.send(
-                  HttpRequest.newBuilder(URI.create("http://" + address + "/metrics"))
-                      .timeout(Duration.ofSeconds(10))
-                      .build(),
-                  HttpResponse.BodyHandlers.ofString())
-              .body();
-      Matcher matcher =
-          Pattern.compile("(?m)^" + Pattern.quote(metric) + "(\\{[^}]*\\})? ([-0-9.eE+]+)$")
-              .matcher(text);
-      assertThat(text).contains("# TYPE " + metric.replaceFirst("_count$", "") + " ");
-      double sum = 0;
-      while (matcher.find()) {
-        if (matcher.group(1) == null || matcher.group(1).contains(labels)) {
-          sum += Double.parseDouble(matcher.group(2));
-        }
+    String text = metricsAt(address);
+    Matcher matcher =
+        Pattern.compile("(?m)^" + Pattern.quote(metric) + "(\\{[^}]*\\})? ([-0-9.eE+]+)$")
+            .matcher(text);
+    assertThat(text).contains("# TYPE " + metric.replaceFirst("_count$", "") + " ");
+    double sum = 0;
+    while (matcher.find()) {
+      if (matcher.group(1) == null || matcher.group(1).contains(labels)) {
+        sum += Double.parseDouble(matcher.group(2));
       }
-      return sum;
+    }
+    return sum;
+  }
+
+  static String metricsAt(String address) throws Exception {
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      return http.send(
+              HttpRequest.newBuilder(URI.create("http://" + address + "/metrics"))
+                  .timeout(Deadline.HANG)
+                  .build(),
+              HttpResponse.BodyHandlers.ofString())
+          .body();
     }
   }
 
@@ -256,7 +274,6 @@ final class TestPlayground implements AutoCloseable {
     assertThat(Shell.run("losetup", "-a").ok().out()).doesNotContain(directory.toString());
     String mine = directory.toString();
     Deadline.await(
-        Duration.ofSeconds(5),
         "etcd and its watch are gone",
         () ->
             ProcessHandle.allProcesses()

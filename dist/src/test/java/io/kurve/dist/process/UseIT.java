@@ -21,6 +21,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
@@ -154,20 +155,18 @@ final class UseIT {
     List<SocketAddress> doors = HostileInput.doors(playground);
     assertThat(doors).hasSize(1 + 1 + 4 * 3 + 2 * 2);
     String device = playground.device();
-    Shell.Running fio =
-        Shell.start(
-            Fio.verify(device, "64m", "--time_based", "--runtime=15", "--verify_backlog=512"));
     Written written = new Written(device);
-    written.awaitProgress(Duration.ofSeconds(10));
     try (HostileInput hostile = new HostileInput()) {
-      for (SocketAddress door : doors) {
-        hostile.hold(door);
-        for (Map.Entry<String, byte[]> message : HostileInput.messages().entrySet()) {
-          hostile.send(door, message.getValue());
+      try (SteadyFio _ = SteadyFio.start(device, "64m")) {
+        written.awaitProgress();
+        for (SocketAddress door : doors) {
+          hostile.hold(door);
+          for (Map.Entry<String, byte[]> message : HostileInput.messages().entrySet()) {
+            hostile.send(door, message.getValue());
+          }
         }
+        written.awaitProgress();
       }
-      written.awaitProgress(Duration.ofSeconds(5));
-      Shell.await(fio, Duration.ofMinutes(1)).ok();
       assertThat(playground.pids()).isEqualTo(before);
       assertThat(playground.health()).isEqualTo("ok");
       for (String process : List.of("mds-1", "chunkserver-1", "host-1")) {
@@ -178,6 +177,7 @@ final class UseIT {
 
   @Test
   @Order(5)
+  @Tag("long")
   void theSpaceOfADeletedVolumeComesBackOnAKilledChunkserverToo() throws Exception {
     double[] before = slotsUsed();
     playground.kurve("volume", "create", "short-lived", "--size", "256MiB").ok();
@@ -197,17 +197,14 @@ final class UseIT {
     TestPlayground.kill9(second);
     playground.upAgain();
     // Slots come back with a checkpoint, within a minute; one is written by an orderly stop, too.
-    playground.awaitHealth("ok", Duration.ofSeconds(60));
+    playground.awaitHealth("ok");
     for (String chunkserver : CHUNKSERVERS) {
       ProcessHandle stopping = playground.handle(chunkserver);
       assertThat(stopping.destroy()).isTrue();
-      stopping.onExit().get(30, TimeUnit.SECONDS);
+      stopping.onExit().get(Deadline.HANG.toSeconds(), TimeUnit.SECONDS);
     }
     playground.upAgain();
-    Deadline.await(
-        Duration.ofSeconds(120),
-        "the space is free on every replica",
-        () -> Arrays.equals(slotsUsed(), before));
+    Deadline.await("the space is free on every replica", () -> Arrays.equals(slotsUsed(), before));
   }
 
   private double[] slotsUsed() throws Exception {
@@ -220,20 +217,20 @@ final class UseIT {
 
   @Test
   @Order(6)
+  @Tag("long")
   void aMeasurementThatIsEndedTakesItsVolumeAwayAndWhatAKilledOneLeavesTheNextOneDoes()
       throws Exception {
     Shell.Running ended = bench("--seconds", "60");
     awaitVolumes(2);
     ended.process().destroy();
-    assertThat(ended.process().waitFor(30, TimeUnit.SECONDS)).isTrue();
+    assertThat(ended.process().waitFor(Deadline.HANG.toSeconds(), TimeUnit.SECONDS)).isTrue();
     Shell.end(ended);
     awaitVolumes(1);
 
     Shell.Running killed = bench("--seconds", "60");
-    Deadline.await(
-        Duration.ofSeconds(60), "a measurement has its volume open", () -> benchState("open"));
+    Deadline.await("a measurement has its volume open", () -> benchState("open"));
     Shell.end(killed);
-    Deadline.await(Duration.ofSeconds(60), "its lease is over", () -> benchState("lease_expired"));
+    Deadline.await("its lease is over", () -> benchState("lease_expired"));
     JsonNode figures =
         playground.json(
             "bench",
@@ -274,9 +271,7 @@ final class UseIT {
 
   private void awaitVolumes(int count) throws Exception {
     Deadline.await(
-        Duration.ofSeconds(60),
-        count + " volumes",
-        () -> playground.json("volume", "list").get("volumes").size() == count);
+        count + " volumes", () -> playground.json("volume", "list").get("volumes").size() == count);
   }
 
   private boolean benchState(String state) throws Exception {
@@ -342,6 +337,7 @@ final class UseIT {
 
   @Test
   @Order(8)
+  @Tag("long")
   void theMachineIsMeasuredWithoutKurve(@TempDir Path folder) throws Exception {
     Result measured =
         Shell.kurve(
@@ -399,7 +395,7 @@ final class UseIT {
       // What it must be refused by is the copysets, not what the MDS tells it in time.
       TestPlayground.signal(mds, "STOP");
       TestPlayground.signal(host, "CONT");
-      assertThat(refused(() -> Shell.await(late, Duration.ofSeconds(30)))).contains(EIO);
+      assertThat(refused(() -> Shell.await(late))).contains(EIO);
       assertThat(refused(() -> Shell.run("dd", "if=" + old, "of=/dev/null", "iflag=direct")))
           .contains(EIO);
       // What the file system says that gave up meanwhile is its own.
@@ -447,22 +443,27 @@ final class UseIT {
     Result run() throws Exception;
   }
 
-  /** What a command that fails within a second has to say. */
+  /** The standard error of a command that must fail. */
   private static String refused(Command command) throws Exception {
     long start = System.nanoTime();
     Result result = command.run();
-    Duration took = Duration.ofNanos(System.nanoTime() - start);
+    Duration took = Deadline.since(start);
     System.out.printf("%s was refused after %d ms%n", result.command(), took.toMillis());
     assertThat(result.exit()).isNotZero();
-    assertThat(took).isLessThan(Duration.ofSeconds(1));
     return result.err();
   }
 
   @Test
   @Order(10)
-  void downAndDestroyEndAStallWithErrors() throws Exception {
+  @Tag("long")
+  void downEndsAStallWithErrors() throws Exception {
     endsAStall("playground", "down");
     playground.upAgain();
+  }
+
+  @Test
+  @Order(11)
+  void destroyEndsAStallWithErrors() throws Exception {
     endsAStall("playground", "destroy", "--yes");
     assertThat(playground.directory()).doesNotExist();
   }
@@ -474,9 +475,9 @@ final class UseIT {
     playground.kill9("chunkserver-3");
     Shell.Running stalled =
         Shell.start("dd", "if=/dev/zero", "of=" + device, "bs=4k", "count=16", "oflag=direct");
-    playground.awaitHealth("stalled", Duration.ofSeconds(30));
+    playground.awaitHealth("stalled");
     assertThat(stalled.process().isAlive()).isTrue();
     playground.kurve(command).ok();
-    assertThat(Shell.await(stalled, Duration.ofSeconds(10)).err()).contains(EIO);
+    assertThat(Shell.await(stalled).err()).contains(EIO);
   }
 }

@@ -3,7 +3,6 @@ package io.kurve.dist.process;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 
 /** What the kernel has finished on a block device. */
 final class Written {
@@ -29,9 +28,9 @@ final class Written {
     return Long.parseLong(Files.readString(stat).strip().split("\\s+")[field]);
   }
 
-  void awaitProgress(Duration limit) throws Exception {
+  void awaitProgress() throws Exception {
     // What was in flight may still end: only more than a full queue is progress.
     long enough = sectors() + 64 * 8;
-    Deadline.await(limit, "more is written to " + stat, () -> sectors() > enough);
+    Deadline.await("more is written to " + stat, () -> sectors() > enough);
   }
 }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A measurement leaves nothing behind, however it ends. */
-@Timeout(30)
+@Timeout(300)
 @Tag("slow")
 class VolumeBenchTest {
   private static final long MIB = 1 << 20;
@@ -58,22 +58,29 @@ class VolumeBenchTest {
     assertThat(fake.changes).contains("client closed");
   }
 
+  /** Asserts that the measured time excludes the warm-up, which takes a second or more. */
+  private Result measureAfter(WarmUp warmUp) throws IOException, InterruptedException {
+    long begin = System.nanoTime();
+    Result result = bench.onOwnVolume(plan(warmUp));
+    double totalSeconds = (System.nanoTime() - begin) / 1e9;
+    assertThat(result.seconds()).isBetween(0.9, totalSeconds - 0.9);
+    return result;
+  }
+
   @Test
   void aWarmUpComesFirstAndDoesNotCount() throws IOException, InterruptedException {
-    Result result = bench.onOwnVolume(plan(new WarmUp.Fixed(1)));
+    Result result = measureAfter(new WarmUp.Fixed(1));
     assertThat(said).containsSequence("warming up for 1 s ...", "measuring for 1 s ...");
-    assertThat(result.seconds()).isBetween(0.9, 1.9);
     assertThat(Objects.requireNonNull(fake.opened).bytesWritten - 16 * MIB)
         .isGreaterThan(result.operations() * 4096);
   }
 
   @Test
   void aWarmUpWithoutALengthEndsByItself() throws IOException, InterruptedException {
-    Result result = bench.onOwnVolume(plan(new WarmUp.UntilSteady(1, 2)));
+    var _ = measureAfter(new WarmUp.UntilSteady(1, 2));
     assertThat(said)
         .containsSequence(
             "warming up until throughput stops rising, 2 s at most ...", "measuring for 1 s ...");
-    assertThat(result.seconds()).isBetween(0.9, 1.9);
   }
 
   @Test

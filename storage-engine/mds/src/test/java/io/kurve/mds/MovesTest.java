@@ -115,7 +115,7 @@ class MovesTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("long")
   void movesGoOnAfterAFailOverOfTheMdsAtAnyMoment() {
     ChunkserverId dead = kill(1);
     cluster.run(GRACE.plusSeconds(2));

@@ -1,8 +1,8 @@
 package io.kurve.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,22 +14,36 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("slow")
 class PlantedBugsTest {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final long FIRST_SEED = 1;
 
   @ParameterizedTest
-  @EnumSource
-  void isCaughtWithinAMinute(PlantedBug bug) {
+  @EnumSource(
+      mode = EXCLUDE,
+      names = {"FSYNC_SKIPPED", "BLOCK_CHECKSUM_NOT_VERIFIED"})
+  void aBugThatShowsInFewSeedsIsCaught(PlantedBug bug) {
+    assertCaught(bug);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"FSYNC_SKIPPED", "BLOCK_CHECKSUM_NOT_VERIFIED"})
+  @Tag("long")
+  void aBugThatNeedsManySeedsIsCaught(PlantedBug bug) {
+    assertCaught(bug);
+  }
+
+  private static void assertCaught(PlantedBug bug) {
     FormattedDisks disks = new FormattedDisks();
     long begin = System.nanoTime();
     long seed = FIRST_SEED;
     @Nullable SimulationFailure caught = null;
-    while (caught == null && System.nanoTime() - begin < LIMIT.toNanos()) {
+    while (caught == null && seed <= SimulationTest.LONG_SEEDS) {
       SimulationFailure failure = Simulation.failure(seed++, disks, bug.adapters());
       caught = failure != null && firstLine(failure).contains(broken(bug)) ? failure : null;
     }
     assertThat(caught).as("%s after %d seeds", bug, seed - FIRST_SEED).isNotNull();
-    System.out.printf("%s is caught: %s%n", bug, firstLine(caught));
+    System.out.printf(
+        "%s is caught after %d ms: %s%n",
+        bug, (System.nanoTime() - begin) / 1_000_000, firstLine(caught));
   }
 
   /** The promise that it breaks, as the simulation names it. */

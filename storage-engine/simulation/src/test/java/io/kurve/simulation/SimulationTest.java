@@ -5,22 +5,39 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * Many short runs, each twice, side by side: {@code -Dkurve.simulation.seeds} says how many, {@code
  * -Dkurve.simulation.seed} the first of them, and that one only if nothing says how many.
  */
 class SimulationTest {
-  private static final int DEFAULT_SEEDS = 500;
+  private static final int CHECK_SEEDS = 50;
+
+  /** Enough for the rare steps of a replica move to occur. */
+  static final int LONG_SEEDS = 500;
 
   @Test
   void everySeedKeepsAllPromisesAndRunsTheSameTwice() throws Exception {
+    runSeeds(CHECK_SEEDS);
+  }
+
+  @Test
+  @Tag("long")
+  @Timeout(value = 1, unit = TimeUnit.HOURS)
+  void manySeedsKeepAllPromisesAndRunTheSameTwice() throws Exception {
+    runSeeds(LONG_SEEDS);
+  }
+
+  private static void runSeeds(int defaultCount) throws Exception {
     FormattedDisks disks = new FormattedDisks();
     FormattedDisks others = new FormattedDisks();
     Long named = Long.getLong("kurve.simulation.seed");
     long first = named == null ? 1 : named;
-    long count = Integer.getInteger("kurve.simulation.seeds", named == null ? DEFAULT_SEEDS : 1);
+    long count = Integer.getInteger("kurve.simulation.seeds", named == null ? defaultCount : 1);
     long events = 0;
     long entries = 0;
     long installs = 0;
@@ -37,7 +54,7 @@ class SimulationTest {
         moves = moves.plus(trace.moves());
       }
     }
-    if (count >= DEFAULT_SEEDS) {
+    if (count >= LONG_SEEDS) {
       assertThat(moves.back()).as("steps back").isPositive();
       assertThat(moves.removed()).as("replicas that their disks removed").isPositive();
     }

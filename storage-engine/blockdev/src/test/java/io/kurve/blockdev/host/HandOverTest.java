@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts in processes of their own go on with each other's device, under a real keeper and fio. */
-@Timeout(180)
+@Timeout(300)
 @Tag("slow")
 class HandOverTest {
   private static final String MAIN = "io.kurve.blockdev.keeper.KeeperMain";
@@ -139,7 +139,7 @@ class HandOverTest {
       replace();
       Serving fourth = awaitOther(third.pid());
       assertThat(fourth.device()).isEqualTo(first.device());
-      assertThat(fio.waitFor(60, TimeUnit.SECONDS)).isTrue();
+      assertThat(fio.waitFor(240, TimeUnit.SECONDS)).isTrue();
       assertThat(fio.exitValue()).as(Files.readString(directory.resolve("fio.out"))).isZero();
     } finally {
       end(keeper);
@@ -158,7 +158,7 @@ class HandOverTest {
       HostFixture.awaitTrue("replaced", () -> isReplaced());
       Serving next = awaitOther(host.pid());
       assertThat(next.device()).isEqualTo(host.device());
-      assertThat(fio.waitFor(60, TimeUnit.SECONDS)).isTrue();
+      assertThat(fio.waitFor(240, TimeUnit.SECONDS)).isTrue();
       assertThat(fio.exitValue()).as(Files.readString(directory.resolve("fio.out"))).isZero();
     } finally {
       end(keeper);
@@ -166,6 +166,7 @@ class HandOverTest {
   }
 
   @Test
+  @Tag("long")
   void rule29WhereTheKernelDoesNotSendAgainAKilledHostMeansErrorsAndALine() throws Exception {
     Process keeper = startKeeper("old-kernel");
     try {
@@ -173,7 +174,7 @@ class HandOverTest {
       Process fio = fio(first.device());
       assertThat(fio.waitFor(1, TimeUnit.SECONDS)).isFalse();
       HostFixture.run("kill", "-KILL", Long.toString(first.pid()));
-      assertThat(fio.waitFor(20, TimeUnit.SECONDS)).isTrue();
+      assertThat(fio.waitFor(120, TimeUnit.SECONDS)).isTrue();
       assertThat(Files.readString(directory.resolve("fio.out"))).contains("Input/output error");
       Serving second = awaitOther(first.pid());
       assertThat(Files.readString(directory.resolve("keeper.out")))
@@ -280,7 +281,7 @@ class HandOverTest {
 
   private void end(Process keeper) throws Exception {
     keeper.destroy();
-    assertThat(keeper.waitFor(30, TimeUnit.SECONDS)).isTrue();
+    assertThat(keeper.waitFor(120, TimeUnit.SECONDS)).isTrue();
     String said = Files.readString(directory.resolve("keeper.out"));
     assertThat(MountTable.own().mounts())
         .as(said)

@@ -19,12 +19,14 @@ import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.testkit.failure.HaltingFaultHandler;
+import io.kurve.testkit.log.Conditions;
 import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +44,7 @@ import java.util.function.BooleanSupplier;
  * everything down and looks that nothing is left.
  */
 final class HostFixture implements AutoCloseable {
-  private static final long DEADLINE_SECONDS = 40;
+  private static final long DEADLINE_SECONDS = 120;
 
   final Posix posix = new Posix();
   final DescriptorOwner descriptors = new DescriptorOwner(posix);
@@ -178,11 +180,7 @@ final class HostFixture implements AutoCloseable {
   record Result(int exitCode, String output) {}
 
   static void awaitTrue(String what, BooleanSupplier condition) {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("in time: " + what).isLessThan(end);
-      Thread.onSpinWait();
-    }
+    Conditions.await(what, Duration.ofSeconds(DEADLINE_SECONDS), condition);
   }
 
   @Override

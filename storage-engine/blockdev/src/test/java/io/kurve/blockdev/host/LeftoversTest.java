@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A host in a process of its own is killed, and the next one cleans up after it. */
-@Timeout(60)
+@Timeout(300)
 @Tag("slow")
 class LeftoversTest {
   private static final int SIZE = 32 << 20;
@@ -153,6 +153,7 @@ class LeftoversTest {
   }
 
   @Test
+  @Tag("long")
   void aDeadHostOfAnotherFolderGivesItsLinkAndDeviceUp() throws Exception {
     String device = attachAndKill();
     try (HostFixture other = otherHost()) {
@@ -166,6 +167,7 @@ class LeftoversTest {
   }
 
   @Test
+  @Tag("long")
   void aDeadHostWhoseMountAndFolderAreGoneIsKnownAsDead() throws Exception {
     String device = attachAndKill();
     HostFixture.run("umount", "--lazy", directory.resolve("run/mounts/attachment-7").toString());
@@ -204,6 +206,7 @@ class LeftoversTest {
   }
 
   @Test
+  @Tag("long")
   void aKilledHostsMountedDeviceIsNamedByTheNext() throws Exception {
     Path point = Files.createDirectories(directory.resolve("point"));
     Process victim = attach();
@@ -272,7 +275,12 @@ class LeftoversTest {
   private Process attach(String... more) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-Xmx256m"));
+    command.addAll(
+        List.of(
+            "--enable-native-access=ALL-UNNAMED",
+            "-Xmx256m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), Victim.class.getName()));
     command.addAll(List.of(directory.toString(), directory.resolve("links").toString()));
     command.addAll(List.of(more));

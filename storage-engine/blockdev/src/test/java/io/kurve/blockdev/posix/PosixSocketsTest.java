@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(30)
+@Timeout(300)
 class PosixSocketsTest {
   private final Posix posix = new Posix();
   private final PosixSockets sockets = new PosixSockets();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A chunkserver with one replica that can't run. */
-@Timeout(60)
+@Timeout(300)
 @Tag("slow")
 class BrokenReplicaTest {
   private static final CopysetKey WHOLE = Samples.COPYSET;
@@ -86,6 +86,7 @@ class BrokenReplicaTest {
   }
 
   @Test
+  @Tag("long")
   void rule09WhatItLeftInTheLogDoesNotFillTheLogOfTheOthers() throws Exception {
     damageControlState();
     world.start(1, disk);

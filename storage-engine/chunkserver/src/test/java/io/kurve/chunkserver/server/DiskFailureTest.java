@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A chunkserver whose disk fails. */
-@Timeout(60)
+@Timeout(300)
 class DiskFailureTest {
   private static final CopysetKey COPYSET = Samples.COPYSET;
 

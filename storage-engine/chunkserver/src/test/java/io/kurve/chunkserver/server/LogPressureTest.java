@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A chunkserver whose log is much shorter than what is written. */
-@Timeout(180)
+@Timeout(300)
 @Tag("slow")
 class LogPressureTest {
   private static final int COPYSETS = 16;

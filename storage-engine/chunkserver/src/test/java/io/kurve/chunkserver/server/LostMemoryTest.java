@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Disks that are not, or not where, what they were. */
 @Tag("slow")
-@Timeout(180)
+@Timeout(300)
 class LostMemoryTest {
   private static final CopysetKey COPYSET = Samples.COPYSET;
 
@@ -92,6 +92,7 @@ class LostMemoryTest {
   }
 
   @Test
+  @Tag("long")
   void rule11ADiskRestoredFromAnOldCopyNeitherVotesNorLosesWhatWasAcknowledged() throws Exception {
     stop(3);
     Path copy = folder.resolve("copy");

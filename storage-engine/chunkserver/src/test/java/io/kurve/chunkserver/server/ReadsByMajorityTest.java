@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Chunkservers that were started with {@code --reads quorum}, over the real log. */
-@Timeout(120)
-@Tag("slow")
+@Timeout(300)
+@Tag("long")
 class ReadsByMajorityTest {
   private static final CopysetKey COPYSET = Samples.COPYSET;
 

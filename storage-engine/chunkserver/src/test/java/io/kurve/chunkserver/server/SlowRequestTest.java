@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three chunkservers whose disks all hang for a moment. */
-@Timeout(120)
+@Timeout(300)
 @Tag("slow")
 class SlowRequestTest {
   private static final CopysetKey COPYSET = Samples.COPYSET;

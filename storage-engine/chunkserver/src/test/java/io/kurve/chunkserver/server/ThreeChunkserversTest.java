@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One copyset on three chunkservers. */
-@Timeout(180)
+@Timeout(300)
 class ThreeChunkserversTest {
   private static final CopysetKey COPYSET = Samples.COPYSET;
   private static final int BLOCKS = 128;

@@ -25,7 +25,7 @@ final class ChunkStoreThreadsTest {
   private static final int ROUNDS = 60;
 
   @Test
-  @Timeout(60)
+  @Timeout(300)
   void copysetsUseSlotsSideBySideWhileCheckpointsReleaseThem() throws Exception {
     ChunkStore store = StoreFixture.open(StoreFixture.formattedDisk(1));
     List<Future<Integer>> workers = new ArrayList<>();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which processes are a playground's own, and may be ended. */
-@Timeout(60)
+@Timeout(300)
 class ServerProcessTest {
   private static final String NAME = "mds-1";
 

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A client, three data servers on the loopback, and their copysets in this process. */
-@Timeout(60)
+@Timeout(300)
 class KurveClientTest {
   private static final ClusterId CLUSTER = new ClusterId(new UUID(1, 1));
 

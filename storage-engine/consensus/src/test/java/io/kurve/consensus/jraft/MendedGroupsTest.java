@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
  * -Dkurve.storm.rounds} says for how long, {@code -Dkurve.storm.seed} with what seed; threads add
  * their own chance.
  */
-@Tag("slow")
+@Tag("long")
 final class MendedGroupsTest {
   private static final int GROUPS = 6;
   private static final int LARGE_BYTES = 1 << 20;

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * Elections before and after the death of all processes, between which one busy group has used the
  * whole ring ten times: of what the others promised, only copies are left.
  */
-@Tag("slow")
+@Tag("long")
 final class VotesOutliveTrimmingTest {
   private static final int GROUPS = 32;
   private static final int LAPS = 10;

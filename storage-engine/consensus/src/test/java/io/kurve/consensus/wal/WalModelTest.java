@@ -31,7 +31,7 @@ class WalModelTest {
   private static final int GROUPS = 4;
 
   @Test
-  @Tag("slow")
+  @Tag("long")
   void manySeedsWithManyCrashes() {
     for (long seed = 0; seed < 30; seed++) {
       Run run = new Run(seed);

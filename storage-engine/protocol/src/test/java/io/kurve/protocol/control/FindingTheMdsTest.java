@@ -289,20 +289,40 @@ class FindingTheMdsTest extends ControlFixture {
     ClusterInspection inspection =
         opened(new MdsClient(List.of(address), identity(Role.CLI), impatient)).inspection();
     first.close();
-    // gRPC by itself tries after pauses of 1, 1.6, 2.56 and 4.1 seconds, each a fifth more or less:
-    // the third of them is over after 6.2 s, the fourth ends after 7.4 s or later.
-    long begin = System.nanoTime();
-    while (System.nanoTime() - begin < Duration.ofMillis(6250).toNanos()) {
-      assertThat(failure(inspection.status()).code())
-          .isIn(ErrorCode.UNAVAILABLE, ErrorCode.UNKNOWN_OUTCOME);
+    // With gRPC's own backoff, 20 connection attempts would take more than ten minutes.
+    long end = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+    AtomicInteger attempts = new AtomicInteger();
+    Thread closer;
+    try (ServerSocket broken =
+        new ServerSocket(address.port(), 50, InetAddress.getByName(address.host()))) {
+      closer = Thread.ofVirtual().start(() -> closeEveryConnection(broken, attempts));
+      while (attempts.get() < 20) {
+        assertThat(System.nanoTime()).as("after %s connection attempts", attempts).isLessThan(end);
+        assertThat(failure(inspection.status()).code())
+            .isIn(ErrorCode.UNAVAILABLE, ErrorCode.UNKNOWN_OUTCOME);
+      }
     }
+    closer.join();
     opened(ControlServer.start(address, identity(Role.MDS), fake.mds()));
     long back = System.nanoTime();
     boolean answered = false;
     while (!answered) {
-      assertThat(Duration.ofNanos(System.nanoTime() - back)).isLessThan(Duration.ofSeconds(1));
+      assertThat(System.nanoTime()).as("the server is found again").isLessThan(end);
       CompletionStage<?> status = inspection.status();
       answered = status.handle((value, error) -> error == null).toCompletableFuture().get();
+    }
+    System.out.printf(
+        "the MDS was found %d ms after its restart%n", (System.nanoTime() - back) / 1_000_000);
+  }
+
+  private static void closeEveryConnection(ServerSocket server, AtomicInteger count) {
+    try {
+      while (true) {
+        server.accept().close();
+        count.incrementAndGet();
+      }
+    } catch (IOException e) {
+      assertThat(server.isClosed()).as(e.toString()).isTrue();
     }
   }
 }

@@ -113,7 +113,7 @@ class PeersTest {
   @Test
   void aRefusalArrivesAtOnceWithItsReason() {
     PeerChannel peers = plane.client(plane.otherChunkserver()).peers(served());
-    assertThatThrownBy(() -> send(peers, REFUSED, DataPlane.bytes(10, 1)).get(5, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> send(peers, REFUSED, DataPlane.bytes(10, 1)).get(20, TimeUnit.SECONDS))
         .hasMessageContaining("not now");
   }
 

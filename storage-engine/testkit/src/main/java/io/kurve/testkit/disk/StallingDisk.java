@@ -10,7 +10,7 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /** A disk whose syncs and durable writes hang while the test wants them to; reads go on. */
 public final class StallingDisk extends ForwardedDisk {
-  private static final Duration DEADLINE = Duration.ofSeconds(20);
+  private static final Duration DEADLINE = Duration.ofSeconds(60);
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();

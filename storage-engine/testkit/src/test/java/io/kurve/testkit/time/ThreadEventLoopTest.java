@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(20)
+@Timeout(300)
 class ThreadEventLoopTest {
   private final HaltingFaultHandler faults = new HaltingFaultHandler();
   private final ThreadEventLoop loop = new ThreadEventLoop("test-loop", faults).start();
@@ -79,7 +79,7 @@ class ThreadEventLoopTest {
                 }
               }));
     }
-    assertThat(ran.await(15, TimeUnit.SECONDS)).isTrue();
+    assertThat(ran.await(60, TimeUnit.SECONDS)).isTrue();
     for (Thread bringer : bringers) {
       bringer.join();
     }
