@@ -40,13 +40,13 @@ public final class ClusterBootstrap {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
           wanted.chunkservers() + " chunkservers can't hold " + wanted.replicas() + " replicas",
-          "give at least as many chunkservers as replicas");
+          "specify at least as many chunkservers as replicas");
     }
     if (wanted.copysets() < 1 || wanted.copysets() > 4096) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
-          wanted.copysets() + " copysets are not possible",
-          "give 1 to 4096");
+          wanted.copysets() + " copysets are not supported",
+          "specify 1 to 4096 copysets");
     }
     List<StoredRecord> records =
         List.of(
@@ -70,9 +70,9 @@ public final class ClusterBootstrap {
               case Outcome.Unknown unknown ->
                   throw new KurveException(
                       ErrorCode.UNKNOWN_OUTCOME,
-                      "the metadata store did not say whether the cluster is born: "
+                      "the metadata store did not report whether the bootstrap succeeded: "
                           + unknown.why(),
-                      "give the same order again");
+                      "repeat the bootstrap with the same options");
             });
   }
 
@@ -94,7 +94,7 @@ public final class ClusterBootstrap {
               }
               throw new KurveException(
                   ErrorCode.BAD_STORE,
-                  "the metadata store's " + Keys.CLUSTER + " is no cluster",
+                  "the metadata store's " + Keys.CLUSTER + " is not a cluster record",
                   "restore the metadata store from a backup");
             }));
   }
@@ -106,13 +106,13 @@ public final class ClusterBootstrap {
         .orElseThrow(() ->
             new KurveException(
                 ErrorCode.REFUSED,
-                "the metadata store holds "
+                "the metadata store already holds "
                     + found
                         .map(cluster -> "cluster " + cluster.cluster())
-                        .orElse("something that is no cluster")
-                    + " already; "
+                        .orElse("data that is not a cluster")
+                    + "; "
                     + wantedId
-                    + " can't be born in it",
+                    + " can't be bootstrapped in it",
                 "use an empty metadata store, or start without bootstrap"));
   }
 }

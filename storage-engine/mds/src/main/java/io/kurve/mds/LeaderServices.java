@@ -195,7 +195,7 @@ final class LeaderServices {
         .map(waitsFor ->
             new KurveException(
                 ErrorCode.UNAVAILABLE,
-                "the metadata store is being recovered, and waits for " + waitsFor,
+                "the metadata store is being recovered; the recovery is waiting for " + waitsFor,
                 "see `kurve cluster status`"));
   }
 
@@ -297,7 +297,7 @@ final class LeaderServices {
 
     @Override
     public void unusable(KurveException why) {
-      LOG.error("serving nothing: {}", why.oneLine());
+      LOG.error("refusing to serve: {}", why.oneLine());
       end(why);
       // One of a newer version may understand what this one can't.
       EventLoop.Timer _ =
@@ -305,7 +305,10 @@ final class LeaderServices {
               .loop()
               .schedule(
                   STEP_ASIDE,
-                  () -> listener.deposed("it can't serve, and another may: " + why.text()));
+                  () ->
+                      listener.deposed(
+                          "this MDS can't serve and steps down so that another can try: "
+                              + why.text()));
     }
   }
 }

@@ -109,7 +109,7 @@ public final class Mds implements AutoCloseable {
         .execute(() -> {
           stopped = true;
           CompletionStage<?> givenBack = election.close();
-          endTerm("this MDS stops");
+          endTerm("this MDS is stopping");
           var _ = givenBack.thenRun(() -> over.complete(null));
         });
     return over;
@@ -160,7 +160,7 @@ public final class Mds implements AutoCloseable {
           answer.completeExceptionally(
               new KurveException(
                   ErrorCode.OVERLOAD,
-                  MAX_REQUESTS + " requests are under way at the MDS",
+                  MAX_REQUESTS + " requests are in flight at the MDS",
                   "try again later"));
       return answer;
     }
@@ -234,7 +234,7 @@ public final class Mds implements AutoCloseable {
 
   private KurveException notLeader(Optional<HostAndPort> leader) {
     return KurveException.notLeader(
-        address + " does not lead" + leader.map(known -> "; the leader is " + known).orElse(""),
+        address + " is not the leader" + leader.map(known -> "; the leader is " + known).orElse(""),
         leader.isPresent() ? "ask the leader" : "ask another MDS, or try again",
         leader);
   }

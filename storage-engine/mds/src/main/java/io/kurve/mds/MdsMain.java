@@ -124,7 +124,7 @@ public final class MdsMain {
     try {
       var _ = stopped.toCompletableFuture().get(STOP_MILLIS, TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException late) {
-      LOG.warn("the metadata store was not told that this MDS stops: {}", late.toString());
+      LOG.warn("can't notify the metadata store that this MDS is stopping: {}", late.toString());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -57,7 +57,7 @@ public final class MetadataFiles {
   public static Summary exportTo(List<String> store, Path file) throws IOException {
     if (Files.exists(file)) {
       throw new KurveException(
-          ErrorCode.ALREADY_EXISTS, file + " is there already", "name a new file");
+          ErrorCode.ALREADY_EXISTS, file + " already exists", "name a new file");
     }
     MdsArguments.ClusterStore wanted = MdsArguments.store(store);
     MetastoreOpening opening = new MetastoreOpening(wanted.metastore(), wanted.cluster());
@@ -88,7 +88,7 @@ public final class MetadataFiles {
     if (!cluster.equals(wanted.cluster())) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          file + " is of cluster " + cluster + ", not " + wanted.cluster(),
+          file + " belongs to cluster " + cluster + ", not " + wanted.cluster(),
           "name the cluster's own file");
     }
     MetastoreOpening opening = new MetastoreOpening(wanted.metastore(), cluster);

@@ -57,7 +57,7 @@ class StandbyTest {
     KurveException refusal = cluster.refusal(standby.services().volumes().list());
     assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_LEADER);
     assertThat(refusal.leader()).contains(FIRST);
-    assertThat(refusal.text()).contains("mds-2:7400 does not lead; the leader is mds-1:7400");
+    assertThat(refusal.text()).contains("mds-2:7400 is not the leader; the leader is mds-1:7400");
     assertThat(cluster.await(cluster.mds.services().inspection().leader()).address())
         .isEqualTo(FIRST);
   }

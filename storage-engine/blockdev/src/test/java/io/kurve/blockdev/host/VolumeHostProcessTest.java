@@ -121,7 +121,7 @@ class VolumeHostProcessTest {
     var unused = ClusterKey.create(directory.resolve("key"));
     Path file = Files.writeString(directory.resolve("socket"), "mine");
 
-    assertThatThrownBy(() -> start(arguments())).hasMessageContaining("is no socket");
+    assertThatThrownBy(() -> start(arguments())).hasMessageContaining("is not a socket");
 
     assertThat(file).hasContent("mine");
   }

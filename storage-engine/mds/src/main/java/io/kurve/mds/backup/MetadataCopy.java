@@ -52,7 +52,7 @@ public record MetadataCopy(long revision, Instant made, List<StoredRecord> recor
             new KurveException(
                 ErrorCode.REFUSED,
                 "the metadata store has no cluster in it",
-                "name the store that has it"));
+                "name the metadata store that holds the cluster"));
   }
 
   public RevisionsRecord revisions() {
@@ -79,7 +79,7 @@ public record MetadataCopy(long revision, Instant made, List<StoredRecord> recor
     int bodyBytes = file.length - CRC_BYTES;
     if (bodyBytes < MAGIC.length + Integer.BYTES
         || !Arrays.equals(file, 0, MAGIC.length, MAGIC, 0, MAGIC.length)) {
-      throw unusable(name + " is no copy of a cluster's metadata", "name another file");
+      throw unusable(name + " is not a copy of a cluster's metadata", "name another file");
     }
     int version = ByteBuffer.wrap(file).getInt(MAGIC.length);
     if (version > VERSION) {
@@ -99,16 +99,16 @@ public record MetadataCopy(long revision, Instant made, List<StoredRecord> recor
               in.instant(),
               in.list(r -> codec.decode(r.text(), Bytes.copyOf(r.bytes()))));
       if (in.remaining() != 0) {
-        throw damaged(name, "it has more than its records");
+        throw damaged(name, "it has extra data after its records");
       }
       return copy;
     } catch (BufferUnderflowException cutOff) {
-      throw damaged(name, "it ends too early");
+      throw damaged(name, "it is truncated");
     }
   }
 
   private static KurveException damaged(String name, String why) {
-    return unusable(name + " is damaged: " + why, "take another copy");
+    return unusable(name + " is damaged: " + why, "use another copy");
   }
 
   private static KurveException unusable(String what, String cure) {

@@ -132,7 +132,9 @@ public final class Election {
             .revokeLease(old)
             .handle((_, failure) -> {
               if (failure != null) {
-                LOG.info("a lease was not revoked and ends by itself: {}", failure.toString());
+                LOG.info(
+                    "a lease could not be revoked and will expire on its own: {}",
+                    failure.toString());
               }
               return true;
             });

@@ -56,7 +56,7 @@ public record LeaderContext(
     var _ =
         work.whenComplete((_, failure) -> {
           if (failure != null && !(cause(failure) instanceof KurveException)) {
-            throw ports.faults().halt("work of the MDS in the background failed", failure);
+            throw ports.faults().halt("a background task of the MDS failed", failure);
           }
         });
   }

@@ -83,6 +83,8 @@ public final class OtherLeader {
 
   private static KurveException tooLong() {
     return new KurveException(
-        ErrorCode.DEADLINE_EXCEEDED, "the metadata store does not say who leads", "");
+        ErrorCode.DEADLINE_EXCEEDED,
+        "the metadata store did not report the current leader in time",
+        "");
   }
 }

@@ -120,7 +120,7 @@ public final class WriteGate {
               gateRevision = applied.revision();
               readAll();
             }
-            case Outcome.Rejected _ -> listener.deposed("the leader's key is another's");
+            case Outcome.Rejected _ -> listener.deposed("another MDS holds the leader key");
             case Outcome.Unknown unknown -> loadLater(unknown.why());
           }
         });
@@ -161,7 +161,7 @@ public final class WriteGate {
           new KurveException(
               ErrorCode.UNKNOWN_OUTCOME,
               "the leadership ended before the metadata store answered: " + why.text(),
-              "ask the leader again with the same id"));
+              "retry at the leader with the same request id"));
     }
   }
 
@@ -175,7 +175,9 @@ public final class WriteGate {
     } else if (queue.size() >= MAX_QUEUED) {
       request.fail(
           new KurveException(
-              ErrorCode.OVERLOAD, MAX_QUEUED + " requests wait at the MDS", "try again later"));
+              ErrorCode.OVERLOAD,
+              MAX_QUEUED + " requests are queued at the MDS",
+              "try again later"));
     } else {
       queue.add(request);
       pump();
@@ -221,16 +223,16 @@ public final class WriteGate {
       }
       case Outcome.Rejected _ -> {
         write.fail(notLeader());
-        listener.deposed("a transaction was rejected: the leader's key is another's");
+        listener.deposed("a transaction was rejected: another MDS holds the leader key");
       }
       case Outcome.Unknown unknown -> {
-        LOG.warn("a transaction's outcome is unknown, reading everything anew: {}", unknown.why());
+        LOG.warn("a transaction's outcome is unknown, reloading all metadata: {}", unknown.why());
         if (write.decisions() == MAX_DECISIONS) {
           write.fail(
               new KurveException(
                   ErrorCode.UNKNOWN_OUTCOME,
-                  "the metadata store did not say what became of the request: " + unknown.why(),
-                  "ask again with the same id"));
+                  "the metadata store did not report the outcome of the request: " + unknown.why(),
+                  "retry with the same request id"));
         } else {
           queue.addFirst(new Write<>(write.decide(), write.answer(), write.decisions() + 1));
         }
@@ -310,8 +312,7 @@ public final class WriteGate {
           new KurveException(
               ErrorCode.REFUSED,
               "the metadata store has no cluster in it",
-              "if this is a new cluster, bootstrap it; if not, its metadata store is lost or"
-                  + " another's: restore it, never bootstrap"));
+              "if this is a new cluster, bootstrap it; if not, its metadata store is lost or belongs to another cluster: restore the store and do not bootstrap"));
       return;
     }
     if (!image.table(ClusterTable.class).revisions().equals(revisions)) {

@@ -172,7 +172,7 @@ public final class ChunkserverCommandsClient implements ChunkserverCommands, Aut
           new KurveException(
               ErrorCode.UNAVAILABLE,
               "the address of " + target + " is not known",
-              "see whether the chunkserver runs and reaches the MDS"));
+              "check that the chunkserver is running and can reach the MDS"));
     }
     return line(target, address.get())
         .call(method, request, Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS));

@@ -115,7 +115,7 @@ public final class ControlServer implements AutoCloseable {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
           "can't listen on " + socket + ": " + failed.getMessage(),
-          "see whether its folder exists and is writable; a path has at most 100 characters",
+          "check that its folder exists and is writable; a path has at most 100 characters",
           failed);
     }
   }
@@ -155,7 +155,7 @@ public final class ControlServer implements AutoCloseable {
       probe.connect(UnixDomainSocketAddress.of(socket));
       throw new KurveException(
           ErrorCode.IN_USE,
-          "another process serves on " + socket,
+          "another process is listening on " + socket,
           "stop it first, or use another folder");
     } catch (IOException nobodyThere) {
       try {
@@ -171,12 +171,12 @@ public final class ControlServer implements AutoCloseable {
     try {
       mode = (Integer) Files.getAttribute(socket, "unix:mode", LinkOption.NOFOLLOW_LINKS);
     } catch (IOException failed) {
-      throw new UncheckedIOException(socket + " can't be looked at", failed);
+      throw new UncheckedIOException(socket + " can't be inspected", failed);
     }
     if ((mode & FILE_TYPE) != SOCKET) {
       throw new KurveException(
           ErrorCode.ALREADY_EXISTS,
-          socket + " is there and is no socket",
+          socket + " exists and is not a socket",
           "move it away, or name another path");
     }
   }

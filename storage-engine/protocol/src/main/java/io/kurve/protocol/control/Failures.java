@@ -95,8 +95,8 @@ final class Failures {
     if (description.contains("http2 exception")) {
       return new KurveException(
           ErrorCode.UNAVAILABLE,
-          server + " is no Kurve server: what listens there speaks another protocol",
-          "correct the address, or end what has taken it",
+          server + " is not a Kurve server: the process listening there speaks another protocol",
+          "correct the address, or stop the process that has taken it",
           new Foreign(status.getCause()));
     }
     return switch (status.getCode()) {
@@ -104,25 +104,25 @@ final class Failures {
           new KurveException(
               ErrorCode.UNAVAILABLE,
               server + " does not answer" + reason(status),
-              "see whether it runs there",
+              "check that the server is running",
               new Away(status.getCause()));
       case DEADLINE_EXCEEDED, CANCELLED ->
           new KurveException(
               ErrorCode.UNKNOWN_OUTCOME,
               "no answer from " + server + " in time",
-              "see whether it is overloaded or waits for a quorum; then ask again",
+              "check whether the server is overloaded or waiting for a quorum, then retry",
               status.getCause());
       // A server's own faults come with a code of ours: these are the connection's.
       case UNKNOWN, INTERNAL, UNAUTHENTICATED ->
           new KurveException(
               ErrorCode.UNKNOWN_OUTCOME,
-              "the call to " + server + " broke off" + description,
-              "see whether it runs there, and its log; then ask again",
+              "the call to " + server + " was interrupted" + description,
+              "check that the server is running and see its log, then retry",
               status.getCause());
       case UNIMPLEMENTED ->
           new KurveException(
               ErrorCode.UNSUPPORTED,
-              server + " does not offer this" + description,
+              server + " does not support this call" + description,
               "run the same release of Kurve on both sides; correct the address");
       case OK,
           INVALID_ARGUMENT,
@@ -137,7 +137,7 @@ final class Failures {
           new KurveException(
               ErrorCode.INTERNAL,
               server + " failed with " + status.getCode() + description,
-              "see its log",
+              "see the server's log",
               status.getCause());
     };
   }
@@ -197,7 +197,7 @@ final class Failures {
       return "";
     }
     String first = text.lines().findFirst().orElse("").strip();
-    return first.contains("Connection refused") ? ": nobody listens there" : ": " + first;
+    return first.contains("Connection refused") ? ": connection refused" : ": " + first;
   }
 
   private static ErrorCode code(String name) {

@@ -218,7 +218,7 @@ public final class MdsClient implements AutoCloseable {
     String text =
         addresses.size() == 1
             ? "the MDS " + failure.text()
-            : "none of the MDS " + addresses + " serves: " + failure.text();
+            : "none of the MDS " + addresses + " is serving: " + failure.text();
     if (failure.code() == ErrorCode.NOT_LEADER) {
       return KurveException.notLeader(text, failure.cure(), failure.leader());
     }

@@ -24,7 +24,7 @@ public record MdsClientConfig(
         Duration.ofSeconds(10),
         Duration.ofMillis(50),
         Duration.ofSeconds(1),
-        "see whether it runs there, and start it");
+        "check that the MDS is running at that address, and start it if it is not");
   }
 
   public MdsClientConfig withCallTimeout(Duration timeout) {

@@ -179,7 +179,7 @@ final class ServerSession {
       return new KurveException(
           ErrorCode.OVERLOAD,
           "too many connections are open to this server",
-          "try again later; see what holds them open");
+          "try again later; check which clients hold the connections open");
     }
 
     @Override
@@ -196,13 +196,15 @@ final class ServerSession {
       boolean opening =
           SessionGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName());
       if (!opening && !session.shown(headers.get(PROOF))) {
-        return refuse(call, Status.UNAUTHENTICATED.withDescription("no handshake came first"));
+        return refuse(
+            call, Status.UNAUTHENTICATED.withDescription("the call was made before the handshake"));
       }
       if (!opening && !mayAsk(call, session)) {
         return refuse(call, notMeant(call, session));
       }
       if (context.getDeadline() == null) {
-        return refuse(call, Status.INVALID_ARGUMENT.withDescription("each call has a deadline"));
+        return refuse(
+            call, Status.INVALID_ARGUMENT.withDescription("every call must have a deadline"));
       }
       return opening
           ? handshake(context, call, headers, next)
@@ -214,7 +216,8 @@ final class ServerSession {
       if (Deadline.after(LONGEST_HANDSHAKE.toSeconds(), TimeUnit.SECONDS)
           .isBefore(Objects.requireNonNull(context.getDeadline()))) {
         return refuse(
-            call, Status.INVALID_ARGUMENT.withDescription("a handshake takes no such time"));
+            call,
+            Status.INVALID_ARGUMENT.withDescription("the deadline is too long for a handshake"));
       }
       if (!handshakes.tryAcquire()) {
         return refuse(call, Failures.toStatus(tooMany()));
@@ -247,7 +250,7 @@ final class ServerSession {
           new KurveException(
               ErrorCode.REFUSED,
               "a "
-                  + session.role().map(Role::toString).orElse("nobody")
+                  + session.role().map(Role::toString).orElse("peer without a role")
                   + " (at "
                   + session.remote
                   + ") may not call "
@@ -283,7 +286,9 @@ final class ServerSession {
       if (!session.isGreeted()) {
         // The Hello went over a connection that is gone: the asker begins anew.
         out.onError(
-            Status.UNAUTHENTICATED.withDescription("no Hello came first").asRuntimeException());
+            Status.UNAUTHENTICATED
+                .withDescription("the Proof was sent before a Hello")
+                .asRuntimeException());
         return;
       }
       step(session, out, () -> session.prove(request));

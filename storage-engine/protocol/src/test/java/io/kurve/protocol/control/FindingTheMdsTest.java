@@ -46,7 +46,7 @@ class FindingTheMdsTest extends ControlFixture {
       KurveException failure = failure(lost.inspection().status());
       assertThat(failure.code()).isEqualTo(ErrorCode.UNAVAILABLE);
       assertThat(failure.text())
-          .isEqualTo("the MDS " + nobody + " does not answer: nobody listens there");
+          .isEqualTo("the MDS " + nobody + " does not answer: connection refused");
       assertThat(failure.cure()).isEqualTo("bring it up");
     }
   }
@@ -63,7 +63,7 @@ class FindingTheMdsTest extends ControlFixture {
       MdsClient lost = opened(new MdsClient(List.of(address), identity(Role.CLI), config));
       KurveException failure = failure(lost.inspection().status());
       assertThat(failure.code()).isEqualTo(ErrorCode.UNAVAILABLE);
-      assertThat(failure.text()).startsWith("the MDS " + address + " is no Kurve server");
+      assertThat(failure.text()).startsWith("the MDS " + address + " is not a Kurve server");
       assertThat(failure.cure()).startsWith("correct the address");
       web.close();
       server.join();
