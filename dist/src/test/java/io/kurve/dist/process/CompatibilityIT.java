@@ -1,0 +1,278 @@
+package io.kurve.dist.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * What a {@link Release} offered keeps working: its stored data, its metadata exports, its command
+ * line against this build's servers, its metric names and the API of its embedded client.
+ */
+@Tag("long")
+@Timeout(value = 1, unit = TimeUnit.HOURS) // the first test builds the release
+final class CompatibilityIT {
+  private static final String RELEASES = "io.kurve.dist.process.Release#all";
+  private static final int MIB = 1 << 20;
+  private static final List<String> CHUNKSERVERS =
+      List.of("chunkserver-1", "chunkserver-2", "chunkserver-3");
+
+  private final SplittableRandom random = new SplittableRandom(1);
+
+  /** Has the playground, and for each volume a file of the same name with its expected bytes. */
+  @TempDir Path folder = Path.of("");
+
+  @ParameterizedTest
+  @MethodSource(RELEASES)
+  void everyPublicMemberOfTheEmbeddedClientStillExists(Release release) throws Exception {
+    Set<String> removed = new TreeSet<>(ClientApi.of(release.build()));
+    assertThat(removed)
+        .as("types that are reachable only through signatures are included")
+        .contains("io.kurve.core.metadata.Volume: long sizeBytes()");
+
+    removed.removeAll(ClientApi.of(Shell.ROOT));
+
+    assertThat(removed).isEmpty();
+  }
+
+  @Test
+  void aCommitThatIsNotInTheHistoryIsAnError() {
+    assertThatThrownBy(new Release("0123456789abcdef")::build)
+        .hasMessageContaining("commit 0123456789abcdef is not in the git history");
+  }
+
+  @ParameterizedTest
+  @MethodSource(RELEASES)
+  void aClusterWithEmbeddedMetadataIsUpgraded(Release release) throws Exception {
+    upgrade(release.build(), "mds-1/metadata");
+  }
+
+  @ParameterizedTest
+  @MethodSource(RELEASES)
+  void aClusterWithMetadataInEtcdIsUpgraded(Release release) throws Exception {
+    upgrade(release.build(), "etcd-1/data", "--etcd");
+  }
+
+  private void upgrade(Path old, String metadataFolder, String... options) throws Exception {
+    String[] shape =
+        Stream.concat(Stream.of("--size", "48MiB", "--disk-size", "512MiB"), Stream.of(options))
+            .toArray(String[]::new);
+    try (TestPlayground playground = TestPlayground.upWithBuild(old, folder, shape)) {
+      OldCluster before = new OldCluster(playground, old);
+      CommandTour oldCommands = new CommandTour(playground, old);
+      List<JsonNode> oldOutput = oldCommands.runWithJson();
+      Set<String> oldMetrics = metrics(before.json("playground", "status"));
+      before.fill();
+      Path export = folder.resolve("export");
+      before.crashAndExport(export);
+      copyDisks(playground.directory(), folder.resolve("crashed"));
+
+      playground.upAgain();
+      assertAllData(playground);
+      oldCommands.runWithJsonLike(oldOutput);
+      oldCommands.runWithText();
+      new CommandTour(playground, Shell.ROOT).runWithJsonLike(oldOutput);
+      assertThat(metrics(playground.status())).containsAll(oldMetrics);
+
+      // Back to the moment of the crash, but with the export instead of the metadata store.
+      playground.kurve("playground", "down").ok();
+      copyDisks(folder.resolve("crashed"), playground.directory());
+      Shell.run("rm", "-r", playground.directory().resolve(metadataFolder).toString()).ok();
+      // An MDS refuses an empty store, but this starts the etcd, if any, that the import needs.
+      assertThat(playground.kurve("playground", "up", "--yes").exit()).isNotZero();
+      playground.kurve("metadata", "import", export.toString()).ok();
+      playground.upAgain();
+      assertAllData(playground);
+    }
+  }
+
+  /** The playground while the old build runs it: only the old command line may be used. */
+  private final class OldCluster {
+    private final TestPlayground playground;
+    private final Path root;
+
+    OldCluster(TestPlayground playground, Path root) {
+      this.playground = playground;
+      this.root = root;
+    }
+
+    JsonNode json(String... arguments) throws Exception {
+      String[] all =
+          Stream.concat(Stream.of(arguments), Stream.of("-o", "json")).toArray(String[]::new);
+      return new ObjectMapper().readTree(playground.kurveOf(root, all).ok().out());
+    }
+
+    /** Writes to every volume, and restarts the servers so that they checkpoint those writes. */
+    void fill() throws Exception {
+      for (JsonNode process : json("playground", "status").get("processes")) {
+        if (CHUNKSERVERS.contains(process.get("name").asText())) {
+          String address = process.get("metrics").asText();
+          Deadline.await(
+              "the slots of the tour are free",
+              () -> TestPlayground.metricAt(address, "kurve_chunkserver_slots_used", "") == 0);
+        }
+      }
+      json("cluster", "policy", "--overcommit", "2", "--retention", "7d");
+      expectZeros("demo", 48);
+      create("large-blocks", 32, "--block-size=4096");
+      create("shared", 16, "--shared");
+      create("deleted", 16, "--block-size=512");
+      write("demo", 15 * MIB + 512, 2 * MIB + 1024); // across two chunks, not aligned to 4 KiB
+      write("large-blocks", 0, 16 * MIB);
+      write("shared", 4096, MIB);
+      write("deleted", 512, MIB);
+      // A shared volume is not taken over after a crash, so its old attachment would stay.
+      json("volume", "detach", "shared");
+      json("volume", "detach", "deleted");
+      json("volume", "delete", "deleted");
+      json("playground", "down");
+    }
+
+    private void create(String volume, int mebibytes, String option) throws Exception {
+      json("volume", "create", volume, "--size", mebibytes + "MiB", option);
+      json("volume", "attach", volume);
+      expectZeros(volume, mebibytes);
+    }
+
+    /** Restarts, writes more, and kills the servers before they checkpoint again. */
+    void crashAndExport(Path export) throws Exception {
+      long checkpointed = inspect(CHUNKSERVERS.getFirst()).get("slots_used").asLong();
+      assertThat(checkpointed).as("slots in the checkpoint").isPositive();
+      List<ProcessHandle> servers = new ArrayList<>();
+      List<ProcessHandle> etcd = new ArrayList<>();
+      for (JsonNode process : json("playground", "up", "--yes").get("processes")) {
+        ProcessHandle handle = ProcessHandle.of(process.get("pid").asLong()).orElseThrow();
+        (process.get("role").asText().equals("etcd") ? etcd : servers).add(handle);
+      }
+      write("demo", 16 * MIB - 512, 1536);
+      write("large-blocks", 4096, 8192);
+      // These two chunks are new, so only the WAL says that they exist.
+      write("large-blocks", 20 * MIB, MIB);
+      write("demo", 48 * MIB - 512, 512);
+      // The keeper comes before its host in this list, so it starts no replacement.
+      servers.forEach(ProcessHandle::destroyForcibly);
+      for (ProcessHandle server : servers) {
+        server.onExit().get();
+      }
+      json("metadata", "export", export.toString());
+      for (ProcessHandle process : etcd) {
+        TestPlayground.kill9(process);
+      }
+
+      List<JsonNode> stores = new ArrayList<>();
+      for (String chunkserver : CHUNKSERVERS) {
+        stores.add(inspect(chunkserver));
+      }
+      assertThat(stores)
+          .noneMatch(store -> store.get("closed_cleanly").asBoolean())
+          .as("stores whose checkpoint lacks the new chunks")
+          .anyMatch(store -> store.get("slots_used").asLong() < checkpointed + 2);
+    }
+
+    private JsonNode inspect(String chunkserver) throws Exception {
+      Path disk = playground.directory().resolve(chunkserver).resolve("disk");
+      String kurve = root.resolve("kurve").toString();
+      return new ObjectMapper()
+          .readTree(Shell.run(kurve, "store", "inspect", disk.toString(), "-o", "json").ok().out());
+    }
+  }
+
+  private void expectZeros(String volume, int mebibytes) throws IOException {
+    Files.write(folder.resolve(volume), new byte[mebibytes * MIB]);
+  }
+
+  /** Writes the same random bytes to a volume and to the file of its expected bytes. */
+  private void write(String volume, int offset, int length) throws Exception {
+    byte[] data = new byte[length];
+    random.nextBytes(data);
+    Path expected = folder.resolve(volume);
+    try (RandomAccessFile file = new RandomAccessFile(expected.toFile(), "rw")) {
+      file.seek(offset);
+      file.write(data);
+    }
+    Shell.run(
+            "dd",
+            "if=" + expected,
+            "of=/dev/kurve/" + volume,
+            "bs=1M",
+            "skip=" + offset,
+            "seek=" + offset,
+            "count=" + length,
+            "iflag=skip_bytes,count_bytes",
+            "oflag=seek_bytes,direct",
+            "conv=notrunc,fsync")
+        .ok();
+  }
+
+  private void assertAllData(TestPlayground playground) throws Exception {
+    playground.awaitWhole();
+    JsonNode policy = playground.json("cluster", "policy");
+    assertThat(policy.get("overcommit").asDouble()).isEqualTo(2);
+    assertThat(policy.get("retention_s").asLong()).isEqualTo(TimeUnit.DAYS.toSeconds(7));
+    assertThat(playground.json("volume", "list").findValuesAsText("name"))
+        .containsExactlyInAnyOrder("demo", "large-blocks", "shared");
+    assertThat(playground.json("volume", "info", "shared").get("shared").asBoolean()).isTrue();
+    assertThat(
+            Shell.run("blockdev", "--getss", "/dev/kurve/demo", "/dev/kurve/large-blocks")
+                .ok()
+                .out()
+                .lines())
+        .containsExactly("512", "4096");
+    assertSameBytes("demo");
+    assertSameBytes("large-blocks");
+    playground.json("volume", "undelete", "deleted");
+    for (String volume : List.of("shared", "deleted")) {
+      playground.json("volume", "attach", volume);
+      assertSameBytes(volume);
+      playground.json("volume", "detach", volume);
+    }
+  }
+
+  /** cmp also fails when the sizes differ. */
+  private void assertSameBytes(String volume) throws Exception {
+    Shell.run("cmp", folder.resolve(volume).toString(), "/dev/kurve/" + volume).ok();
+  }
+
+  private static void copyDisks(Path from, Path to) throws Exception {
+    for (String chunkserver : CHUNKSERVERS) {
+      Path target = Files.createDirectories(to.resolve(chunkserver));
+      Shell.run("cp", from.resolve(chunkserver).resolve("disk").toString(), target.toString()).ok();
+    }
+  }
+
+  /** The name and type of every metric, after the role of the process that serves it. */
+  private static Set<String> metrics(JsonNode status) throws Exception {
+    Set<String> metrics = new TreeSet<>();
+    for (JsonNode process : status.get("processes")) {
+      String role = process.get("role").asText();
+      if (!role.equals("keeper") && !role.equals("etcd")) {
+        List<String> types =
+            TestPlayground.metricsAt(process.get("metrics").asText())
+                .lines()
+                .filter(line -> line.startsWith("# TYPE "))
+                .toList();
+        assertThat(types).as(role).anyMatch(type -> type.contains(" kurve_"));
+        types.forEach(type -> metrics.add(role + ": " + type));
+      }
+    }
+    return metrics;
+  }
+}
