@@ -143,6 +143,7 @@ public final class CsiMain {
       Thread.sleep(REPAIR_PAUSE.plusMillis(ThreadLocalRandom.current().nextInt(1000)));
     }
     LOG.warn(
-        "some volumes could not be checked at startup; their leftovers stay until they are staged or unstaged");
+        "some volumes could not be checked at startup; their leftovers stay until they are staged"
+            + " or unstaged");
   }
 }

@@ -112,7 +112,8 @@ final class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage("io.grpc..")
           .because(
-              "our own wire formats change in one place; etcd's API and CSI are gRPC (ADRs 025, 051)");
+              "our own wire formats change in one place; etcd's API and CSI are gRPC (ADRs 025,"
+                  + " 051)");
 
   @ArchTest
   static final ArchRule etcdStaysBehindItsPort =
@@ -139,7 +140,8 @@ final class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage("com.google.protobuf..", "io.kurve.protocol.v1..")
           .because(
-              "protobuf encodes messages and stored records; the rest of the code uses plain types");
+              "protobuf encodes messages and stored records; the rest of the code uses plain"
+                  + " types");
 
   @ArchTest
   static final ArchRule commandLineLibrariesStayInCli =

@@ -24,7 +24,8 @@ final class TidyTest {
 
   private static final Pattern BARE_COMMAND =
       Pattern.compile(
-          "\"[^\"]*(?<![`./\\w-])kurve (playground|volume(?!-host)|disk(?!-agent)|cluster|store|bench)\\b");
+          "\"[^\"]*(?<![`./\\w-])kurve"
+              + " (playground|volume(?!-host)|disk(?!-agent)|cluster|store|bench)\\b");
 
   /** They look at a condition again and again, or measure; all others wait through them. */
   private static final Set<String> PAUSING =

@@ -21,7 +21,8 @@ public interface Clusters {
             new CsiException(
                 Status.Code.UNAVAILABLE,
                 "volume " + handle + " belongs to a cluster that the driver does not know",
-                "see `kubectl get kurveclusters -o wide`; the driver learns of a new cluster within a minute"));
+                "see `kubectl get kurveclusters -o wide`; the driver learns of a new cluster within"
+                    + " a minute"));
   }
 
   /**

@@ -75,7 +75,8 @@ record FileSystems(Programs programs, Mounts mounts) {
                     type,
                     recorded.get().uuid(),
                     found.map(Volume.Formatted::fileSystem).orElse("no file system")),
-            "check that the cluster is healthy, then repair the file system through a PersistentVolume in Block mode");
+            "check that the cluster is healthy, then repair the file system through a"
+                + " PersistentVolume in Block mode");
       }
       return type;
     }
@@ -90,7 +91,8 @@ record FileSystems(Programs programs, Mounts mounts) {
       throw refused(
           "volume "
               + name
-              + " has been written to but holds neither ext4 nor xfs, so the driver will not format it",
+              + " has been written to but holds neither ext4 nor xfs, so the driver will not format"
+              + " it",
           "use it in Block mode, or use a new volume");
     }
     Volume.Formatted fresh =

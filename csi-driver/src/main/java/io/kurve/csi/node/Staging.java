@@ -332,7 +332,8 @@ final class Staging {
             Status.Code.FAILED_PRECONDITION,
             "volume %s has grown, but node %s does not let ext4 grow while it is mounted (no CAP_SYS_RESOURCE)"
                 .formatted(note.volumeName(), host),
-            "the file system grows when the volume is next staged: stop all its pods, then start them again");
+            "the file system grows when the volume is next staged: stop all its pods, then start"
+                + " them again");
       }
       return attached.sizeBytes();
     }

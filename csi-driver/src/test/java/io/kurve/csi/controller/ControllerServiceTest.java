@@ -23,7 +23,7 @@ import io.kurve.csi.v1.Mode;
 import io.kurve.csi.v1.OneVolume;
 import io.kurve.csi.v1.Unpublishing;
 import io.kurve.csi.v1.VolumeEntry;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -103,7 +103,7 @@ class ControllerServiceTest {
   }
 
   private static Volume volume(long id, String name, long sizeBytes, Volume.State state) {
-    return TestVolume.builder()
+    return VolumeFixture.builder()
         .id(new VolumeId(id))
         .name(name)
         .sizeBytes(sizeBytes)

@@ -19,7 +19,7 @@ import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.metadata.VolumeHostService.DeviceState;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -101,7 +101,7 @@ final class LoopVolume implements Clusters, AutoCloseable {
     switch (call) {
       case "provisioned" -> {
         Volume volume =
-            TestVolume.builder()
+            VolumeFixture.builder()
                 .id(HANDLE.volume())
                 .name("v")
                 .sizeBytes(BYTES)

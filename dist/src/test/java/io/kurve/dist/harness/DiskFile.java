@@ -5,7 +5,7 @@ import io.kurve.client.Flight;
 import io.kurve.core.disk.Disk;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Volume;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -49,7 +49,7 @@ final class DiskFile implements BlockVolume {
 
   @Override
   public Volume volume() {
-    return TestVolume.builder().name(disk.name()).sizeBytes(disk.sizeBytes()).build();
+    return VolumeFixture.builder().name(disk.name()).sizeBytes(disk.sizeBytes()).build();
   }
 
   @Override

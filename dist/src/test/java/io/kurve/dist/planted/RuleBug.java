@@ -99,7 +99,7 @@ enum RuleBug {
   PROMISED_SLOTS_COUNT_AS_FREE(
       "mds",
       "volume/SegmentAllocator",
-      "Math.max(promised.getOrDefault(disk.id(), 0L), slotsInUse.applyAsInt(disk))",
+      "Math.max(reserved.getOrDefault(disk.id(), 0L), slotsInUse.applyAsInt(disk))",
       "slotsInUse.applyAsInt(disk)",
       "SafetyRulesTest",
       "rule09SpaceIsPromisedInTheAllocationAndNeverTwice",
@@ -261,7 +261,7 @@ enum RuleBug {
   EMPTY_METADATA_STORE_SERVED(
       "mds",
       "leadership/WriteGate",
-      "image.cluster().isEmpty()",
+      "image.table(ClusterTable.class).cluster().isEmpty()",
       "false",
       "SafetyRulesTest",
       "rule28AnEmptyMetadataStoreIsNoNewCluster",

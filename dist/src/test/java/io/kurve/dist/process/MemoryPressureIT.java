@@ -33,7 +33,8 @@ final class MemoryPressureIT {
    * A heap grows to its limit when its collector likes: three of them by more than what is left.
    */
   private static final String WHOLE_HEAPS =
-      "-XX:InitialHeapSize=0 -XX:InitialRAMPercentage=100 -XX:MaxHeapFreeRatio=100 -XX:+AlwaysPreTouch";
+      "-XX:InitialHeapSize=0 -XX:InitialRAMPercentage=100 -XX:MaxHeapFreeRatio=100"
+          + " -XX:+AlwaysPreTouch";
 
   @TempDir Path folder = Path.of("");
 

@@ -36,7 +36,8 @@ public record ClusterSpec(
         @Required
         Chunkservers chunkservers,
     @JsonPropertyDescription(
-            "The node label that defines failure domains. Replicas of the same data are placed on nodes with different values.")
+            "The node label that defines failure domains. Replicas of the same data are placed on"
+                + " nodes with different values.")
         @Default("kubernetes.io/hostname")
         @ValidationRule(
             value = Forms.UNCHANGED,
@@ -52,7 +53,8 @@ public record ClusterSpec(
     @JsonPropertyDescription("Resources, placement and patches for the pods of each role.")
         @Nullable Roles roles,
     @JsonPropertyDescription(
-            "What happens when this object is deleted. Retain keeps the disks, the metadata and the key, so applying the same cluster again restores it. Wipe destroys all data.")
+            "What happens when this object is deleted. Retain keeps the disks, the metadata and the"
+                + " key, so applying the same cluster again restores it. Wipe destroys all data.")
         @Default("Retain")
         DeletionPolicy deletionPolicy,
     @JsonPropertyDescription("Set to the cluster's name to confirm deletionPolicy Wipe.")
@@ -67,7 +69,8 @@ public record ClusterSpec(
               message = "etcd must have 1 or 3 members")
           int members,
       @JsonPropertyDescription(
-              "The StorageClass for etcd's claims; it must not be a Kurve class. If unset, each member uses a local directory on its node.")
+              "The StorageClass for etcd's claims; it must not be a Kurve class. If unset, each"
+                  + " member uses a local directory on its node.")
           @Nullable String storageClassName) {}
 
   /** One of them leads. */
@@ -79,12 +82,14 @@ public record ClusterSpec(
       @JsonPropertyDescription("The nodes whose disks are discovered. Defaults to all nodes.")
           @Nullable Map<String, String> nodeSelector,
       @JsonPropertyDescription(
-              "Selectors for the disks to use. An empty disk that matches any selector is formatted.")
+              "Selectors for the disks to use. An empty disk that matches any selector is"
+                  + " formatted.")
           @Required
           @Size(min = 1, max = 1000)
           List<DeviceSelector> devices,
       @JsonPropertyDescription(
-              "Runs chunkservers as a non-root user. Needs a container runtime that gives the pod's user ownership of its devices.")
+              "Runs chunkservers as a non-root user. Needs a container runtime that gives the pod's"
+                  + " user ownership of its devices.")
           @Default("false")
           boolean nonRoot) {}
 
@@ -92,7 +97,8 @@ public record ClusterSpec(
   @JsonInclude(JsonInclude.Include.NON_NULL)
   @ValidationRule(
       value =
-          "[has(self.serial), has(self.wwn), has(self.byId), has(self.filter)].exists_one(given, given)",
+          "[has(self.serial), has(self.wwn), has(self.byId), has(self.filter)].exists_one(given,"
+              + " given)",
       message = "name a device by exactly one of serial, wwn, byId and filter")
   public record DeviceSelector(
       @Size(min = 1, max = 255) @Nullable String serial,
@@ -100,7 +106,8 @@ public record ClusterSpec(
       @JsonPropertyDescription("A name in /dev/disk/by-id; * matches any text.") @Pattern("^[^/]+$")
           @Nullable String byId,
       @JsonPropertyDescription(
-              "Selects all disks that match. An empty filter selects every empty disk. Loop devices never match.")
+              "Selects all disks that match. An empty filter selects every empty disk. Loop devices"
+                  + " never match.")
           @Nullable Filter filter) {}
 
   /** What is not said does not count. */
@@ -150,7 +157,8 @@ public record ClusterSpec(
       @Nullable ResourceRequirements resources,
       @Nullable Placement placement,
       @JsonPropertyDescription(
-              "A partial pod template that is merged into the role's pods. Lists of named items are merged by name; the container is named kurve.")
+              "A partial pod template that is merged into the role's pods. Lists of named items are"
+                  + " merged by name; the container is named kurve.")
           @Nullable ObjectNode podTemplatePatch) {}
 
   /** As in a pod's spec. */

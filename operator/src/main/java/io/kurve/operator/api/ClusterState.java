@@ -12,7 +12,8 @@ public record ClusterState(
     Phase phase,
     @JsonPropertyDescription("The current problem, or the operation in progress.") String message,
     @JsonPropertyDescription(
-            "The cluster's id. It is assigned once and is also recorded in the metadata store and on every disk.")
+            "The cluster's id. It is assigned once and is also recorded in the metadata store and"
+                + " on every disk.")
         @Nullable String clusterId,
     @JsonPropertyDescription("The usable capacity of the pool, after replication.")
         @Nullable String capacity,

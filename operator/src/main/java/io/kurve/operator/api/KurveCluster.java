@@ -26,12 +26,15 @@ import io.fabric8.kubernetes.model.annotation.Version;
 @ValidationRule(
     value = "self.metadata.name.matches('^[a-z]([-a-z0-9]{0,22}[a-z0-9])?$')",
     message =
-        "the name is the prefix of pod and service names: use at most 24 lower-case letters, digits and dashes, starting with a letter")
+        "the name is the prefix of pod and service names: use at most 24 lower-case letters, digits"
+            + " and dashes, starting with a letter")
 @ValidationRule(
     value =
-        "self.spec.deletionPolicy != 'Wipe' || (has(self.spec.confirmWipe) && self.spec.confirmWipe == self.metadata.name)",
+        "self.spec.deletionPolicy != 'Wipe' || (has(self.spec.confirmWipe) && self.spec.confirmWipe"
+            + " == self.metadata.name)",
     message =
-        "deletionPolicy Wipe destroys all data: confirm it with confirmWipe, set to this cluster's name")
+        "deletionPolicy Wipe destroys all data: confirm it with confirmWipe, set to this cluster's"
+            + " name")
 public final class KurveCluster extends CustomResource<ClusterSpec, ClusterState> {
   private static final long serialVersionUID = 1;
 }

@@ -41,11 +41,13 @@ public final class KurveDisk extends CustomResource<KurveDisk.Spec, KurveDisk.St
   public record Spec(
       @Required String node,
       @JsonPropertyDescription(
-              "The disk's serial number; if it has none, its WWN; otherwise its name in /dev/disk/by-id.")
+              "The disk's serial number; if it has none, its WWN; otherwise its name in"
+                  + " /dev/disk/by-id.")
           @Required
           String identity,
       @JsonPropertyDescription(
-              "Set to the disk's identity to allow destroying its contents. The operator uses the confirmation once and then removes it.")
+              "Set to the disk's identity to allow destroying its contents. The operator uses the"
+                  + " confirmation once and then removes it.")
           @Nullable String confirmWipe) {}
 
   /** What is known of it. */

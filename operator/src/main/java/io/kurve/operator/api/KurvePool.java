@@ -38,8 +38,9 @@ public final class KurvePool extends CustomResource<KurvePool.Spec, KurvePool.St
   /** Only the defaults can be changed. */
   @ValidationRule(
       value =
-          "self.cluster == oldSelf.cluster && self.replicas == oldSelf.replicas"
-              + " && self.failureDomainLabel == oldSelf.failureDomainLabel && self.deviceClass == oldSelf.deviceClass",
+          "self.cluster == oldSelf.cluster && self.replicas == oldSelf.replicas &&"
+              + " self.failureDomainLabel == oldSelf.failureDomainLabel && self.deviceClass =="
+              + " oldSelf.deviceClass",
       message = "only volumeDefaults can be changed in a pool")
   public record Spec(
       @Required String cluster,
@@ -52,7 +53,8 @@ public final class KurvePool extends CustomResource<KurvePool.Spec, KurvePool.St
   /** For all its volumes. */
   public record VolumeDefaults(
       @JsonPropertyDescription(
-              "How long a deleted volume can be restored, unless its StorageClass sets another retention.")
+              "How long a deleted volume can be restored, unless its StorageClass sets another"
+                  + " retention.")
           @Default("24h")
           @Pattern(Forms.DURATION)
           String retention,

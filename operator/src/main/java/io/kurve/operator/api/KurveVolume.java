@@ -34,9 +34,10 @@ import org.jspecify.annotations.Nullable;
     message = "a volume's name must have at most 63 characters")
 @ValidationRule(
     value =
-        "!quantity(self.spec.size).isLessThan(quantity(oldSelf.spec.size))"
-            + " || has(oldSelf.status) && oldSelf.status.conditions.exists(one, one.reason == 'Refused')"
-            + " && !(has(oldSelf.status.size) && quantity(self.spec.size).isLessThan(quantity(oldSelf.status.size)))",
+        "!quantity(self.spec.size).isLessThan(quantity(oldSelf.spec.size)) || has(oldSelf.status)"
+            + " && oldSelf.status.conditions.exists(one, one.reason == 'Refused') &&"
+            + " !(has(oldSelf.status.size) &&"
+            + " quantity(self.spec.size).isLessThan(quantity(oldSelf.status.size)))",
     message = "a volume can only grow; a size that was refused can be reset to status.size")
 public final class KurveVolume extends CustomResource<KurveVolume.Spec, KurveVolume.Status> {
 
@@ -63,7 +64,8 @@ public final class KurveVolume extends CustomResource<KurveVolume.Spec, KurveVol
               message = "shared can't be changed after the volume is created")
           boolean shared,
       @JsonPropertyDescription(
-              "What happens to the volume when this object is deleted. Retain keeps the volume; Delete moves it to the recycle bin.")
+              "What happens to the volume when this object is deleted. Retain keeps the volume;"
+                  + " Delete moves it to the recycle bin.")
           @Default("Retain")
           DeletionPolicy deletionPolicy) {}
 

@@ -188,7 +188,8 @@ final class Disks {
           null,
           Finding.not(
               Reason.NotSelected,
-              "another driver attaches volumes to this node, and a new volume looks like an empty disk — select this disk by serial, WWN or its full by-id name"));
+              "another driver attaches volumes to this node, and a new volume looks like an empty"
+                  + " disk — select this disk by serial, WWN or its full by-id name"));
     } else if (registered.isEmpty() || !silentNodes().isEmpty()) {
       write(
           disk,
@@ -341,7 +342,8 @@ final class Disks {
     StoreId store = StoreId.parse(claim.storeId());
     List<FoundDisk> seen = seen(disk);
     String replace =
-        "put the original disk back; otherwise its data is rebuilt on other disks, and deleting this KurveDisk allows the disk to be claimed again";
+        "put the original disk back; otherwise its data is rebuilt on other disks, and deleting"
+            + " this KurveDisk allows the disk to be claimed again";
     if (found.containsKey(disk.getSpec().node()) && seen.isEmpty()) {
       write(
           disk,

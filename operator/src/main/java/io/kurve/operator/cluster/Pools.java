@@ -44,7 +44,8 @@ final class Pools {
                 ? applyDefaults(reconciliation, pool.getSpec().volumeDefaults()).orElse(ready)
                 : Finding.not(
                     Reason.OnePoolOnly,
-                    "only one pool per cluster is supported; it has the cluster's name and matches the cluster's spec.pool — delete this pool");
+                    "only one pool per cluster is supported; it has the cluster's name and matches"
+                        + " the cluster's spec.pool — delete this pool");
         show(reconciliation, pool, finding, own ? figures : UNKNOWN);
       } else if (reconciliation.client().resources(KurveCluster.class).list().getItems().stream()
           .noneMatch(cluster -> Owned.name(cluster).equals(pool.getSpec().cluster()))) {

@@ -125,7 +125,8 @@ final class Teardown {
               Reason.Stopping,
               "pod "
                   + Owned.name(left.get())
-                  + " has not terminated yet — if its node is dead, taint the node out-of-service"));
+                  + " has not terminated yet — if its node is dead, taint the node"
+                  + " out-of-service"));
     }
     boolean wipe =
         secret.isPresent()

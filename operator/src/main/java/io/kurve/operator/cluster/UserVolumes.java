@@ -150,7 +150,8 @@ public final class UserVolumes {
       return Finding.not(
           Reason.VolumeGone,
           failure.text()
-              + "; the volume is not recreated — restore it from the recycle bin, or delete this object");
+              + "; the volume is not recreated — restore it from the recycle bin, or delete this"
+              + " object");
     }
     boolean passing =
         List.of(ErrorCode.UNAVAILABLE, ErrorCode.NOT_LEADER, ErrorCode.UNKNOWN_OUTCOME)

@@ -209,7 +209,8 @@ class ClustersApiTest extends WorldFixture {
     }
     world.patch(Node.class, world.node(3), "{'metadata':{'labels':{'fast':'sure'}}}");
     world.apply(
-        "etcd: {members: 1}, roles: {chunkserver: {resources: {requests: {cpu: '2'}}, placement: {tolerations: [{key: storage, operator: Exists}]}}},");
+        "etcd: {members: 1}, roles: {chunkserver: {resources: {requests: {cpu: '2'}}, placement:"
+            + " {tolerations: [{key: storage, operator: Exists}]}}},");
     world.reconciliation();
     assertThat(world.condition(Condition.READY).reason()).isEqualTo(Reason.TooFewNodes);
 

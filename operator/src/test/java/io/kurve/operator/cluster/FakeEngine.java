@@ -28,7 +28,7 @@ import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumePolicy;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
@@ -204,7 +204,7 @@ final class FakeEngine implements Engine {
   Provisioned made(NewVolume wanted) {
     orders.add("create " + wanted.name());
     Volume volume =
-        TestVolume.builder()
+        VolumeFixture.builder()
             .id(new VolumeId(orders.size()))
             .name(wanted.name())
             .sizeBytes(wanted.sizeBytes())

@@ -9,7 +9,7 @@ import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.VolumeHostService;
 import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -57,7 +57,7 @@ class DetachingTest {
     FakeConnections fake = new FakeConnections();
     assertThatThrownBy(() -> Detaching.notHere(fake.volumes(), "v", "any host"))
         .hasMessage("volume v does not exist");
-    var unused = fake.volumes().create("r", TestVolume.request("v", 1 << 24));
+    var unused = fake.volumes().create("r", VolumeFixture.request("v", 1 << 24));
     assertThat(Detaching.notHere(fake.volumes(), "v", "any host").oneLine())
         .isEqualTo("volume v is not attached anywhere — see `kurve volume info v`");
     fake.attached("v", "bench");

@@ -21,7 +21,7 @@ import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.InBin;
 import io.kurve.core.metadata.VolumeHostService;
 import io.kurve.core.metadata.VolumePolicy;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -219,7 +219,7 @@ final class FakeConnections implements Connections, Connections.Cluster {
             "ask for at most 1MiB");
       }
       changes.add("create " + wanted);
-      Volume made = TestVolume.from(wanted).id(new VolumeId(++lastVolume)).created(now).build();
+      Volume made = VolumeFixture.from(wanted).id(new VolumeId(++lastVolume)).created(now).build();
       volumes.put(wanted.name(), made);
       return CompletableFuture.completedFuture(made);
     }
@@ -320,13 +320,13 @@ final class FakeConnections implements Connections, Connections.Cluster {
     }
 
     private Volume resized(Volume volume, long sizeBytes) {
-      Volume grown = TestVolume.from(volume).sizeBytes(sizeBytes).build();
+      Volume grown = VolumeFixture.from(volume).sizeBytes(sizeBytes).build();
       volumes.put(volume.name(), grown);
       return grown;
     }
 
     private static Volume in(Volume.State state, Volume volume) {
-      return TestVolume.from(volume).state(state).build();
+      return VolumeFixture.from(volume).state(state).build();
     }
 
     @Override

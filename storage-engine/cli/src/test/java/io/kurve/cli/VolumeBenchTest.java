@@ -15,7 +15,7 @@ import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.Health;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.Volume;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ class VolumeBenchTest {
   }
 
   private void leave(String name) {
-    var unused = fake.volumes().create(name, TestVolume.request(name, 16 * MIB));
+    var unused = fake.volumes().create(name, VolumeFixture.request(name, 16 * MIB));
   }
 
   @Test
@@ -198,7 +198,7 @@ class VolumeBenchTest {
   }
 
   private static Volume written(Volume volume) {
-    return TestVolume.from(volume).mappedBytes(16 * MIB).build();
+    return VolumeFixture.from(volume).mappedBytes(16 * MIB).build();
   }
 
   @Test

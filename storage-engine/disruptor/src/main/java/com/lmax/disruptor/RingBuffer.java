@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class RingBuffer<E> {
   private final List<E> slots;
   private final ReentrantLock publishing = new ReentrantLock();
-  private final Condition room = publishing.newCondition();
+  private final Condition space = publishing.newCondition();
   private final AtomicBoolean parked = new AtomicBoolean();
 
   /** Sequences; slot {@code n} holds those that leave {@code n} when divided by the slots. */
@@ -56,7 +56,7 @@ public final class RingBuffer<E> {
     wake();
     publishing.lock();
     try {
-      room.signalAll();
+      space.signalAll();
     } finally {
       publishing.unlock();
     }
@@ -90,7 +90,7 @@ public final class RingBuffer<E> {
         }
         crowded = true;
         if (isFull() && !stopped) {
-          room.awaitUninterruptibly();
+          space.awaitUninterruptibly();
         }
       }
       publish(translator);
@@ -185,7 +185,7 @@ public final class RingBuffer<E> {
       publishing.lock();
       try {
         crowded = false;
-        room.signalAll();
+        space.signalAll();
       } finally {
         publishing.unlock();
       }

@@ -54,7 +54,7 @@ public final class ClusterBootstrap {
             new PolicyRecord(policy),
             new IdCounterRecord(IdKind.GENERAL, 0),
             new IdCounterRecord(IdKind.ATTACHMENT, FIRST_RESERVED_ATTACHMENT));
-    Transaction birth =
+    Transaction bootstrap =
         new Transaction(
             List.of(new Transaction.Absent(Keys.CLUSTER), new Transaction.Absent(Keys.GATE)),
             records.stream()
@@ -62,7 +62,7 @@ public final class ClusterBootstrap {
                     record -> new Transaction.Put(record.key(), RecordCodec.encode(record)))
                 .toList());
     return store
-        .commit(birth)
+        .commit(bootstrap)
         .thenCompose(outcome ->
             switch (outcome) {
               case Outcome.Applied _, Outcome.Rejected _ ->

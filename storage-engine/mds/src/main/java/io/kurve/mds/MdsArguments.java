@@ -35,7 +35,8 @@ record MdsArguments(
       Option.of(
           "--metastore",
           "etcd:HOST:PORT[,...]",
-          "the members of an etcd cluster to keep the metadata in; several clusters can share one etcd",
+          "the members of an etcd cluster to keep the metadata in; several clusters can share one"
+              + " etcd",
           MdsArguments::members);
   private static final Option<Path> DATA_DIR =
       Option.path(

@@ -22,7 +22,7 @@ import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.mds.cluster.ClusterRecord;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -171,7 +171,7 @@ class ClusterStatesTest {
     assertThat(status.capacityBytes()).isZero();
     assertThat(
             small.refusal(
-                small.mds.services().volumes().create("r", TestVolume.request("v", 16 << 20))))
+                small.mds.services().volumes().create("r", VolumeFixture.request("v", 16 << 20))))
         .satisfies(refused -> assertThat(refused.code()).isEqualTo(ErrorCode.NO_SPACE));
   }
 
@@ -180,7 +180,7 @@ class ClusterStatesTest {
     cluster.create("v", 4 * GIB);
     var create =
         cluster.refusal(
-            cluster.mds.services().volumes().create("r", TestVolume.request("w", 4 * GIB)));
+            cluster.mds.services().volumes().create("r", VolumeFixture.request("w", 4 * GIB)));
     assertThat(create.code()).isEqualTo(ErrorCode.NO_SPACE);
     assertThat(create.text()).contains("8 GiB").contains("8064 MiB");
     assertThat(create.cure()).contains("3968MiB");
@@ -203,24 +203,28 @@ class ClusterStatesTest {
     TestCluster thin = TestCluster.started(3, 4, new VolumePolicy(150, Duration.ZERO));
     assertThat(
             thin.refusal(
-                    thin.mds.services().volumes().create("r", TestVolume.request("v", 8 * GIB)))
+                    thin.mds.services().volumes().create("r", VolumeFixture.request("v", 8 * GIB)))
                 .cure())
         .as("though the policy would allow more")
         .startsWith("ask for at most 8064MiB, ");
     thin.create("v", 7 * GIB);
     thin.create("w", 4 * GIB);
     var refusal =
-        thin.refusal(thin.mds.services().volumes().create("r", TestVolume.request("x", GIB)));
+        thin.refusal(thin.mds.services().volumes().create("r", VolumeFixture.request("x", GIB)));
     assertThat(refusal.text()).contains("12 GiB", "8064 MiB", "150 %", "12096 MiB");
     thin.killMdsAndRestart();
     var larger =
-        thin.refusal(thin.mds.services().volumes().create("r", TestVolume.request("y", 8 * GIB)));
+        thin.refusal(
+            thin.mds.services().volumes().create("r", VolumeFixture.request("y", 8 * GIB)));
     assertThat(larger.text()).contains("larger than the pool");
     assertThat(larger.cure()).startsWith("ask for at most 832MiB, ");
     thin.create("x", 832L << 20);
     assertThat(
             thin.refusal(
-                    thin.mds.services().volumes().create("s", TestVolume.request("y", 16L << 20)))
+                    thin.mds
+                        .services()
+                        .volumes()
+                        .create("s", VolumeFixture.request("y", 16L << 20)))
                 .cure())
         .startsWith("delete volumes");
   }
@@ -230,7 +234,7 @@ class ClusterStatesTest {
     cluster.create("v", GIB);
     var create =
         cluster.refusal(
-            cluster.mds.services().volumes().create("r", TestVolume.request("w", 8 * GIB)));
+            cluster.mds.services().volumes().create("r", VolumeFixture.request("w", 8 * GIB)));
     var resize = cluster.refusal(cluster.mds.services().volumes().resize("v", 8 * GIB));
     for (var refusal : List.of(create, resize)) {
       assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE);
@@ -283,7 +287,8 @@ class ClusterStatesTest {
     young.run(Duration.ofSeconds(8));
     assertThat(
             young
-                .refusal(young.mds.services().volumes().create("r", TestVolume.request("v", GIB)))
+                .refusal(
+                    young.mds.services().volumes().create("r", VolumeFixture.request("v", GIB)))
                 .code())
         .isEqualTo(ErrorCode.UNAVAILABLE);
   }
@@ -416,17 +421,21 @@ class ClusterStatesTest {
 
   @Test
   void volumesAreRefusedForWhatTheyCantBe() {
-    assertThat(refused(TestVolume.request("v", 0))).contains("a size of 0 B");
-    assertThat(refused(TestVolume.request("v", -1))).contains("a size of -1 B");
-    assertThat(refused(TestVolume.request("v", GIB + 1))).contains("1073741825");
+    assertThat(refused(VolumeFixture.request("v", 0))).contains("a size of 0 B");
+    assertThat(refused(VolumeFixture.request("v", -1))).contains("a size of -1 B");
+    assertThat(refused(VolumeFixture.request("v", GIB + 1))).contains("1073741825");
     assertThat(refused(new NewVolume("v", GIB, 1024, false))).contains("1024");
-    assertThat(refused(TestVolume.request("V!", GIB))).contains("V!");
-    assertThat(refused(TestVolume.request("x".repeat(500), GIB))).hasSizeLessThan(200);
+    assertThat(refused(VolumeFixture.request("V!", GIB))).contains("V!");
+    assertThat(refused(VolumeFixture.request("x".repeat(500), GIB))).hasSizeLessThan(200);
     cluster.create("v", GIB);
     assertThat(
             cluster
                 .refusal(
-                    cluster.mds.services().volumes().create("other", TestVolume.request("v", GIB)))
+                    cluster
+                        .mds
+                        .services()
+                        .volumes()
+                        .create("other", VolumeFixture.request("v", GIB)))
                 .code())
         .isEqualTo(ErrorCode.ALREADY_EXISTS);
     assertThat(cluster.refusal(cluster.mds.services().volumes().resize("v", GIB / 2)).text())

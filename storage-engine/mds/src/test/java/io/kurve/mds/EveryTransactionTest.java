@@ -13,7 +13,7 @@ import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metastore.Entry;
 import io.kurve.testkit.metastore.InMemoryMetaStore.CommitFault;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -111,7 +111,8 @@ class EveryTransactionTest {
       cluster.addDisk(i, "server-" + i);
     }
     Volume volume =
-        persist(() -> cluster.mds.services().volumes().create("c1", TestVolume.request("v", GIB)));
+        persist(
+            () -> cluster.mds.services().volumes().create("c1", VolumeFixture.request("v", GIB)));
     Opened first = persist(() -> open("o1", "host-1"));
     SegmentMapping mapping =
         persist(() ->
@@ -151,7 +152,8 @@ class EveryTransactionTest {
     persist(() ->
         cluster.mds.services().volumes().delete(volume.id(), Optional.of(Duration.ofSeconds(2))));
     Volume namesake =
-        persist(() -> cluster.mds.services().volumes().create("c2", TestVolume.request("v", GIB)));
+        persist(
+            () -> cluster.mds.services().volumes().create("c2", VolumeFixture.request("v", GIB)));
     assertThat(namesake.id().value()).isGreaterThan(volume.id().value() + 64);
     settle(volume.id());
     assertThat(persist(() -> cluster.mds.services().volumes().list()))

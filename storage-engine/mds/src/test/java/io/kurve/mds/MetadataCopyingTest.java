@@ -14,7 +14,7 @@ import io.kurve.mds.backup.CopyImport;
 import io.kurve.mds.backup.MetadataCopy;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
 import io.kurve.testkit.metastore.InMemoryMetaStore.CommitFault;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -100,7 +100,8 @@ class MetadataCopyingTest {
     assertThat(codes()).containsExactly("METASTORE_BEHIND");
     assertThat(
             cluster
-                .refusal(cluster.mds.services().volumes().create("r", TestVolume.request("w", GIB)))
+                .refusal(
+                    cluster.mds.services().volumes().create("r", VolumeFixture.request("w", GIB)))
                 .text())
         .contains("copy of revision " + copy.revision());
   }

@@ -185,7 +185,7 @@ class RecoveryTest {
     assertThat(progress.findings())
         .hasSize(3)
         .anySatisfy(line -> assertThat(line).contains("kept").contains("found again"))
-        .anySatisfy(line -> assertThat(line).contains("doomed").contains("it is gone"))
+        .anySatisfy(line -> assertThat(line).contains("doomed").contains("cannot be restored"))
         .anySatisfy(line -> assertThat(line).contains(name));
     assertThat(recover()).isEqualTo(progress);
     cluster.run(Duration.ofSeconds(5));
@@ -324,7 +324,7 @@ class RecoveryTest {
     recover(lost);
     cluster.restart(silent);
     cluster.run(Duration.ofSeconds(5));
-    assertThat(silent.unconfirmed.orElseThrow()).contains("lost for good");
+    assertThat(silent.unconfirmed.orElseThrow()).contains("permanently lost");
     assertThat(cluster.create("v", GIB).id()).isNotNull();
   }
 

@@ -18,7 +18,7 @@ import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.unit.Geometry;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
 import io.kurve.testkit.metastore.InMemoryMetaStore.CommitFault;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -159,7 +159,7 @@ class RecycleBinTest {
     delete(volume);
     KurveException refusal =
         cluster.refusal(
-            cluster.mds.services().volumes().create("r", TestVolume.request("w", 4 * GIB)));
+            cluster.mds.services().volumes().create("r", VolumeFixture.request("w", 4 * GIB)));
     assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE);
     assertThat(refusal.text()).contains("5 GiB of it is in the recycle bin");
     assertThat(refusal.cure()).contains("purge");
@@ -284,7 +284,7 @@ class RecycleBinTest {
       assertThat(state(volume)).contains(Volume.State.DELETED);
     }
     assertThat(reasons()).extracting(Reason::code).containsExactly("CLOCK_JUMPED");
-    assertThat(reasons().getFirst().text()).contains("forth by 1d");
+    assertThat(reasons().getFirst().text()).contains("forward by 1d");
     assertThat(reasons().getFirst().cure()).contains("kurve cluster confirm-clock");
     cluster.run(KEPT);
     cluster.killMdsAndRestart();

@@ -23,7 +23,7 @@ import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.metastore.Entry;
 import io.kurve.core.metastore.Outcome;
 import io.kurve.core.metastore.Transaction;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -417,7 +417,11 @@ class SafetyRulesTest {
     assertThat(
             cluster
                 .refusal(
-                    cluster.mds.services().volumes().create("again", TestVolume.request("w", GIB)))
+                    cluster
+                        .mds
+                        .services()
+                        .volumes()
+                        .create("again", VolumeFixture.request("w", GIB)))
                 .cure())
         .contains("newest copy");
     ClusterStatus status = cluster.await(cluster.mds.services().inspection().status());
@@ -543,7 +547,8 @@ class SafetyRulesTest {
         .isInstanceOf(Outcome.Applied.class);
     assertThat(
             cluster
-                .refusal(cluster.mds.services().volumes().create("r", TestVolume.request("v", GIB)))
+                .refusal(
+                    cluster.mds.services().volumes().create("r", VolumeFixture.request("v", GIB)))
                 .code())
         .isEqualTo(ErrorCode.NOT_LEADER);
     cluster.until(() -> cluster.mds.notReady().isEmpty());

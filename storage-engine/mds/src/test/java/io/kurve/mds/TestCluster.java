@@ -31,7 +31,7 @@ import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
 import io.kurve.testkit.time.ManualEventLoop;
 import io.kurve.testkit.time.SeededRandom;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -387,7 +387,9 @@ final class TestCluster {
 
   Volume create(String name, long bytes) {
     return await(
-        mds.services().volumes().create("create-" + ++requests, TestVolume.request(name, bytes)));
+        mds.services()
+            .volumes()
+            .create("create-" + ++requests, VolumeFixture.request(name, bytes)));
   }
 
   Opened open(String name, String host) {

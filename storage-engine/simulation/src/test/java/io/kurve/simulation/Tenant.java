@@ -8,7 +8,7 @@ import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.unit.Geometry;
 import io.kurve.testkit.time.SeededRandom;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -137,7 +137,7 @@ final class Tenant {
     }
     made++;
     int chunks = 1 + random.nextInt(maxChunks);
-    wanted = TestVolume.request(name + "-" + made, (long) chunks * Geometry.CHUNK_BYTES);
+    wanted = VolumeFixture.request(name + "-" + made, (long) chunks * Geometry.CHUNK_BYTES);
     life = pick().orElse(null);
     if (life != null) {
       create();

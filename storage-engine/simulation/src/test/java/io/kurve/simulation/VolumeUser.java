@@ -41,7 +41,7 @@ final class VolumeUser {
   private long stamps;
 
   /** A write has ended well: from then on there is room for each, however full the disks are. */
-  private boolean hasRoom;
+  private boolean hasSpace;
 
   private boolean done;
 
@@ -264,7 +264,7 @@ final class VolumeUser {
       end(
           held().write(offset, ByteBuffer.wrap(bytes)),
           () -> {
-            hasRoom = true;
+            hasSpace = true;
             request.wrote();
           });
     }
@@ -286,7 +286,7 @@ final class VolumeUser {
     }
 
     private void end(CompletionStage<Void> stage, Runnable done) {
-      boolean hadRoom = hasRoom;
+      boolean hadRoom = hasSpace;
       cluster
           .world()
           .hear(

@@ -284,13 +284,13 @@ final class FuseWire {
   }
 
   /** The entries {@code .}, {@code ..} and the file, from the given index on. */
-  static int putDirectory(MemorySegment body, long from, int room, String file, long inode) {
+  static int putDirectory(MemorySegment body, long from, int space, String file, long inode) {
     String[] names = {".", "..", file};
     int at = 0;
     for (int i = Math.clamp(from, 0, names.length); i < names.length; i++) {
       byte[] name = names[i].getBytes(StandardCharsets.UTF_8);
       int entryBytes = (24 + name.length + 7) & ~7;
-      if (at + entryBytes > room) {
+      if (at + entryBytes > space) {
         break;
       }
       boolean isFile = i == names.length - 1;

@@ -44,7 +44,7 @@ public final class VolumeHost implements VolumeHostService {
   private final Devices devices;
   private final GivingUp givingUp;
   private final Executor executor;
-  private final Conditions patience;
+  private final Conditions timeout;
 
   /** Guards the map. */
   private final ReentrantLock lock = new ReentrantLock();
@@ -53,19 +53,19 @@ public final class VolumeHost implements VolumeHostService {
 
   /**
    * @param executor of platform threads, bounded; operations wait on it for the kernel
-   * @param patience {@link Conditions#STANDARD}
+   * @param timeout {@link Conditions#STANDARD}
    */
   public VolumeHost(
       Openings openings,
       Devices devices,
       GivingUp givingUp,
       Executor executor,
-      Conditions patience) {
+      Conditions timeout) {
     this.openings = openings;
     this.devices = devices;
     this.givingUp = givingUp;
     this.executor = executor;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   @Override
@@ -83,7 +83,7 @@ public final class VolumeHost implements VolumeHostService {
           if (force) {
             detachByForce(attachment);
           } else {
-            detachNow(attachment, patience.flush());
+            detachNow(attachment, timeout.flush());
           }
         });
   }
@@ -152,16 +152,16 @@ public final class VolumeHost implements VolumeHostService {
                       detached,
                       "detach of volume " + attachment.volumeName(),
                       () -> {
-                        detachNow(attachment, patience.shutDown());
+                        detachNow(attachment, timeout.shutDown());
                         return true;
                       }));
     }
     try {
       var unused =
           CompletableFuture.allOf(detaching.toArray(CompletableFuture[]::new))
-              .get(patience.shutDown().toMillis(), TimeUnit.MILLISECONDS);
+              .get(timeout.shutDown().toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      LOG.warn("not all volumes were detached within {}", patience.shutDown(), e);
+      LOG.warn("not all volumes were detached within {}", timeout.shutDown(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -193,9 +193,9 @@ public final class VolumeHost implements VolumeHostService {
    * Leaves all to a successor, who gets the descriptors once this process has ended; after this
    * only that may follow.
    *
-   * @param patience with requests that are under way
+   * @param timeout with requests that are under way
    */
-  void handOver(Duration patience) throws InterruptedException {
+  void handOver(Duration timeout) throws InterruptedException {
     List<Thread> each = new ArrayList<>();
     for (VolumeAttachment attachment : all()) {
       attachment
@@ -204,7 +204,7 @@ public final class VolumeHost implements VolumeHostService {
               each.add(
                   Thread.ofPlatform()
                       .name("hand-over of " + attachment.volumeName())
-                      .start(() -> handOver(attachment.volumeName(), device, patience))));
+                      .start(() -> handOver(attachment.volumeName(), device, timeout))));
     }
     for (Thread one : each) {
       one.join();
@@ -212,9 +212,9 @@ public final class VolumeHost implements VolumeHostService {
   }
 
   /** On a thread of its own: one that stalls must not take the others' time. */
-  private void handOver(String volumeName, Device device, Duration patience) {
+  private void handOver(String volumeName, Device device, Duration timeout) {
     try {
-      if (!devices.handOver(device, patience)) {
+      if (!devices.handOver(device, timeout)) {
         LOG.warn(
             "volume {} is handed over with requests in flight: the kernel resends them",
             volumeName);
@@ -293,7 +293,7 @@ public final class VolumeHost implements VolumeHostService {
       return switch (present.state()) {
         case Serving serving -> Optional.of(describe(present, serving.device()));
         case Failed failed -> {
-          release(present, patience.flush());
+          release(present, timeout.flush());
           yield Optional.empty();
         }
         case AttachmentState.Opening opening -> Optional.empty();

@@ -51,12 +51,14 @@ public record VolumeHostArguments(
       Option.path(
           "--keeper",
           "FILE",
-          "the socket of the keeper, which holds the devices open while this process restarts; without a keeper the devices fail when this process ends");
+          "the socket of the keeper, which holds the devices open while this process restarts;"
+              + " without a keeper the devices fail when this process ends");
   private static final Option<RestartedBy> RESTARTED_BY =
       Option.of(
               "--restarted-by",
               "keeper|supervisor",
-              "what starts this process; under a supervisor, a stopping volume host leaves its devices to the keeper, and waits for the keeper if it is down",
+              "what starts this process; under a supervisor, a stopping volume host leaves its"
+                  + " devices to the keeper, and waits for the keeper if it is down",
               RestartedBy::parse)
           .withDefault("keeper");
 

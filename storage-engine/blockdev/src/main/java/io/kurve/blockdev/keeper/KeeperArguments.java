@@ -30,7 +30,8 @@ record KeeperArguments(
   private static final Option<String> REPLACE =
       Option.flag(
           "--replace",
-          "ask the running keeper to replace its volume host with a new process of the installed version, without failing I/O; returns once the new process is serving");
+          "ask the running keeper to replace its volume host with a new process of the installed"
+              + " version, without failing I/O; returns once the new process is serving");
   private static final Option<Path> SOCKET =
       Option.path(
               "--socket",
@@ -58,7 +59,8 @@ record KeeperArguments(
       Option.of(
               "--restarted-by",
               "keeper|supervisor",
-              "what starts the volume host, which needs the same option; under a supervisor, neither process stops while the other is down and devices are attached",
+              "what starts the volume host, which needs the same option; under a supervisor,"
+                  + " neither process stops while the other is down and devices are attached",
               RestartedBy::parse)
           .withDefault("keeper")
           .onlyWithout(REPLACE);

@@ -69,7 +69,7 @@ final class KeeperProcess {
   private final Deposits deposits;
   private final Map<Long, KeeperChannel> hosts = new TreeMap<>();
   private final Map<Long, Integer> watched = new TreeMap<>();
-  private final List<KeeperChannel> askers = new ArrayList<>();
+  private final List<KeeperChannel> callers = new ArrayList<>();
 
   private KeeperProcess(KeeperArguments arguments, Posix posix, int listener, FileChannel lockFile)
       throws PosixException {
@@ -238,7 +238,7 @@ final class KeeperProcess {
       ended.add(connection);
       events.add(() -> {
         hosts.remove(connection.pid(), connection.channel());
-        askers.remove(connection.channel());
+        callers.remove(connection.channel());
         try {
           connection.channel().close();
         } catch (PosixException e) {
@@ -268,9 +268,9 @@ final class KeeperProcess {
     }
   }
 
-  private List<Action> replace(KeeperChannel asker) {
-    if (!hosts.containsValue(asker)) { // a host that wants to go hears HandOver
-      askers.add(asker);
+  private List<Action> replace(KeeperChannel caller) {
+    if (!hosts.containsValue(caller)) { // a host that wants to go hears HandOver
+      callers.add(caller);
     }
     return core.replace();
   }
@@ -345,8 +345,8 @@ final class KeeperProcess {
       }
       case Action.Refuse refuse ->
           answer(hosts.get(refuse.pid()), new KeeperMessage.Refused(refuse.why()));
-      case Action.Replaced replaced -> answerAskers(new KeeperMessage.Done());
-      case Action.NotReplaced not -> answerAskers(new KeeperMessage.Refused(not.why()));
+      case Action.Replaced replaced -> answerCallers(new KeeperMessage.Done());
+      case Action.NotReplaced not -> answerCallers(new KeeperMessage.Refused(not.why()));
       case Action.EndWhenEmpty _ -> {
         if (deposits.all().isEmpty()) {
           perform(new Action.End(0));
@@ -435,9 +435,9 @@ final class KeeperProcess {
     }
   }
 
-  private void answerAskers(KeeperMessage message) {
-    askers.forEach(asker -> answer(asker, message));
-    askers.clear();
+  private void answerCallers(KeeperMessage message) {
+    callers.forEach(caller -> answer(caller, message));
+    callers.clear();
   }
 
   /** One that does not take it is ending, or hangs: that is seen elsewhere. */

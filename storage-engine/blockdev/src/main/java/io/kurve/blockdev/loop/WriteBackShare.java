@@ -29,9 +29,9 @@ final class WriteBackShare {
       set(device, "strict_limit", "1");
     } catch (IOException e) {
       LOG.warn(
-          "a file system on {} may stall while memory is short, if chunkservers run on this machine:"
-              + " its share of the dirty pages can't be limited (that needs Linux 6.2 and a"
-              + " writable /sys)",
+          "a file system on {} may stall while memory is short, if chunkservers run on this"
+              + " machine: its share of the dirty pages can't be limited (that needs Linux 6.2 and"
+              + " a writable /sys)",
           device,
           e);
     }

@@ -5,7 +5,7 @@ import io.kurve.client.Flight;
 import io.kurve.client.Resumption;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Volume;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -44,7 +44,7 @@ final class FileVolume implements BlockVolume {
     this(
         directory,
         new AttachmentId(attachment),
-        TestVolume.builder().name("demo").sizeBytes(SIZE).build(),
+        VolumeFixture.builder().name("demo").sizeBytes(SIZE).build(),
         0);
   }
 

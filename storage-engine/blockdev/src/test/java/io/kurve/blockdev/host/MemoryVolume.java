@@ -6,7 +6,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Volume;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -49,7 +49,7 @@ final class MemoryVolume implements BlockVolume {
     this.bytes = new byte[sizeBytes];
     this.nextSizeBytes = sizeBytes;
     this.volume =
-        TestVolume.builder()
+        VolumeFixture.builder()
             .name(name)
             .sizeBytes(sizeBytes)
             .logicalBlockBytes(logicalBlockBytes)
@@ -58,7 +58,7 @@ final class MemoryVolume implements BlockVolume {
 
   /** May have other holders. */
   MemoryVolume shared() {
-    locked(() -> volume = TestVolume.from(volume).shared(true).build());
+    locked(() -> volume = VolumeFixture.from(volume).shared(true).build());
     return this;
   }
 
@@ -183,7 +183,7 @@ final class MemoryVolume implements BlockVolume {
     locked(() -> {
       bytes = Arrays.copyOf(bytes, (int) nextSizeBytes);
       Volume v = volume;
-      volume = TestVolume.from(v).sizeBytes(nextSizeBytes).build();
+      volume = VolumeFixture.from(v).sizeBytes(nextSizeBytes).build();
     });
     return CompletableFuture.completedFuture(volume);
   }

@@ -20,7 +20,7 @@ import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.protocol.control.ControlServer;
 import io.kurve.protocol.control.MdsServices;
 import io.kurve.protocol.handshake.Identity;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
@@ -40,7 +40,7 @@ final class OneVolumeMds implements MetadataService {
   private final Map<String, AttachmentId> holders = new ConcurrentSkipListMap<>();
 
   private final Volume volume =
-      TestVolume.builder()
+      VolumeFixture.builder()
           .id(new VolumeId(3))
           .name(NAME)
           .sizeBytes(16 << 20)

@@ -91,7 +91,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
    * Why no entry is applied any more: there was no room for the one after position, or for an
    * install.
    */
-  private volatile @Nullable KurveException noRoom;
+  private volatile @Nullable KurveException noSpace;
 
   /**
    * Set under checkpointing: it is about to be removed, and persists and shows nothing any more.
@@ -239,7 +239,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
               copyset + ": no free slot for the committed entry " + at.index() + " of " + address,
               "delete volumes, and restart the chunkserver",
               e);
-      noRoom = why;
+      noSpace = why;
       throw why;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -265,11 +265,11 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
    * tried again by itself.
    */
   public Optional<String> needsMove() {
-    return Optional.ofNullable(noRoom).map(KurveException::text);
+    return Optional.ofNullable(noSpace).map(KurveException::text);
   }
 
   private void skipNothing() {
-    KurveException why = noRoom;
+    KurveException why = noSpace;
     if (why != null) {
       throw why;
     }
@@ -407,7 +407,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
       return installFrom(source, wanted);
     } catch (IOException e) {
       if (e.getCause() instanceof NoFreeSlot && !slotsToCome) {
-        noRoom =
+        noSpace =
             new KurveException(
                 ErrorCode.NO_SPACE, String.valueOf(e.getMessage()), "delete volumes", e);
       }
@@ -424,7 +424,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     boolean isNew = own.isEmpty() && position.index() == 0 && !hadLog;
     CatchUp.Kind kind = isNew ? CatchUp.Kind.FULL : CatchUp.Kind.DELTA;
     CopysetControl whole = installer.prepare(source, wanted.at(), own, this::persistMark);
-    noRoom = null;
+    noSpace = null;
     installer.fetch(source, kind, whole);
     applying.lock();
     checkpointing.lock();

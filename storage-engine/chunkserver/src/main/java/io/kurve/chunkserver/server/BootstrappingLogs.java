@@ -31,10 +31,10 @@ final class BootstrappingLogs implements ReplicatedLogs {
   public <R> ReplicatedLog<R> open(
       CopysetKey copyset, Membership initial, ReplicatedStateMachine<R> stateMachine) {
     if (wal.group(copyset).isEmpty()) {
-      var unused = wal.found(copyset, initial);
+      var unused = wal.bootstrap(copyset, initial);
     }
-    Membership founders = wal.founders(copyset).orElse(Membership.ofVoters(List.of()));
-    return logs.open(copyset, founders, stateMachine);
+    Membership initialMembers = wal.initialMembers(copyset).orElse(Membership.ofVoters(List.of()));
+    return logs.open(copyset, initialMembers, stateMachine);
   }
 
   @Override

@@ -28,9 +28,9 @@ final class CarrierWatch implements AutoCloseable {
   private static final Duration BETWEEN = Duration.ofMillis(100);
 
   /** A write of the WAL beside a checkpoint may take that long, and more carriers cost CPU. */
-  private static final Duration FIRST_PATIENCE = Duration.ofMillis(150);
+  private static final Duration FIRST_TIMEOUT = Duration.ofMillis(150);
 
-  private static final Duration PATIENCE = Duration.ofMillis(50);
+  private static final Duration TIMEOUT = Duration.ofMillis(50);
   private static final int QUIET_ROUNDS = 20;
 
   /** How many threads a queue of the scheduler holds before it has to grow. */
@@ -126,7 +126,7 @@ final class CarrierWatch implements AutoCloseable {
   private static boolean oneRuns() throws InterruptedException {
     CountDownLatch ran = new CountDownLatch(1);
     ask(1, ran);
-    return ran.await(FIRST_PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+    return ran.await(FIRST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -138,7 +138,7 @@ final class CarrierWatch implements AutoCloseable {
     CountDownLatch ran = new CountDownLatch(1);
     var unused =
         Thread.ofPlatform().name("carrier-question").daemon().start(() -> ask(askedFor, ran));
-    return ran.await(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+    return ran.await(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private static void ask(int askedFor, CountDownLatch ran) {

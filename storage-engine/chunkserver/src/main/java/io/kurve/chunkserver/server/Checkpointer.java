@@ -40,7 +40,7 @@ final class Checkpointer {
   private static final Duration RELEASES = Duration.ofSeconds(10);
 
   /** One that takes longer goes on, and the others are not kept waiting for it. */
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final Copysets copysets;
   private final SharedWal wal;
@@ -110,14 +110,14 @@ final class Checkpointer {
     }
     try {
       CompletableFuture.allOf(underWay.values().toArray(CompletableFuture<?>[]::new))
-          .get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+          .get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       // Told below, for each by itself.
     } catch (TimeoutException e) {
       log.warn(
           "checkpoints of {} take more than {} s; the log's oldest segment is pinned by {}",
           underWay.keySet(),
-          PATIENCE.toSeconds(),
+          TIMEOUT.toSeconds(),
           wal.pinning());
     }
     underWay.entrySet().removeIf(end -> end.getValue().isDone() && noteEnd(end));

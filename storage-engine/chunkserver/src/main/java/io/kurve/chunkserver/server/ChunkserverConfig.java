@@ -73,7 +73,8 @@ public record ChunkserverConfig(
       Option.of(
               "--reads",
               "lease|quorum",
-              "whether a leader serves reads under its lease or asks a majority first; use quorum if the machines' clocks are unreliable",
+              "whether a leader serves reads under its lease or asks a majority first; use quorum"
+                  + " if the machines' clocks are unreliable",
               ChunkserverConfig::readMode)
           .withDefault("lease");
   private static final Option<String> BIND =
@@ -88,7 +89,8 @@ public record ChunkserverConfig(
       Option.text(
               "--advertise",
               "HOST",
-              "the host that others connect to, if it differs from --bind; needed with --bind 0.0.0.0")
+              "the host that others connect to, if it differs from --bind; needed with --bind"
+                  + " 0.0.0.0")
           .notBlank();
   private static final Option<Path> READY_FILE =
       Option.path(

@@ -140,7 +140,7 @@ final class Heartbeat {
     }
     memory.save();
     addresses.learn(reply.placements()).forEach(introduction);
-    reply.founding().forEach(this::found);
+    reply.founding().forEach(this::bootstrap);
     reply.successors().forEach(this::handOver);
     if (reply.caughtUp()) {
       caughtUp = true;
@@ -164,9 +164,9 @@ final class Heartbeat {
   }
 
   /** One that can't be founded now is ordered again with the next answer. */
-  private void found(CopysetKey copyset, Membership founders) {
+  private void bootstrap(CopysetKey copyset, Membership initialMembers) {
     try {
-      var unused = copysets.open(copyset, founders);
+      var unused = copysets.open(copyset, initialMembers);
       postponed.remove(copyset);
     } catch (KurveException e) {
       if (postponed.add(copyset)) {

@@ -43,13 +43,13 @@ final class LastReplica implements UnsafeRecovery {
   }
 
   @Override
-  public void found(CopysetKey old, CopysetKey next, CopysetStateMachine last) {
+  public void bootstrap(CopysetKey old, CopysetKey next, CopysetStateMachine last) {
     GroupLog log = wal.group(old).orElseThrow();
     for (long index = last.applied().index() + 1; index <= log.lastIndex(); index++) {
       apply(log.read(index).orElseThrow(), last);
     }
     LogPosition at = last.applied();
-    GroupLog fresh = wal.found(next, alone);
+    GroupLog fresh = wal.bootstrap(next, alone);
     long term = Math.max(log.hardState().term(), at.term());
     if (fresh.hardState().term() < term) {
       fresh.saveHardState(new HardState(term, Optional.empty()));
@@ -80,7 +80,7 @@ final class LastReplica implements UnsafeRecovery {
   /** Ends what a crash has cut off, one way or the other; before any replica runs. */
   void settle() {
     for (CopysetKey next : wal.groups()) {
-      if (wal.founders(next).filter(alone::equals).isPresent()) {
+      if (wal.initialMembers(next).filter(alone::equals).isPresent()) {
         wal.groups().stream()
             .filter(old -> old.id().equals(next.id()))
             .filter(old -> old.generation().compareTo(next.generation()) < 0)

@@ -34,10 +34,10 @@ final class PinnedLogs {
   private static final int EARLY_PERCENT = 25;
 
   /** Of a replica that runs: its checkpoints are over by then, also on a busy disk. */
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /** Of one that does not run, and so takes none. */
-  private static final Duration SHORT_PATIENCE = Duration.ofSeconds(2);
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
   private static final Duration PAUSE = Duration.ofSeconds(10);
 
@@ -101,7 +101,7 @@ final class PinnedLogs {
 
   private boolean isStuck(CopysetKey copyset, long now) {
     Since since = kept.get(copyset);
-    Duration patience = runs.test(copyset) ? PATIENCE : SHORT_PATIENCE;
-    return since != null && now - since.nanos() >= patience.toNanos();
+    Duration timeout = runs.test(copyset) ? TIMEOUT : SHORT_TIMEOUT;
+    return since != null && now - since.nanos() >= timeout.toNanos();
   }
 }

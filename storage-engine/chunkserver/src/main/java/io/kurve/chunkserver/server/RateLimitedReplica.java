@@ -18,7 +18,7 @@ import java.util.function.Predicate;
  * @param isNew whether the replica here has never been whole
  */
 record RateLimitedReplica(
-    ReplicaService replica, InstallRateLimit pace, Predicate<CopysetKey> isNew)
+    ReplicaService replica, InstallRateLimit rateLimit, Predicate<CopysetKey> isNew)
     implements ReplicaService {
   @Override
   public CompletionStage<ReplicaMessages.RepairBlocks> readForRepair(
@@ -54,7 +54,7 @@ record RateLimitedReplica(
       CopysetKey copyset, ReplicaMessages.FetchBlocks request) {
     Duration wait =
         isNew.test(copyset)
-            ? pace.take((long) request.blocks().length * Geometry.BLOCK_BYTES)
+            ? rateLimit.take((long) request.blocks().length * Geometry.BLOCK_BYTES)
             : Duration.ZERO;
     return wait.isZero()
         ? replica.fetchBlocks(copyset, request)

@@ -95,7 +95,7 @@ final class RunningChunkserver {
                 ReplicationSettings.defaults()));
     this.lastReplica = new LastReplica(self, parts.store().wal(), parts.store().chunks());
     Map<ReplicaId, ReplicaService> replicas = new ConcurrentHashMap<>();
-    InstallRateLimit pace =
+    InstallRateLimit rateLimit =
         new InstallRateLimit(InstallRateLimit.BYTES_PER_SECOND, System::nanoTime);
     ServiceLimits limits = ServiceLimits.defaults();
     this.copysets =
@@ -114,7 +114,7 @@ final class RunningChunkserver {
                         absent ->
                             new RateLimitedReplica(
                                 client.replica(absent, addresses, PEER_CALL),
-                                pace,
+                                rateLimit,
                                 copyset -> isNew(parts.store().chunks(), copyset))),
                 reads),
             () -> true,

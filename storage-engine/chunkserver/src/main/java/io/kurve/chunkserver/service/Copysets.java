@@ -108,20 +108,20 @@ public final class Copysets {
    * Starts a replica that does not run yet. One that is damaged stays out of service; the others of
    * this disk run without it.
    *
-   * @param founders who founds the group if the store has no record of it
+   * @param initialMembers who founds the group if the store has no record of it
    */
-  public Optional<CopysetReplica> open(CopysetKey copyset, Membership founders) {
+  public Optional<CopysetReplica> open(CopysetKey copyset, Membership initialMembers) {
     opening.lock();
     try {
       CopysetReplica there = running.get(copyset);
       if (there != null || broken.containsKey(copyset)) {
         return Optional.ofNullable(there);
       }
-      if (removed.contains(copyset) && !founders.voters().isEmpty()) {
+      if (removed.contains(copyset) && !initialMembers.voters().isEmpty()) {
         log.warn("{}: {} is not created again: its replica was removed", storage.disk(), copyset);
         return Optional.empty();
       }
-      return Optional.of(start(copyset, founders));
+      return Optional.of(start(copyset, initialMembers));
     } catch (KurveException e) {
       if (e.code() != ErrorCode.BAD_STORE) {
         throw e;
@@ -135,23 +135,24 @@ public final class Copysets {
     }
   }
 
-  private CopysetReplica start(CopysetKey copyset, Membership founders) {
-    return start(copyset, founders, confirmed);
+  private CopysetReplica start(CopysetKey copyset, Membership initialMembers) {
+    return start(copyset, initialMembers, confirmed);
   }
 
-  private CopysetReplica start(CopysetKey copyset, Membership founders, BooleanSupplier mayVote) {
+  private CopysetReplica start(
+      CopysetKey copyset, Membership initialMembers, BooleanSupplier mayVote) {
     CopysetStateMachine machine =
         new CopysetStateMachine(
             copyset,
             storage.store(),
-            new RelievingWriter(storage.writer(), new SlotReclaimer(this::all, pools.waiting())),
+            new ReclaimingWriter(storage.writer(), new SlotReclaimer(this::all, pools.waiting())),
             storage.faults(),
             mayVote,
             new RemotePeers(peers.services()),
             metrics);
     ObservedStateMachine observed =
         new ObservedStateMachine(machine, shared.nanoTime(), metrics, shared.slowLog());
-    ReplicatedLog<CommandReply> replicated = logs.open(copyset, founders, observed);
+    ReplicatedLog<CommandReply> replicated = logs.open(copyset, initialMembers, observed);
     observed.hadAtStart(replicated.status().indexes().durable().index());
     LeaderProof proof = proof(machine, replicated);
     LeaderReads reads =
@@ -186,9 +187,9 @@ public final class Copysets {
     Map<CopysetKey, OutOfService> all = new TreeMap<>();
     broken.forEach((copyset, why) -> all.put(copyset, new OutOfService(copyset, why, false)));
     running.forEach((copyset, replica) -> {
-      Optional<String> noRoom = replica.machine().needsMove();
-      if (noRoom.isPresent()) {
-        all.put(copyset, new OutOfService(copyset, noRoom.get(), true));
+      Optional<String> noSpace = replica.machine().needsMove();
+      if (noSpace.isPresent()) {
+        all.put(copyset, new OutOfService(copyset, noSpace.get(), true));
       } else if (replica.hasFailed()) {
         String why = "the replica was stopped by an error; see the chunkserver's log";
         all.put(copyset, new OutOfService(copyset, why, false));
@@ -256,7 +257,7 @@ public final class Copysets {
       replica.log().close();
       running.remove(old);
       try {
-        unsafeRecovery.found(old, next, replica.machine());
+        unsafeRecovery.bootstrap(old, next, replica.machine());
       } catch (KurveException e) {
         if (!storage.store().controls().containsKey(next)) {
           freeUnnamed(replica.machine());

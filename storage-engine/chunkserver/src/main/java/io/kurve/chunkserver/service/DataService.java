@@ -84,8 +84,8 @@ public final class DataService implements DataHandler {
           }
 
           @Override
-          public ByteBuffer room(int wanted) {
-            return responder.room(wanted);
+          public ByteBuffer buffer(int wanted) {
+            return responder.buffer(wanted);
           }
 
           // Beside other requests the thread has better things to do.

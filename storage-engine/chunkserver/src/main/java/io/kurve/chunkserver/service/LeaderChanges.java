@@ -88,7 +88,7 @@ final class LeaderChanges {
   private void admit(PendingChange.Asked asked, long term) {
     BlockChange change = asked.change();
     boolean creates = change instanceof Write && machine.isAbsent(change.address());
-    if (creates && !shared.space().promiseSlot(change.address().chunk())) {
+    if (creates && !shared.space().reserveSlot(change.address().chunk())) {
       asked
           .answer()
           .accept(
@@ -210,7 +210,7 @@ final class LeaderChanges {
       return;
     }
     if (present.isEmpty()) {
-      mendFirst(change, term);
+      repairFirst(change, term);
     } else if (change.expects(present.getAsInt())) {
       propose(change, term);
     } else {
@@ -219,11 +219,11 @@ final class LeaderChanges {
   }
 
   /** The client has read it elsewhere, and only sends this again: no read would bring a repair. */
-  private void mendFirst(PendingChange change, Term term) {
+  private void repairFirst(PendingChange change, Term term) {
     ChunkAddress address = change.change().address();
     int block = change.change().firstBlock();
     try {
-      reads.mend(
+      reads.repair(
           address,
           block,
           outcome ->

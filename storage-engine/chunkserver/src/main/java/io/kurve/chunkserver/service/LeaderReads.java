@@ -166,7 +166,7 @@ final class LeaderReads {
    *
    * @throws RejectedExecutionException when too many wait for it
    */
-  void mend(ChunkAddress address, int block, Consumer<BlockRepair.Outcome> done) {
+  void repair(ChunkAddress address, int block, Consumer<BlockRepair.Outcome> done) {
     repairs.execute(() -> {
       try {
         done.accept(repair.repair(address, block));
@@ -271,7 +271,7 @@ final class LeaderReads {
 
   private record ReadRequest(DataRequest request, Arrival arrival, DataResponder responder) {
     ByteBuffer target() {
-      return responder.room(request.operation().length());
+      return responder.buffer(request.operation().length());
     }
 
     long arrivedNanos() {

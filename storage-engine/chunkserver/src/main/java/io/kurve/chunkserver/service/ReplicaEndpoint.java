@@ -180,13 +180,13 @@ public final class ReplicaEndpoint implements ReplicaService {
       } catch (KurveException e) {
         answer.completeExceptionally(e);
       } catch (DamagedBlockException e) {
-        mend(e);
+        repair(e);
       } catch (IOException e) {
         fail(e);
       }
     }
 
-    private void mend(DamagedBlockException damage) {
+    private void repair(DamagedBlockException damage) {
       if (!replica.isUpToDate()) {
         // What is torn by an entry that is repeated, here and there, once it is committed, must not
         // hold the answer up: that may have to wait for the very replica that asks.
@@ -204,7 +204,7 @@ public final class ReplicaEndpoint implements ReplicaService {
       try {
         replica
             .reads()
-            .mend(
+            .repair(
                 damage.address(),
                 damage.block(),
                 outcome -> {

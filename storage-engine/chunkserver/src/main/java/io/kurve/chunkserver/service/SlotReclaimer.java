@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * short any more: it may say again and again at once that it has nothing newer, while it applies
  * what drops the next slots.
  */
-final class SlotReclaimer implements RelievingWriter.Relief {
+final class SlotReclaimer implements ReclaimingWriter.Reclaimer {
   private static final Logger log = LoggerFactory.getLogger(SlotReclaimer.class);
   private static final Duration MOMENT = Duration.ofMillis(50);
 

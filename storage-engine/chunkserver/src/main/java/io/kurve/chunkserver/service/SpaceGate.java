@@ -32,10 +32,10 @@ final class SpaceGate {
    *
    * @return false: no slot to promise; else {@link #created} must follow
    */
-  synchronized boolean promiseSlot(ChunkId chunk) {
+  synchronized boolean reserveSlot(ChunkId chunk) {
     int others = creating.getOrDefault(chunk, 0);
-    int promised = creating.size() + (others == 0 ? 1 : 0);
-    if (others == 0 && store.slotCount() - store.slotsUsed() - promised < limits.slotReserve()) {
+    int reserved = creating.size() + (others == 0 ? 1 : 0);
+    if (others == 0 && store.slotCount() - store.slotsUsed() - reserved < limits.slotReserve()) {
       return false;
     }
     creating.put(chunk, others + 1);

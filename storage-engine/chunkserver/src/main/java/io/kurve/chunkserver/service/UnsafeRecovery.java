@@ -12,5 +12,5 @@ public interface UnsafeRecovery {
    *
    * @param last its log is closed; not to be used any more afterwards
    */
-  void found(CopysetKey old, CopysetKey next, CopysetStateMachine last);
+  void bootstrap(CopysetKey old, CopysetKey next, CopysetStateMachine last);
 }

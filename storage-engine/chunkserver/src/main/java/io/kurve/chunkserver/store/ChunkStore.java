@@ -128,7 +128,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
       // What was passed over must not come back as newest when it becomes readable again.
       areas.invalidate(olderArea());
       superblocks.write(found.next(found.memory(), generation, chosen.image().sequence(), false));
-      damagedHeaders = mendHeaders(inUse);
+      damagedHeaders = repairHeaders(inUse);
     } catch (IOException e) {
       throw halt("can't write to " + disk.name() + " at startup", e);
     }
@@ -163,7 +163,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     return slots;
   }
 
-  private int mendHeaders(List<Slot> inUse) throws IOException {
+  private int repairHeaders(List<Slot> inUse) throws IOException {
     int damaged = 0;
     for (Slot slot : inUse) {
       Optional<String> problem = headers.problem(slot);

@@ -61,7 +61,8 @@ public final class StoreFormatter {
       throw new KurveException(
           ErrorCode.REFUSED,
           disk.name() + " is not empty: it holds " + found.get(),
-          "check that it is the right disk; if its contents may be destroyed, overwrite its first and last MiB with zeros");
+          "check that it is the right disk; if its contents may be destroyed, overwrite its first"
+              + " and last MiB with zeros");
     }
   }
 

@@ -117,7 +117,7 @@ class HeartbeatTest {
   /** Orders both copysets with each answer. */
   private static final class Mds implements ChunkserverRegistry {
     final List<ChunkserverReport> reports = new ArrayList<>();
-    List<ReplicaId> founders = List.of(SELF);
+    List<ReplicaId> initialMembers = List.of(SELF);
     Optional<ErrorCode> refusal = Optional.empty();
     int registrations;
     boolean caughtUp;
@@ -135,8 +135,8 @@ class HeartbeatTest {
       }
       reports.add(report);
       Map<CopysetKey, Membership> founding = new TreeMap<>();
-      founding.put(FIRST, Membership.ofVoters(founders));
-      founding.put(SECOND, Membership.ofVoters(founders));
+      founding.put(FIRST, Membership.ofVoters(initialMembers));
+      founding.put(SECOND, Membership.ofVoters(initialMembers));
       return CompletableFuture.completedStage(
           new HeartbeatReply(
               new Authority(new MdsTerm(1), 1, 1),
@@ -235,7 +235,7 @@ class HeartbeatTest {
   /** Nobody may read the block again for years. */
   @Test
   void whatIsDamagedIsRepairedAgainAndAgainWithoutARead() throws Exception {
-    mds.founders = List.of(SELF, OTHER);
+    mds.initialMembers = List.of(SELF, OTHER);
     heartbeat.beat();
     CopysetStateMachine machine = copysets.find(FIRST).orElseThrow().machine();
     long entry = 0;

@@ -87,21 +87,21 @@ public final class VolumeBench {
 
   private final Connections.Cluster cluster;
   private final List<Long> serverPids;
-  private final Duration patience;
+  private final Duration timeout;
   private final Consumer<String> progress;
 
   /**
    * @param serverPids of the processes whose time counts beside this one's
-   * @param patience how long no request may end before it gives up
+   * @param timeout how long no request may end before it gives up
    */
   public VolumeBench(
       Connections.Cluster cluster,
       List<Long> serverPids,
-      Duration patience,
+      Duration timeout,
       Consumer<String> progress) {
     this.cluster = cluster;
     this.serverPids = serverPids;
-    this.patience = patience;
+    this.timeout = timeout;
     this.progress = progress;
   }
 
@@ -129,7 +129,7 @@ public final class VolumeBench {
    */
   private void refuseStalled() throws InterruptedException {
     long begin = System.nanoTime();
-    Duration limit = patience.compareTo(BLIP) < 0 ? patience : BLIP;
+    Duration limit = timeout.compareTo(BLIP) < 0 ? timeout : BLIP;
     Optional<Reason> stall = stall();
     if (stall.isPresent()) {
       progress.accept("the cluster is stalled; waiting %d s ...".formatted(limit.toSeconds()));
@@ -319,12 +319,12 @@ public final class VolumeBench {
     long ended = run.ended();
     while (true) {
       try {
-        return result.get(patience.toMillis(), TimeUnit.MILLISECONDS);
+        return result.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
       } catch (TimeoutException e) {
         if (run.ended() == ended) {
           throw new KurveException(
               ErrorCode.DEADLINE_EXCEEDED,
-              "no request has been answered for " + patience.toSeconds() + " s",
+              "no request has been answered for " + timeout.toSeconds() + " s",
               "see `kurve cluster status`",
               e);
         }

@@ -44,7 +44,7 @@ public final class BenchCommand implements Callable<Integer> {
   private static final int MAX_DEPTH = 256;
   private static final int MAX_SECONDS = 3600;
   private static final long LEAST_VOLUME_BYTES = 64 << 20;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final WarmUp UNTIL_STEADY = new WarmUp.UntilSteady(5, 9);
 
   private final Session session;
@@ -126,7 +126,7 @@ public final class BenchCommand implements Callable<Integer> {
         new VolumeBench(
             session.connections().cluster(cluster.cluster()),
             serverPids(),
-            PATIENCE,
+            TIMEOUT,
             session.console()::progress);
     VolumeBench.Result result =
         volume == null ? onOwnVolume(bench, plan) : bench.onVolume(volume, plan, overwrite);

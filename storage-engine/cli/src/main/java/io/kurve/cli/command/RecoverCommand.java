@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
     },
     mixinStandardHelpOptions = true)
 public final class RecoverCommand implements Callable<Integer> {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final long LOOK_MILLIS = 500;
 
   private final Session session;
@@ -77,7 +77,7 @@ public final class RecoverCommand implements Callable<Integer> {
 
   private List<String> await(ClusterRecovery recovery, Set<ChunkserverId> disks)
       throws InterruptedException {
-    Instant end = Instant.now().plus(PATIENCE);
+    Instant end = Instant.now().plus(TIMEOUT);
     Optional<String> told = Optional.empty();
     while (true) {
       ClusterRecovery.Progress progress =

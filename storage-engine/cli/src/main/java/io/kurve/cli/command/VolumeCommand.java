@@ -290,9 +290,10 @@ public final class VolumeCommand {
       name = "detach",
       description = {
         "Removes a volume's block device. Refuses while the device is mounted.",
-        "With --force, all pending requests first fail with an I/O error, and the device"
-            + " is removed once it is no longer in use, so unmount it afterwards. If the"
-            + " volume's host is dead, unreachable or unresponsive, --force fences the attachment: if the host still runs, its device returns only I/O errors."
+        "With --force, all pending requests first fail with an I/O error, and the device is removed"
+            + " once it is no longer in use, so unmount it afterwards. If the volume's host is"
+            + " dead, unreachable or unresponsive, --force fences the attachment: if the host still"
+            + " runs, its device returns only I/O errors."
       },
       mixinStandardHelpOptions = true)
   int detach(

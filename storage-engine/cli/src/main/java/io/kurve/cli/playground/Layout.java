@@ -73,7 +73,7 @@ public record Layout(Path directory) {
   }
 
   /** There once an MDS of this playground has served. */
-  Path bornFile() {
+  Path bootstrappedFile() {
     return directory.resolve("born");
   }
 

@@ -69,16 +69,16 @@ public final class Playground {
   /** Whoever takes a volume away by force does not wait for its host longer than that. */
   private static final Duration HANGS_AFTER = Duration.ofSeconds(5);
 
-  private static final Duration STOP_PATIENCE = Duration.ofSeconds(10);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
   /** Its keeper starts it again at once. */
-  private static final Duration RESTART_PATIENCE = Duration.ofSeconds(5);
+  private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(5);
 
   /** It writes out what is cached for 25 s. */
-  private static final Duration HOST_STOP_PATIENCE = Duration.ofSeconds(30);
+  private static final Duration HOST_STOP_TIMEOUT = Duration.ofSeconds(30);
 
   /** A cache of some GB on a slow disk takes that long. */
-  private static final Duration WRITE_OUT_PATIENCE = Duration.ofMinutes(5);
+  private static final Duration WRITE_OUT_TIMEOUT = Duration.ofMinutes(5);
 
   private final Layout layout;
   private final Settings settings;
@@ -135,7 +135,7 @@ public final class Playground {
     PlaygroundMaker.complete(layout, settings);
     start(roles.etcd()).await();
     start(roles.mds()).await();
-    rememberBirth();
+    rememberBootstrap();
     formatDisks();
     // All that is dead before waiting for any: one that hangs must not keep the others away.
     Starting chunkservers = start(roles.chunkservers());
@@ -254,14 +254,14 @@ public final class Playground {
         && running.isPresent()
         && !ServerProcess.isOfRoot(running.get())) {
       progress.accept("stopping " + host.name() + ", which runs without root ...");
-      process(roles.keeperOf(host)).stop(HOST_STOP_PATIENCE);
-      process(host).stop(HOST_STOP_PATIENCE);
+      process(roles.keeperOf(host)).stop(HOST_STOP_TIMEOUT);
+      process(host).stop(HOST_STOP_TIMEOUT);
     }
   }
 
-  private void rememberBirth() throws IOException {
-    if (!Files.exists(layout.bornFile())) {
-      Files.createFile(layout.bornFile());
+  private void rememberBootstrap() throws IOException {
+    if (!Files.exists(layout.bootstrappedFile())) {
+      Files.createFile(layout.bootstrappedFile());
     }
   }
 
@@ -519,23 +519,23 @@ public final class Playground {
         detachAll(spec, dataWanted);
       }
       // It ends its host, and would start it again.
-      process(roles.keeperOf(spec)).stop(HOST_STOP_PATIENCE);
-      process(spec).stop(HOST_STOP_PATIENCE);
+      process(roles.keeperOf(spec)).stop(HOST_STOP_TIMEOUT);
+      process(spec).stop(HOST_STOP_TIMEOUT);
     }
     Machine.clearLeftovers(runs);
     progress.accept("stopping the chunkservers ...");
-    ServerProcess.stopAll(roles.chunkservers().stream().map(this::process).toList(), STOP_PATIENCE);
+    ServerProcess.stopAll(roles.chunkservers().stream().map(this::process).toList(), STOP_TIMEOUT);
     List<Roles.Spec> last = new ArrayList<>(roles.mds());
     last.addAll(roles.etcd());
     for (Roles.Spec spec : last) {
       progress.accept("stopping " + spec.name() + " ...");
-      process(spec).stop(STOP_PATIENCE);
+      process(spec).stop(STOP_TIMEOUT);
     }
   }
 
   /** One that has just died is back in a moment, and then has all devices. */
   private boolean isHostThere(Roles.Spec spec) throws InterruptedException {
-    Instant end = Instant.now().plus(RESTART_PATIENCE);
+    Instant end = Instant.now().plus(RESTART_TIMEOUT);
     while (process(spec).find().isEmpty()) {
       if (process(roles.keeperOf(spec)).find().isEmpty() || Instant.now().isAfter(end)) {
         return false;
@@ -551,7 +551,7 @@ public final class Playground {
         new Takedown(
             this::quorum,
             () -> Machine.refuseClaimed(List.of(spec.store())),
-            WRITE_OUT_PATIENCE,
+            WRITE_OUT_TIMEOUT,
             progress);
     try {
       takedown.detachAll(spec.name(), host(spec.name()), dataWanted);

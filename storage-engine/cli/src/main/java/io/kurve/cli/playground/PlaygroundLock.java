@@ -31,15 +31,15 @@ final class PlaygroundLock implements Closeable {
 
   /**
    * @param work what the one who has it does
-   * @param patience with him
+   * @param timeout with him
    * @throws KurveException IN_USE
    */
-  static PlaygroundLock take(Path file, String work, Duration patience) throws IOException {
+  static PlaygroundLock take(Path file, String work, Duration timeout) throws IOException {
     FileChannel channel =
         OwnersFile.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     boolean locked = false;
     try {
-      long end = System.nanoTime() + patience.toNanos();
+      long end = System.nanoTime() + timeout.toNanos();
       locked = isLocked(channel);
       while (!locked && System.nanoTime() - end < 0) {
         LockSupport.parkNanos(POLL.toNanos());

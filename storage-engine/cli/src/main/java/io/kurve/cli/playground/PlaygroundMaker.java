@@ -375,7 +375,7 @@ public final class PlaygroundMaker {
   /** Makes what else is needed before a process can start, as far as it is missing. */
   static void complete(Layout layout, Settings settings) throws IOException {
     if (!Files.exists(layout.keyFile())) {
-      if (Files.exists(layout.bornFile())) {
+      if (Files.exists(layout.bootstrappedFile())) {
         throw new KurveException(
             ErrorCode.NOT_FOUND,
             "the key of the cluster, " + layout.keyFile() + ", is gone",

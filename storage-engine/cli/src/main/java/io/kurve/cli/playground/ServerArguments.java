@@ -29,7 +29,7 @@ final class ServerArguments {
             "--port", Integer.toString(address.port()),
             "--metrics-port", Integer.toString(metrics.port()),
             "--grace", settings.shape().graceSeconds() + "s"));
-    if (!Files.exists(layout.bornFile())) {
+    if (!Files.exists(layout.bootstrappedFile())) {
       arguments.addAll(
           List.of(
               "--bootstrap",

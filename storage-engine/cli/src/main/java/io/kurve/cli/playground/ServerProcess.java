@@ -34,7 +34,7 @@ final class ServerProcess {
   private static final String READY_FILE = "--ready-file";
   private static final String ENDED = "ended";
   private static final Path SET_SESSION = Path.of("/usr/bin/setsid");
-  private static final Duration KILL_PATIENCE = Duration.ofSeconds(10);
+  private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
 
   private final Layout layout;
   private final String name;
@@ -348,14 +348,14 @@ final class ServerProcess {
   }
 
   /** Asks the process to end, then makes it. */
-  void stop(Duration patience) throws IOException, InterruptedException {
-    stopAll(List.of(this), patience);
+  void stop(Duration timeout) throws IOException, InterruptedException {
+    stopAll(List.of(this), timeout);
   }
 
   /** All of them at once: each takes its time to end. */
-  static void stopAll(List<ServerProcess> processes, Duration patience)
+  static void stopAll(List<ServerProcess> processes, Duration timeout)
       throws IOException, InterruptedException {
-    Instant end = Instant.now().plus(patience);
+    Instant end = Instant.now().plus(timeout);
     Map<ServerProcess, Optional<ProcessHandle>> found = new LinkedHashMap<>();
     for (ServerProcess process : processes) {
       Optional<ProcessHandle> living = process.find();
@@ -371,7 +371,7 @@ final class ServerProcess {
       throws IOException, InterruptedException {
     if (asked.isPresent() && !hasEnded(asked.get(), limit)) {
       asked.get().destroyForcibly();
-      if (!hasEnded(asked.get(), Instant.now().plus(KILL_PATIENCE))) {
+      if (!hasEnded(asked.get(), Instant.now().plus(KILL_TIMEOUT))) {
         throw new KurveException(
             ErrorCode.IN_USE,
             name

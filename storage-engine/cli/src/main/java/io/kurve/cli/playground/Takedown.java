@@ -37,16 +37,16 @@ final class Takedown {
 
   private final Supplier<Quorum> quorum;
   private final Claims claims;
-  private final Duration patience;
+  private final Duration timeout;
   private final Consumer<String> progress;
 
   /**
-   * @param patience with a write-out while all copysets can write
+   * @param timeout with a write-out while all copysets can write
    */
-  Takedown(Supplier<Quorum> quorum, Claims claims, Duration patience, Consumer<String> progress) {
+  Takedown(Supplier<Quorum> quorum, Claims claims, Duration timeout, Consumer<String> progress) {
     this.quorum = quorum;
     this.claims = claims;
-    this.patience = patience;
+    this.timeout = timeout;
     this.progress = progress;
   }
 
@@ -102,7 +102,7 @@ final class Takedown {
           return false;
         }
         Duration waited = Duration.ofNanos(System.nanoTime() - start);
-        if (waited.compareTo(patience) > 0) {
+        if (waited.compareTo(timeout) > 0) {
           throw new KurveException(
               ErrorCode.IN_USE,
               "the cached writes of %s are not flushed after %d s: %s"

@@ -265,7 +265,7 @@ class PlaygroundMakerTest {
   void aLostKeyIsNeverReplaced() throws IOException {
     Settings made = make(wanted(64 * MIB, 512 * MIB));
     PlaygroundMaker.complete(layout(), made);
-    Files.createFile(layout().bornFile());
+    Files.createFile(layout().bootstrappedFile());
     Files.delete(layout().keyFile());
     assertThatThrownBy(() -> PlaygroundMaker.complete(layout(), made))
         .hasMessageContaining("is gone");

@@ -161,7 +161,7 @@ final class Admission {
   private void admit() {
     closeNumbers();
     for (Request next = waiting.peek();
-        next != null && hasNumberFor(next) && hasRoomFor(next);
+        next != null && hasNumberFor(next) && hasSpaceFor(next);
         next = waiting.peek()) {
       waiting.remove();
       launch(next);
@@ -179,10 +179,10 @@ final class Admission {
   }
 
   private boolean hasNumberFor(Request request) {
-    return !request.isRemembered() || engine.window().hasRoom();
+    return !request.isRemembered() || engine.window().hasSpace();
   }
 
-  private boolean hasRoomFor(Request request) {
+  private boolean hasSpaceFor(Request request) {
     return bytesInFlight == 0 || bytesInFlight + weight(request) <= engine.limits().bytesInFlight();
   }
 

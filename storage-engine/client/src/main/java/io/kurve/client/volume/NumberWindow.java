@@ -35,7 +35,7 @@ final class NumberWindow {
   }
 
   /** False while the oldest open number is too far behind for another one. */
-  boolean hasRoom() {
+  boolean hasSpace() {
     return next - answeredBelow() < span;
   }
 

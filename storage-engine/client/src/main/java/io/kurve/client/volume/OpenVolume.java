@@ -87,11 +87,10 @@ public final class OpenVolume implements BlockVolume {
    * @return ends when the MDS has confirmed it, or said that it is fenced, or stayed silent for so
    *     long: then copysets decide
    */
-  CompletionStage<Void> startResumed(Duration patience) {
+  CompletionStage<Void> startResumed(Duration timeout) {
     CompletableFuture<Void> confirmed = new CompletableFuture<>();
     turn.enter(() -> {
-      var unused =
-          ports.loop().schedule(patience, () -> turn.enter(() -> confirmed.complete(null)));
+      var unused = ports.loop().schedule(timeout, () -> turn.enter(() -> confirmed.complete(null)));
       lease.confirm(() -> learnSize(confirmed));
     });
     return confirmed;

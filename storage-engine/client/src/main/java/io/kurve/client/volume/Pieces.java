@@ -45,8 +45,8 @@ final class Pieces implements Iterator<Piece> {
     int inChunk = (int) (from % Geometry.CHUNK_BYTES);
     int skip = inChunk % Geometry.BLOCK_BYTES;
     int blockOffset = inChunk - skip;
-    int room = Math.min(Geometry.CHUNK_BYTES - blockOffset, longestBytes);
-    long covered = Math.min(length - done, room - skip);
+    int space = Math.min(Geometry.CHUNK_BYTES - blockOffset, longestBytes);
+    long covered = Math.min(length - done, space - skip);
     if (edgesAlone) {
       covered =
           skip != 0 || covered < Geometry.BLOCK_BYTES

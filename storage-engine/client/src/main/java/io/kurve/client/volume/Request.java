@@ -167,7 +167,7 @@ final class Request {
         .find(
             piece.segmentIndex(),
             asked.operation() == Operation.WRITE,
-            new Segments.Asker() {
+            new Segments.Caller() {
               @Override
               public void found(Optional<SegmentMap> segment) {
                 segment.ifPresentOrElse(map -> send(piece, map), () -> skipUnmapped(piece));

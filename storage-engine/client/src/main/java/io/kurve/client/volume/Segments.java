@@ -40,7 +40,7 @@ final class Segments {
   }
 
   /** Gets the answer at once or later, in a turn of the volume. */
-  interface Asker {
+  interface Caller {
     /** Empty: not mapped. */
     void found(Optional<SegmentMap> segment);
 
@@ -50,22 +50,22 @@ final class Segments {
   /**
    * @param allocate map it if it is not; then it is always found
    */
-  void find(long index, boolean allocate, Asker asker) {
+  void find(long index, boolean allocate, Caller caller) {
     SegmentMap known = mapped.get(index);
     if (known != null) {
-      asker.found(Optional.of(known));
+      caller.found(Optional.of(known));
     } else if (!allocate && isKnownUnmapped(index)) {
-      asker.found(Optional.empty());
+      caller.found(Optional.empty());
     } else {
       Map<Long, Pending> pending = allocate ? allocations : lookups;
       Pending question = pending.get(index);
       if (question == null) {
         Pending fresh = new Pending(index, allocate);
         pending.put(index, fresh);
-        fresh.now.add(asker);
+        fresh.now.add(caller);
         fresh.ask();
       } else {
-        question.later.add(asker);
+        question.later.add(caller);
       }
     }
   }
@@ -88,8 +88,8 @@ final class Segments {
   private final class Pending {
     private final long index;
     private final boolean allocate;
-    private List<Asker> now = new ArrayList<>();
-    private List<Asker> later = new ArrayList<>();
+    private List<Caller> now = new ArrayList<>();
+    private List<Caller> later = new ArrayList<>();
     private long askedAtNanos;
 
     Pending(long index, boolean allocate) {
@@ -118,7 +118,7 @@ final class Segments {
       if (mapping.segment().isPresent()) {
         mapped.put(index, mapping.segment().get());
         unmappedAtNanos.remove(index);
-        endAll(asker -> asker.found(mapping.segment()));
+        endAll(caller -> caller.found(mapping.segment()));
       } else if (allocate) {
         failed(
             new KurveException(
@@ -128,13 +128,13 @@ final class Segments {
                 "see the log of the MDS"));
       } else if (mapped.containsKey(index)) {
         // A write of ours has mapped it since; this answer is older.
-        endAll(asker -> asker.found(Optional.of(mapped.get(index))));
+        endAll(caller -> caller.found(Optional.of(mapped.get(index))));
       } else if (session.isExclusive() && stillHolds(askedAtNanos)) {
         unmappedAtNanos.put(index, askedAtNanos);
-        endAll(asker -> asker.found(Optional.empty()));
+        endAll(caller -> caller.found(Optional.empty()));
       } else {
         // Whoever came after the question was sent may have to see what another host wrote since.
-        List<Asker> served = now;
+        List<Caller> served = now;
         now = later;
         later = new ArrayList<>();
         if (now.isEmpty()) {
@@ -142,7 +142,7 @@ final class Segments {
         } else {
           ask();
         }
-        served.forEach(asker -> asker.found(Optional.empty()));
+        served.forEach(caller -> caller.found(Optional.empty()));
       }
     }
 
@@ -153,11 +153,11 @@ final class Segments {
       if (failure.code() == ErrorCode.FENCED) {
         session.fence(failure.text());
       } else {
-        endAll(asker -> asker.failed(failure));
+        endAll(caller -> caller.failed(failure));
       }
     }
 
-    private void endAll(Consumer<Asker> how) {
+    private void endAll(Consumer<Caller> how) {
       (allocate ? allocations : lookups).remove(index);
       now.forEach(how);
       later.forEach(how);

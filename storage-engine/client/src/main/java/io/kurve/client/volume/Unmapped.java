@@ -52,7 +52,7 @@ final class Unmapped {
     segments.find(
         index,
         allocates(request.asked()),
-        new Segments.Asker() {
+        new Segments.Caller() {
           @Override
           public void found(Optional<SegmentMap> segment) {
             if (segment.isEmpty()) {

@@ -123,13 +123,13 @@ public final class VolumeOpener {
 
   private void ask(Asked asked, Runnable onSilence, CompletableFuture<BlockVolume> future) {
     long askedAt = ports.loop().nanoTime();
-    long patience = limits.retry().attachmentDeadline().toNanos();
+    long timeout = limits.retry().attachmentDeadline().toNanos();
     metadata.ask(
         () ->
             ports
                 .metadata()
                 .open(asked.volumeName(), host, asked.requestId(), asked.mode(), asked.takeOver()),
-        () -> ports.loop().nanoTime() - askedAt < patience,
+        () -> ports.loop().nanoTime() - askedAt < timeout,
         opened -> {
           OpenVolume volume =
               new OpenVolume(

@@ -14,7 +14,7 @@ import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.unit.Geometry;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -136,7 +136,7 @@ public final class FakeMds implements MetadataService {
   }
 
   private Volume record() {
-    return TestVolume.builder().id(VOLUME).name("demo").sizeBytes(sizeBytes).build();
+    return VolumeFixture.builder().id(VOLUME).name("demo").sizeBytes(sizeBytes).build();
   }
 
   private static SegmentMap newSegment(long index) {

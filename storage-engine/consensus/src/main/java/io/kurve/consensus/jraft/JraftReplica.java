@@ -194,7 +194,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
       listener.ended(overload("too many writes in flight"));
       return;
     }
-    if (!room().enterProposal(proposal.bytes())) {
+    if (!admission().enterProposal(proposal.bytes())) {
       inFlight.leave(proposal);
       listener.ended(overload("the log is full until the next checkpoint"));
       return;
@@ -301,7 +301,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     }
     Checkpoint before = checkpoints.newest();
     if (!forSpace
-        && !room().isPressing()
+        && !admission().isPressing()
         && checkpoints
             .pinnedCheckpoints()
             .need(before.at().index(), followers.borrowers(log.lastIndex()))) {
@@ -484,8 +484,8 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
     return node.isLeader(false);
   }
 
-  WalAdmission room() {
-    return context.room();
+  WalAdmission admission() {
+    return context.admission();
   }
 
   /** The durable one. */
@@ -572,7 +572,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
 
   void ended(ProposalClosure<R> proposal) {
     inFlight.leave(proposal);
-    room().leaveProposal(proposal.bytes());
+    admission().leaveProposal(proposal.bytes());
   }
 
   Proposal<R> notLeader(String why) {

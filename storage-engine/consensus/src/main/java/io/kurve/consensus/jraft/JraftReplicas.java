@@ -126,9 +126,9 @@ public final class JraftReplicas implements ReplicatedLogs {
           new JraftReplica<>(
               context,
               copyset,
-              logs.found(copyset, initial),
+              logs.bootstrap(copyset, initial),
               stateMachine,
-              logs.founders(copyset).orElse(initial),
+              logs.initialMembers(copyset).orElse(initial),
               () -> replicas.remove(copyset, place));
       place.replica = replica;
       place.inbox = replica.start();

@@ -30,11 +30,14 @@ final class OwnMembership {
   private final AtomicLong votesSince = new AtomicLong(NEVER);
 
   OwnMembership(
-      JraftReplica<?> replica, ReplicaId self, Duration electionTimeout, List<ReplicaId> founders) {
+      JraftReplica<?> replica,
+      ReplicaId self,
+      Duration electionTimeout,
+      List<ReplicaId> initialMembers) {
     this.replica = replica;
     this.self = self;
     this.electionTimeout = electionTimeout;
-    this.named = founders.contains(self);
+    this.named = initialMembers.contains(self);
   }
 
   boolean isNamed() {

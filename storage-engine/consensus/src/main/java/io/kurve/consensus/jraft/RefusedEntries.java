@@ -19,12 +19,12 @@ final class RefusedEntries {
   }
 
   /** Only of the same leader and place: what another one sends may be shorter, and make room. */
-  synchronized boolean wouldFollow(AppendEntriesRequest probe, WalAdmission room) {
+  synchronized boolean wouldFollow(AppendEntriesRequest probe, WalAdmission admission) {
     if (first != null && first.term == probe.getTerm() && first.after == probe.getPrevLogIndex()) {
-      if (!room.enter(first.bytes)) {
+      if (!admission.enter(first.bytes)) {
         return true;
       }
-      room.leave(first.bytes);
+      admission.leave(first.bytes);
     }
     first = null;
     return false;

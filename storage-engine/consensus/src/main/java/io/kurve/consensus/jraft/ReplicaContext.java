@@ -11,7 +11,7 @@ import java.util.concurrent.ScheduledExecutorService;
 /** What all replicas of a chunkserver share. */
 record ReplicaContext(
     ReplicaId self,
-    WalAdmission room,
+    WalAdmission admission,
     RaftTransport transport,
     SharedHeartbeats heartbeats,
     FaultHandler faults,

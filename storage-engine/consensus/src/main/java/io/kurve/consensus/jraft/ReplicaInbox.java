@@ -160,17 +160,17 @@ final class ReplicaInbox {
         return;
       }
       long bytes = request.getData().size();
-      if (!replica.room().enter(bytes)) {
+      if (!replica.admission().enter(bytes)) {
         refused.note(request);
         refuse(responder, RaftError.EBUSY, "the log is full");
         return;
       }
       answer =
           reply -> {
-            replica.room().leave(bytes);
+            replica.admission().leave(bytes);
             responder.reply(reply);
           };
-    } else if (request.hasData() && refused.wouldFollow(request, replica.room())) {
+    } else if (request.hasData() && refused.wouldFollow(request, replica.admission())) {
       // A probe; heartbeats have no data at all, and go on telling what is committed.
       refuse(responder, RaftError.EBUSY, "the log is still full");
       return;

@@ -47,7 +47,7 @@ final class EntryIndex {
   /** The entry after the last one. */
   void add(long term, long address, int bytes) {
     if (from + count == addresses.length) {
-      makeRoom();
+      makeSpace();
     }
     int slot = from + count++;
     addresses[slot] = address;
@@ -86,7 +86,7 @@ final class EntryIndex {
     }
   }
 
-  private void makeRoom() {
+  private void makeSpace() {
     int capacity = addresses.length;
     if (from > capacity / 2) {
       System.arraycopy(addresses, from, addresses, 0, count);

@@ -51,7 +51,7 @@ final class GroupCommit {
   private final WalMetrics metrics;
 
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition roomInQueue = lock.newCondition();
+  private final Condition spaceInQueue = lock.newCondition();
 
   @GuardedBy("lock")
   private final Deque<Submission> queue = new ArrayDeque<>();
@@ -144,7 +144,7 @@ final class GroupCommit {
     try {
       List<Submission> submissions = split(records, Math.min(SUBMISSION_BYTES, bytesInFrame()));
       long needed = submissions.stream().mapToLong(Submission::frameBytes).sum();
-      awaitRoomInQueue(needed);
+      awaitSpaceInQueue(needed);
       if (!fits(needed, urgency)) {
         throw new WalFull(fullText());
       }
@@ -187,7 +187,7 @@ final class GroupCommit {
       try {
         List<Submission> submissions = split(records, bytesInFrame());
         long needed = submissions.stream().mapToLong(Submission::frameBytes).sum();
-        awaitRoomInQueue(needed);
+        awaitSpaceInQueue(needed);
         if (needed > bytes) {
           grow(needed - bytes);
         }
@@ -219,7 +219,8 @@ final class GroupCommit {
       throw new KurveException(
           ErrorCode.OVERLOAD,
           e.getMessage() + ", and its reserve is used up",
-          "wait for checkpoints; the chunkserver's log names the copysets that pin the oldest segment",
+          "wait for checkpoints; the chunkserver's log names the copysets that pin the oldest"
+              + " segment",
           e);
     }
   }
@@ -243,7 +244,7 @@ final class GroupCommit {
   }
 
   /** How many bytes heads may still grow by. */
-  int roomInHead() {
+  int spaceInHead() {
     return layout.segmentBytes() / 4 - end.headBytes;
   }
 
@@ -252,7 +253,7 @@ final class GroupCommit {
     lock.lock();
     try {
       while (outstandingBytes > 0 && state != State.FAILED) {
-        roomInQueue.awaitUninterruptibly();
+        spaceInQueue.awaitUninterruptibly();
       }
       if (state != State.FAILED) {
         state = State.CLOSED;
@@ -310,10 +311,10 @@ final class GroupCommit {
   }
 
   @GuardedBy("lock")
-  private void awaitRoomInQueue(long needed) {
+  private void awaitSpaceInQueue(long needed) {
     checkAlive();
     while (outstandingBytes > 0 && outstandingBytes + needed > bounds.maxQueuedBytes()) {
-      roomInQueue.awaitUninterruptibly();
+      spaceInQueue.awaitUninterruptibly();
       checkAlive();
     }
   }
@@ -399,8 +400,8 @@ final class GroupCommit {
     boolean durable = false;
     lock.unlock();
     try {
-      writer.makeRoom(first);
-      List<WalRecord> records = takeBatch(batch, writer.room());
+      writer.makeSpace(first);
+      List<WalRecord> records = takeBatch(batch, writer.space());
       Histogram.Timer timer = metrics.startWrite();
       writer.write(records);
       metrics.wrote(timer, records.size(), RingWriter.bytesOf(records));
@@ -417,12 +418,12 @@ final class GroupCommit {
     }
   }
 
-  private List<WalRecord> takeBatch(List<Submission> batch, int room) {
+  private List<WalRecord> takeBatch(List<Submission> batch, int space) {
     List<WalRecord> records = new ArrayList<>();
     int bytes = 0;
     lock.lock();
     try {
-      while (!queue.isEmpty() && bytes + queue.getFirst().recordBytes <= room) {
+      while (!queue.isEmpty() && bytes + queue.getFirst().recordBytes <= space) {
         Submission next = queue.removeFirst();
         bytes += next.recordBytes;
         records.addAll(next.records);
@@ -444,7 +445,7 @@ final class GroupCommit {
       outstandingBytes -= submission.frameBytes();
       submission.wake.signal();
     }
-    roomInQueue.signalAll();
+    spaceInQueue.signalAll();
   }
 
   @GuardedBy("lock")
@@ -452,7 +453,7 @@ final class GroupCommit {
     state = State.FAILED;
     batch.forEach(written -> written.wake.signal());
     queue.forEach(waiting -> waiting.wake.signal());
-    roomInQueue.signalAll();
+    spaceInQueue.signalAll();
   }
 
   private End currentEnd() {

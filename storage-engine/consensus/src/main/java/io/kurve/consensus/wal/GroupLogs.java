@@ -15,10 +15,10 @@ public interface GroupLogs {
    * The group's log. Makes this store a member when it is none; else the record of then decides,
    * and these founders are not looked at.
    */
-  GroupLog found(CopysetKey group, Membership founders);
+  GroupLog bootstrap(CopysetKey group, Membership initialMembers);
 
   /** Who founded a group that this store is a member of. */
-  Optional<Membership> founders(CopysetKey group);
+  Optional<Membership> initialMembers(CopysetKey group);
 
   /** Drops the group's entries; a durable tombstone keeps its term and vote. */
   void purge(CopysetKey group);

@@ -18,7 +18,7 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 final class GroupState {
   private final CopysetKey group;
-  private final Membership founders;
+  private final Membership initialMembers;
   private final LogPosition owed;
 
   /** One change of the log at a time. Taken before {@link #promising}. */
@@ -46,9 +46,9 @@ final class GroupState {
   /**
    * @param owed see {@link GroupLog#owed}
    */
-  GroupState(CopysetKey group, Membership founders, LogPosition owed, HardState hardState) {
+  GroupState(CopysetKey group, Membership initialMembers, LogPosition owed, HardState hardState) {
     this.group = group;
-    this.founders = founders;
+    this.initialMembers = initialMembers;
     this.owed = owed;
     this.hardState = hardState;
   }
@@ -63,8 +63,8 @@ final class GroupState {
     return group;
   }
 
-  Membership founders() {
-    return founders;
+  Membership initialMembers() {
+    return initialMembers;
   }
 
   LogPosition owed() {
@@ -172,7 +172,7 @@ final class GroupState {
       LogPosition lastAt =
           entries.isEmpty() ? cut : new LogPosition(entries.term(last), entries.lastIndex());
       return List.of(
-          WalRecord.of(WalRecord.Type.MEMBER, group, owed, ReplicaIds.ofMembership(founders)),
+          WalRecord.of(WalRecord.Type.MEMBER, group, owed, ReplicaIds.ofMembership(initialMembers)),
           WalRecord.of(
               WalRecord.Type.HARD_STATE,
               group,

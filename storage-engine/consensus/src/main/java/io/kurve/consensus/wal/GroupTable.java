@@ -160,15 +160,15 @@ final class GroupTable {
     if (imageBytes < 0) {
       imageBytes = WalRecord.bytes(storeState.length) + tombstones.size() * MAX_TOMBSTONE_BYTES;
       for (GroupState group : groups.values()) {
-        imageBytes += bytesInImage(group.founders());
+        imageBytes += bytesInImage(group.initialMembers());
       }
     }
     return imageBytes;
   }
 
   /** An upper bound of what a group adds to {@link #image}. */
-  static int bytesInImage(Membership founders) {
-    return WalRecord.bytes(ReplicaIds.ofMembership(founders).remaining())
+  static int bytesInImage(Membership initialMembers) {
+    return WalRecord.bytes(ReplicaIds.ofMembership(initialMembers).remaining())
         + MAX_TOMBSTONE_BYTES
         + 2 * WalRecord.bytes(0);
   }

@@ -61,9 +61,9 @@ final class LogMove {
   }
 
   /**
-   * @param room that {@link #bytes} were reserved in
+   * @param reservation that {@link #bytes} were reserved in
    */
-  void write(GroupCommit.Reservation room) throws WalFull {
+  void write(GroupCommit.Reservation reservation) throws WalFull {
     Optional<Span> span = state.span(next, last, mostBytes);
     while (span.isPresent() && span.get().last() < last) {
       List<WalRecord> batch = read(span.get());
@@ -73,7 +73,7 @@ final class LogMove {
           return;
         }
         if (!batch.isEmpty()) {
-          room.commit(batch);
+          reservation.commit(batch);
         }
       } finally {
         state.changing().unlock();
@@ -81,10 +81,10 @@ final class LogMove {
       next = span.get().last() + 1;
       span = state.span(next, last, mostBytes);
     }
-    writeRest(room);
+    writeRest(reservation);
   }
 
-  private void writeRest(GroupCommit.Reservation room) throws WalFull {
+  private void writeRest(GroupCommit.Reservation reservation) throws WalFull {
     state.changing().lock();
     try {
       if (isOver()) {
@@ -92,20 +92,20 @@ final class LogMove {
       }
       long end = state.lastIndex();
       if (end > last) {
-        room.grow(bytes(end) - bytes(last));
+        reservation.grow(bytes(end) - bytes(last));
       }
       List<WalRecord> batch = new ArrayList<>();
       Optional<Span> span = state.span(next, end, mostBytes);
       while (span.isPresent()) {
         if (!batch.isEmpty()) {
-          room.commit(batch);
+          reservation.commit(batch);
         }
         batch = read(span.get());
         next = span.get().last() + 1;
         span = state.span(next, end, mostBytes);
       }
       batch.add(WalRecord.of(WalRecord.Type.MOVED, state.group(), new LogPosition(0, end)));
-      room.commit(batch);
+      reservation.commit(batch);
     } finally {
       state.changing().unlock();
     }

@@ -65,14 +65,14 @@ final class RingWriter {
   }
 
   /** How many bytes of records the next frame may have without leaving the segment. */
-  int room() {
+  int space() {
     int rest = layout.segmentBytes() - tail.position - RELEASE_BYTES;
     return Math.min(maxFrameBytes, rest) - FrameHeader.BYTES;
   }
 
   /** Begins the next segment when records of this length don't fit into this one. */
-  void makeRoom(int recordBytes) throws IOException {
-    if (recordBytes <= room()) {
+  void makeSpace(int recordBytes) throws IOException {
+    if (recordBytes <= space()) {
       return;
     }
     long next = tail.segment + 1;
@@ -87,7 +87,7 @@ final class RingWriter {
     writeHead();
   }
 
-  /** Writes one frame with these records, which {@link #room} has room for. */
+  /** Writes one frame with these records, which {@link #space} has room for. */
   void write(List<WalRecord> records) throws IOException {
     FrameHeader frame = writeFrame(Kind.RECORDS, records);
     table.replay(

@@ -128,13 +128,13 @@ public final class SharedWal implements GroupLogs, AutoCloseable {
   }
 
   public GroupLog open(CopysetKey key) {
-    return group(key).orElseGet(() -> found(key, Membership.ofVoters(List.of())));
+    return group(key).orElseGet(() -> bootstrap(key, Membership.ofVoters(List.of())));
   }
 
-  /** Who founded the group, as {@link #found} was told. */
+  /** Who founded the group, as {@link #bootstrap} was told. */
   @Override
-  public Optional<Membership> founders(CopysetKey key) {
-    return Optional.ofNullable(table.groups().get(key)).map(GroupState::founders);
+  public Optional<Membership> initialMembers(CopysetKey key) {
+    return Optional.ofNullable(table.groups().get(key)).map(GroupState::initialMembers);
   }
 
   /**
@@ -142,15 +142,16 @@ public final class SharedWal implements GroupLogs, AutoCloseable {
    * again owes what it had; one that is there already stays as it is.
    */
   @Override
-  public GroupLog found(CopysetKey key, Membership founders) {
+  public GroupLog bootstrap(CopysetKey key, Membership initialMembers) {
     membership.lock();
     try {
       if (!table.groups().containsKey(key)) {
-        checkHead(GroupTable.bytesInImage(founders));
+        checkHead(GroupTable.bytesInImage(initialMembers));
         // Who founds a group is there from its first entry on.
-        LogPosition owed = founders.voters().isEmpty() ? table.owed(key) : LogPosition.BEFORE_ALL;
+        LogPosition owed =
+            initialMembers.voters().isEmpty() ? table.owed(key) : LogPosition.BEFORE_ALL;
         commit.commitFromReserve(
-            WalRecord.of(WalRecord.Type.MEMBER, key, owed, ReplicaIds.ofMembership(founders)),
+            WalRecord.of(WalRecord.Type.MEMBER, key, owed, ReplicaIds.ofMembership(initialMembers)),
             Urgency.PROMISES);
       }
       return group(key).orElseThrow();
@@ -282,7 +283,7 @@ public final class SharedWal implements GroupLogs, AutoCloseable {
    */
   public void moveUp(List<CopysetKey> keys) throws WalFull {
     moving.lock();
-    try (GroupCommit.Reservation room = commit.new Reservation()) {
+    try (GroupCommit.Reservation reservation = commit.new Reservation()) {
       List<LogMove> moves = new ArrayList<>();
       for (CopysetKey key : keys) {
         GroupState group = table.groups().get(key);
@@ -290,9 +291,9 @@ public final class SharedWal implements GroupLogs, AutoCloseable {
           moves.add(new LogMove(group, reader, commit.bytesInFrame()));
         }
       }
-      room.grow(moves.stream().mapToLong(LogMove::bytes).sum());
+      reservation.grow(moves.stream().mapToLong(LogMove::bytes).sum());
       for (LogMove move : moves) {
-        move.write(room);
+        move.write(reservation);
       }
     } finally {
       moving.unlock();
@@ -320,7 +321,7 @@ public final class SharedWal implements GroupLogs, AutoCloseable {
   }
 
   private void checkHead(int moreBytes) {
-    if (moreBytes > commit.roomInHead()) {
+    if (moreBytes > commit.spaceInHead()) {
       throw new KurveException(
           ErrorCode.NO_SPACE,
           "the WAL's segments of " + layout.segmentBytes() + " bytes have no space for more groups",

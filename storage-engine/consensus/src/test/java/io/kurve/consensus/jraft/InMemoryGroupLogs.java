@@ -119,13 +119,13 @@ final class InMemoryGroupLogs implements GroupLogs {
   }
 
   @Override
-  public GroupLog found(CopysetKey group, Membership founders) {
-    return groups.computeIfAbsent(group, key -> new Group(key, founders, removed.get(key)));
+  public GroupLog bootstrap(CopysetKey group, Membership initialMembers) {
+    return groups.computeIfAbsent(group, key -> new Group(key, initialMembers, removed.get(key)));
   }
 
   @Override
-  public Optional<Membership> founders(CopysetKey group) {
-    return Optional.ofNullable(groups.get(group)).map(found -> found.founders);
+  public Optional<Membership> initialMembers(CopysetKey group) {
+    return Optional.ofNullable(groups.get(group)).map(found -> found.initialMembers);
   }
 
   @Override
@@ -143,15 +143,15 @@ final class InMemoryGroupLogs implements GroupLogs {
 
   private final class Group implements GroupLog {
     private final CopysetKey key;
-    private final Membership founders;
+    private final Membership initialMembers;
     private final TreeMap<Long, LogRecord> records = new TreeMap<>();
     private HardState state = new HardState(0, Optional.empty());
     private LogPosition cut = LogPosition.BEFORE_ALL;
     private final LogPosition owed;
 
-    Group(CopysetKey key, Membership founders, @Nullable Group before) {
+    Group(CopysetKey key, Membership initialMembers, @Nullable Group before) {
       this.key = key;
-      this.founders = founders;
+      this.initialMembers = initialMembers;
       if (before == null) {
         owed = LogPosition.BEFORE_ALL;
       } else {
@@ -163,7 +163,7 @@ final class InMemoryGroupLogs implements GroupLogs {
     Group(Group other) {
       synchronized (other) {
         this.key = other.key;
-        this.founders = other.founders;
+        this.initialMembers = other.initialMembers;
         this.owed = other.owed;
         this.records.putAll(other.records);
         this.state = other.state;

@@ -354,7 +354,7 @@ final class JraftAdapterTest extends ThreeReplicas {
     ReplicaId lost = others(startAll()).getFirst();
     cluster.kill(lost);
     for (CopysetKey copyset : wal(lost).groups()) {
-      wal(lost).found(copyset, Membership.ofVoters(List.of())).reset(new LogPosition(9, 50));
+      wal(lost).bootstrap(copyset, Membership.ofVoters(List.of())).reset(new LogPosition(9, 50));
     }
     assertThatThrownBy(() -> cluster.start(lost))
         .isInstanceOf(KurveException.class)

@@ -135,10 +135,10 @@ final class LoopbackCluster implements ReplicatedLogCluster {
     open(machine, process, replica.equals(spare) ? learner(spare) : Membership.ofVoters(replicas));
   }
 
-  private void open(Machine machine, JraftReplicas process, Membership founders) {
+  private void open(Machine machine, JraftReplicas process, Membership initialMembers) {
     ListStateMachine state =
         new ListStateMachine(machine.storage, source -> machineOf(source).storage);
-    machine.process = new Process(process, process.open(copyset, founders, state), state);
+    machine.process = new Process(process, process.open(copyset, initialMembers, state), state);
   }
 
   private static Membership learner(ReplicaId replica) {

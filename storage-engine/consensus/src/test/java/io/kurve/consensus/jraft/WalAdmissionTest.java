@@ -7,30 +7,30 @@ import org.junit.jupiter.api.Test;
 
 final class WalAdmissionTest {
   private final InMemoryGroupLogs logs = new InMemoryGroupLogs(new HaltingFaultHandler());
-  private final WalAdmission room = new WalAdmission(logs, 85);
+  private final WalAdmission admission = new WalAdmission(logs, 85);
 
   @Test
   void rule09ProposalsLeaveRoomForWhatOtherLeadersSend() {
     logs.space(0, 1000);
     long proposed = 0;
-    while (room.enterProposal(10)) {
+    while (admission.enterProposal(10)) {
       proposed += 10;
     }
     assertThat(proposed).isEqualTo(250);
-    assertThat(room.enter(600)).isTrue();
-    assertThat(room.enter(10)).as("85 % of it are taken").isFalse();
-    room.leaveProposal(10);
-    assertThat(room.enterProposal(10)).isTrue();
+    assertThat(admission.enter(600)).isTrue();
+    assertThat(admission.enter(10)).as("85 % of it are taken").isFalse();
+    admission.leaveProposal(10);
+    assertThat(admission.enterProposal(10)).isTrue();
   }
 
   @Test
   void aSingleProposalNeedsNoMoreThanRoomInTheLog() {
     logs.space(0, 1000);
-    assertThat(room.enterProposal(800)).isTrue();
-    assertThat(room.enterProposal(10)).isFalse();
-    room.leaveProposal(800);
+    assertThat(admission.enterProposal(800)).isTrue();
+    assertThat(admission.enterProposal(10)).isFalse();
+    admission.leaveProposal(800);
     logs.space(100, 1000);
-    assertThat(room.enterProposal(800)).isFalse();
-    assertThat(room.enterProposal(10)).as("what was refused is not counted").isTrue();
+    assertThat(admission.enterProposal(800)).isFalse();
+    assertThat(admission.enterProposal(10)).as("what was refused is not counted").isTrue();
   }
 }

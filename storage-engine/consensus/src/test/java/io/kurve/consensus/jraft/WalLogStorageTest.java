@@ -45,7 +45,8 @@ final class WalLogStorageTest {
 
   @Test
   void rule02AnEntryThatCannotBeReadEndsTheProcess() throws Exception {
-    GroupLog log = logs.found(new CopysetKey(new CopysetId(1), new CopysetGeneration(1)), alone);
+    GroupLog log =
+        logs.bootstrap(new CopysetKey(new CopysetId(1), new CopysetGeneration(1)), alone);
     WalLogStorage storage = storage(log);
     assertThat(storage.getEntry(1)).as("no such entry").isNull();
     log.append(List.of(new LogRecord(1, 7, LogRecord.Kind.DATA, ByteBuffer.allocate(8))));
@@ -65,7 +66,7 @@ final class WalLogStorageTest {
     GroupLog log =
         new VolatileWal(self)
             .start(faults)
-            .found(new CopysetKey(new CopysetId(1), new CopysetGeneration(1)), alone);
+            .bootstrap(new CopysetKey(new CopysetId(1), new CopysetGeneration(1)), alone);
     WalLogStorage storage = storage(log);
     for (long index = 1; index <= 3; index++) {
       ByteBuffer payload = ByteBuffer.allocate(8).putLong(0, 100 + index);
@@ -83,7 +84,7 @@ final class WalLogStorageTest {
     GroupLog log =
         new VolatileWal(self)
             .start(faults)
-            .found(new CopysetKey(new CopysetId(1), new CopysetGeneration(1)), alone);
+            .bootstrap(new CopysetKey(new CopysetId(1), new CopysetGeneration(1)), alone);
     for (long index = 1; index <= 5; index++) {
       log.append(List.of(new LogRecord(index, 1, LogRecord.Kind.NO_OP, ByteBuffer.allocate(0))));
     }
@@ -111,7 +112,7 @@ final class WalLogStorageTest {
                 faults,
                 new WalMetrics(new CollectorRegistry()))
             .orThrow();
-    GroupLog log = wal.found(new CopysetKey(new CopysetId(1), new CopysetGeneration(1)), alone);
+    GroupLog log = wal.bootstrap(new CopysetKey(new CopysetId(1), new CopysetGeneration(1)), alone);
     WalAdmission door = new WalAdmission(wal, ReplicationSettings.defaults().fullPercent());
     List<LogEntry> admitted = new ArrayList<>();
     ByteBuffer payload = ByteBuffer.allocate(entryBytes);

@@ -25,7 +25,7 @@ class WalMetaStorageTest {
 
   private final InMemoryGroupLogs logs = new InMemoryGroupLogs(new HaltingFaultHandler());
   private final GroupLog wal =
-      logs.found(
+      logs.bootstrap(
           new CopysetKey(new CopysetId(1), new CopysetGeneration(1)),
           Membership.ofVoters(List.of(SELF, OTHER, THIRD)));
   private final WalMetaStorage meta = new WalMetaStorage(wal, candidate -> true);

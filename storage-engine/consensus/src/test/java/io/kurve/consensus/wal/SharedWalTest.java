@@ -152,14 +152,15 @@ class SharedWalTest {
   @Test
   void foundersAndStoreStateSurvive() {
     SharedWal wal = bench.open();
-    Membership founders = new Membership(List.of(replica(1), replica(2)), List.of(replica(3)));
-    assertThat(wal.found(key(1), founders).group()).isEqualTo(key(1));
+    Membership initialMembers =
+        new Membership(List.of(replica(1), replica(2)), List.of(replica(3)));
+    assertThat(wal.bootstrap(key(1), initialMembers).group()).isEqualTo(key(1));
     assertThat(wal.storeState()).isEmpty();
     wal.saveStoreState(new byte[] {1, 2, 3});
 
     SharedWal reopened = bench.open();
-    assertThat(reopened.founders(key(1))).contains(founders);
-    assertThat(reopened.founders(key(2))).isEmpty();
+    assertThat(reopened.initialMembers(key(1))).contains(initialMembers);
+    assertThat(reopened.initialMembers(key(2))).isEmpty();
     assertThat(reopened.storeState()).containsExactly(1, 2, 3);
     assertThat(reopened.groups()).containsExactly(key(1));
   }

@@ -63,7 +63,7 @@ class WalGoldenTest {
     putBlocks(disk, golden.read());
     SharedWal wal = open(disk, 2);
     assertThat(wal.groups()).containsExactly(key(1), key(2));
-    assertThat(wal.founders(key(1)))
+    assertThat(wal.initialMembers(key(1)))
         .contains(new Membership(List.of(replica(1), replica(2)), List.of(replica(3))));
     GroupLog log = wal.group(key(1)).orElseThrow();
     assertThat(log.hardState()).isEqualTo(vote(4, 2));
@@ -110,7 +110,7 @@ class WalGoldenTest {
       log.append(List.of(entry(key(id), 1, 1, 24)));
       wal.purge(key(id));
     }
-    GroupLog unused = wal.found(key(2), new Membership(List.of(), List.of(replica(2))));
+    GroupLog unused = wal.bootstrap(key(2), new Membership(List.of(), List.of(replica(2))));
     anew.assertWrites(blocksOf(disk));
 
     VolatileDisk other = WalBench.volatileDisk(1);
@@ -143,8 +143,9 @@ class WalGoldenTest {
   }
 
   private static void writeOneOfEach(SharedWal wal) throws WalFull {
-    Membership founders = new Membership(List.of(replica(1), replica(2)), List.of(replica(3)));
-    GroupLog log = wal.found(key(1), founders);
+    Membership initialMembers =
+        new Membership(List.of(replica(1), replica(2)), List.of(replica(3)));
+    GroupLog log = wal.bootstrap(key(1), initialMembers);
     log.saveHardState(vote(4, 2));
     log.append(List.of(entry(key(1), 1, 1, 24), entry(key(1), 1, 2, 30)));
     log.append(List.of(record(3, LogRecord.Kind.CONFIGURATION, 40)));

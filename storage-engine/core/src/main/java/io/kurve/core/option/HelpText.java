@@ -1,7 +1,7 @@
 package io.kurve.core.option;
 
 import io.kurve.core.option.Option.Condition;
-import io.kurve.core.option.Option.Presence;
+import io.kurve.core.option.Option.Requirement;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -57,10 +57,10 @@ final class HelpText {
           case Condition.Without(String other) -> "without " + other;
         };
     String note =
-        switch (option.presence()) {
-          case Presence.Omittable _ -> when;
-          case Presence.Required _ -> ("required " + when).strip();
-          case Presence.Default(String value) ->
+        switch (option.requirement()) {
+          case Requirement.Omittable _ -> when;
+          case Requirement.Required _ -> ("required " + when).strip();
+          case Requirement.Default(String value) ->
               (when.isEmpty() ? "" : when + "; ") + "default: " + value;
         };
     return note.isEmpty() ? List.of() : List.of("(" + note + ")");

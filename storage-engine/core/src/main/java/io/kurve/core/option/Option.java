@@ -21,17 +21,17 @@ public record Option<T>(
     String label,
     String help,
     Function<String, T> parser,
-    Presence presence,
+    Requirement requirement,
     Condition condition) {
 
   /** What happens when the option is omitted. */
-  public sealed interface Presence {
-    record Omittable() implements Presence {}
+  public sealed interface Requirement {
+    record Omittable() implements Requirement {}
 
-    record Required() implements Presence {}
+    record Required() implements Requirement {}
 
     /** The default is written as a user would type it, so the help can show it. */
-    record Default(String text) implements Presence {}
+    record Default(String text) implements Requirement {}
   }
 
   /** When the option applies. An option that does not apply is neither required nor validated. */
@@ -46,7 +46,7 @@ public record Option<T>(
   public static <T> Option<T> of(
       String name, String label, String help, Function<String, T> parser) {
     return new Option<>(
-        name, label, help, parser, new Presence.Omittable(), new Condition.Always());
+        name, label, help, parser, new Requirement.Omittable(), new Condition.Always());
   }
 
   public static Option<String> flag(String name, String help) {
@@ -128,19 +128,19 @@ public record Option<T>(
   }
 
   public Option<T> required() {
-    return new Option<>(name, label, help, parser, new Presence.Required(), condition);
+    return new Option<>(name, label, help, parser, new Requirement.Required(), condition);
   }
 
   public Option<T> withDefault(String text) {
-    return new Option<>(name, label, help, parser, new Presence.Default(text), condition);
+    return new Option<>(name, label, help, parser, new Requirement.Default(text), condition);
   }
 
   public Option<T> onlyWith(Option<?> other) {
-    return new Option<>(name, label, help, parser, presence, new Condition.With(other.name));
+    return new Option<>(name, label, help, parser, requirement, new Condition.With(other.name));
   }
 
   public Option<T> onlyWithout(Option<?> other) {
-    return new Option<>(name, label, help, parser, presence, new Condition.Without(other.name));
+    return new Option<>(name, label, help, parser, requirement, new Condition.Without(other.name));
   }
 
   /** Refuses a blank value, which is usually a shell variable that was not set. */
@@ -152,7 +152,7 @@ public record Option<T>(
           }
           return parser.apply(text);
         };
-    return new Option<>(name, label, help, checked, presence, condition);
+    return new Option<>(name, label, help, checked, requirement, condition);
   }
 
   boolean isFlag() {
@@ -160,11 +160,13 @@ public record Option<T>(
   }
 
   boolean isRequired() {
-    return presence instanceof Presence.Required;
+    return requirement instanceof Requirement.Required;
   }
 
   Optional<String> defaultText() {
-    return presence instanceof Presence.Default(String text) ? Optional.of(text) : Optional.empty();
+    return requirement instanceof Requirement.Default(String text)
+        ? Optional.of(text)
+        : Optional.empty();
   }
 
   boolean appliesTo(Set<String> given) {

@@ -26,7 +26,8 @@ final class SyntaxTest {
   private static final Option<HostAndPort> PEER =
       Option.address(
               "--address-of-the-peer",
-              "a text that is long enough to need a second line, because the help is at most one hundred columns wide")
+              "a text that is long enough to need a second line, because the help is at most one"
+                  + " hundred columns wide")
           .onlyWithout(NODE);
   private static final List<Option<?>> OPTIONS = List.of(NAME, PORT, NODE, SLOTS, PEER);
   private static final Syntax SYNTAX = new Syntax("demo", "Shows the parser.\n", OPTIONS);

@@ -160,13 +160,15 @@ public final class CopyImport {
               case Outcome.Rejected _ ->
                   throw refused(
                       "another process is writing to the metadata store",
-                      "make sure that no MDS and no other import is using the metadata store, then import again");
+                      "make sure that no MDS and no other import is using the metadata store, then"
+                          + " import again");
               case Outcome.Unknown unknown ->
                   throw new KurveException(
                       ErrorCode.UNKNOWN_OUTCOME,
                       "the metadata store did not report the outcome of the import: "
                           + unknown.why(),
-                      "import again: the import either starts over or reports that the cluster already exists");
+                      "import again: the import either starts over or reports that the cluster"
+                          + " already exists");
             });
   }
 

@@ -36,7 +36,8 @@ import java.util.stream.Collectors;
 
 /** Finds every reason; one line per disk and per kind of trouble, never one per copyset. */
 final class Diagnosis {
-  private static final String MAKE_ROOM = "delete volumes, purge deleted ones, or add disks";
+  private static final String FREE_SPACE_REMEDY =
+      "delete volumes, purge deleted ones, or add disks";
 
   private final Image image;
   private final AttachmentTable attachmentTable;
@@ -117,8 +118,8 @@ final class Diagnosis {
                     ? volumes.getFirst()
                     : volumes.size() + " volumes (" + volumes.getFirst() + ", ...)",
                 host.silence().toSeconds()),
-        "check that the host is running and can reach the MDS; if the host is gone, attach its volumes elsewhere:"
-            + " `kurve volume attach NAME`");
+        "check that the host is running and can reach the MDS; if the host is gone, attach its"
+            + " volumes elsewhere: `kurve volume attach NAME`");
   }
 
   private void disk(ChunkserverRecord disk) {
@@ -146,7 +147,8 @@ final class Diagnosis {
                   + "; last seen "
                   + seconds(disk)
                   + " s ago",
-              "check the disk and its cable (dmesg, smartctl); if its chunkserver has exited, restart it; if the failure recurs, replace the disk");
+              "check the disk and its cable (dmesg, smartctl); if its chunkserver has exited,"
+                  + " restart it; if the failure recurs, replace the disk");
       case UNCONFIRMED ->
           add(
               ReasonCode.STORE_UNCONFIRMED,
@@ -154,7 +156,8 @@ final class Diagnosis {
               disk.suspended()
                   .or(() -> detector.suspicion(disk.replica()))
                   .orElse(object + " may not join the cluster"),
-              "restore the disk's latest contents, or format the disk: it joins as a new, empty disk");
+              "restore the disk's latest contents, or format the disk: it joins as a new, empty"
+                  + " disk");
     }
     detector
         .copyOf(disk.replica())
@@ -165,7 +168,7 @@ final class Diagnosis {
                 object + ": " + why,
                 "stop the copy's chunkserver and remove the copied disk"));
     reports(disk);
-    room(disk);
+    space(disk);
   }
 
   /** Who is called because of it learns whether somebody works on that server. */
@@ -204,7 +207,8 @@ final class Diagnosis {
           object,
           "%s: %d %s not repaired yet"
               .formatted(object, damaged, damaged == 1 ? "damaged block is" : "damaged blocks are"),
-          "wait for the repair; a block that remains is damaged on every replica: reads of it fail with EIO until it is overwritten. If damage recurs, replace the disk");
+          "wait for the repair; a block that remains is damaged on every replica: reads of it fail"
+              + " with EIO until it is overwritten. If damage recurs, replace the disk");
     }
     long lagging =
         topologyTable.copysets().values().stream()
@@ -230,12 +234,15 @@ final class Diagnosis {
         ReasonCode.REPLICA_FAILED,
         object,
         all.stream().filter(one -> !one.needsMove()).toList(),
-        "see its chunkserver's log, then restart the chunkserver; if the failure recurs, replace the disk");
+        "see its chunkserver's log, then restart the chunkserver; if the failure recurs, replace"
+            + " the disk");
     outOfService(
         ReasonCode.REPLICA_NEEDS_MOVE,
         object,
         all.stream().filter(OutOfService::needsMove).toList(),
-        "wait: the replicas move to disks with free space; if there is none (NO_DISK_TO_MOVE_TO), add a disk, or delete volumes and restart this disk's chunkserver so that the replicas resume");
+        "wait: the replicas move to disks with free space; if there is none (NO_DISK_TO_MOVE_TO),"
+            + " add a disk, or delete volumes and restart this disk's chunkserver so that the"
+            + " replicas resume");
   }
 
   private void outOfService(
@@ -262,7 +269,7 @@ final class Diagnosis {
         .orElse(List.of());
   }
 
-  private void room(ChunkserverRecord disk) {
+  private void space(ChunkserverRecord disk) {
     if (PoolCapacity.usableSlots(disk.slots()) == 0) {
       add(
           ReasonCode.DISK_TOO_SMALL,
@@ -280,7 +287,7 @@ final class Diagnosis {
           Names.of(disk),
           "%s is full: all of its %d chunks of 16 MiB are in use or reserved for volumes, except %d held as spare; segments that are already mapped remain writable"
               .formatted(Names.of(disk), disk.slots(), PoolCapacity.reserve(disk.slots())),
-          MAKE_ROOM);
+          FREE_SPACE_REMEDY);
     }
   }
 
@@ -307,7 +314,7 @@ final class Diagnosis {
                 + " of "
                 + new ByteSize(capacity).toHuman()
                 + (used == capacity ? "): segments that are not mapped yet can't be written" : ")"),
-            MAKE_ROOM));
+            FREE_SPACE_REMEDY));
   }
 
   private void copysets() {
@@ -321,7 +328,8 @@ final class Diagnosis {
         copyset -> detector.hasQuorumLately(copyset) && detector.leaderLately(copyset).isEmpty(),
         detector.heardOfAll()
             ? "have no leader at the moment: I/O to their volumes is stalled"
-            : "have not reported a leader yet to this MDS, which has just become the leader; their I/O may be unaffected",
+            : "have not reported a leader yet to this MDS, which has just become the leader; their"
+                + " I/O may be unaffected",
         "wait a few seconds; if this persists, see the chunkservers' logs");
     aggregate(
         ReasonCode.COPYSET_DEGRADED,
@@ -353,9 +361,9 @@ final class Diagnosis {
         Names.of(found.stream().map(copyset -> copyset.copyset().id()).toList()),
         "%d of %d copysets would lose several replicas if one server failed: %s"
             .formatted(found.size(), topologyTable.copysets().size(), disks),
-        "wait: the replicas move to separate servers; if they can't (NO_DISK_TO_MOVE_TO), add a disk on another server,"
-            + " or put the disk back where it was; if the disk has not moved, correct its chunkserver's"
-            + " --failure-domain");
+        "wait: the replicas move to separate servers; if they can't (NO_DISK_TO_MOVE_TO), add a"
+            + " disk on another server, or put the disk back where it was; if the disk has not"
+            + " moved, correct its chunkserver's --failure-domain");
   }
 
   private void moves() {

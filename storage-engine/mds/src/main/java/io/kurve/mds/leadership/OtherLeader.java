@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OtherLeader {
   private static final Duration FRESH = Duration.ofMillis(200);
-  private static final Duration PATIENCE = Duration.ofMillis(500);
+  private static final Duration TIMEOUT = Duration.ofMillis(500);
 
   private final EventLoop loop;
   private final MetaStore store;
@@ -44,7 +44,7 @@ public final class OtherLeader {
       CompletableFuture<Optional<HostAndPort>> look = new CompletableFuture<>();
       looking = look;
       var _ =
-          Timeouts.within(loop, PATIENCE, asked(), OtherLeader::tooLong)
+          Timeouts.within(loop, TIMEOUT, asked(), OtherLeader::tooLong)
               .whenComplete((found, _) -> {
                 looking = null;
                 looked = found != null;

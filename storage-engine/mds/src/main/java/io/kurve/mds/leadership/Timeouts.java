@@ -17,13 +17,13 @@ public final class Timeouts {
    */
   public static <T> CompletionStage<T> within(
       EventLoop loop,
-      Duration patience,
+      Duration timeout,
       CompletionStage<T> stage,
       Supplier<KurveException> tooLong) {
     CompletableFuture<T> answer = new CompletableFuture<>();
     EventLoop.Timer timer =
         loop.schedule(
-            patience,
+            timeout,
             () -> {
               if (!answer.isDone()) {
                 boolean _ = answer.completeExceptionally(tooLong.get());

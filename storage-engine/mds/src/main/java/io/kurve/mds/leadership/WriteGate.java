@@ -312,7 +312,8 @@ public final class WriteGate {
           new KurveException(
               ErrorCode.REFUSED,
               "the metadata store has no cluster in it",
-              "if this is a new cluster, bootstrap it; if not, its metadata store is lost or belongs to another cluster: restore the store and do not bootstrap"));
+              "if this is a new cluster, bootstrap it; if not, its metadata store is lost or"
+                  + " belongs to another cluster: restore the store and do not bootstrap"));
       return;
     }
     if (!image.table(ClusterTable.class).revisions().equals(revisions)) {

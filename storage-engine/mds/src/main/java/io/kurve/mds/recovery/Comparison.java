@@ -153,7 +153,7 @@ final class Comparison {
           : Optional.of(
               step(
                   volume.deleting(),
-                  new Finding(name, "was destroyed after the copy was made: it is gone")));
+                  new Finding(name, "was destroyed after the backup and cannot be restored")));
     }
     long size = Math.max(volume.sizeBytes(), leastSize(held));
     if (size > volume.sizeBytes()) {
@@ -162,26 +162,26 @@ final class Comparison {
               volume.withSize(size),
               new Finding(
                   name,
-                  "had grown after the copy was made: it has "
+                  "grew after the backup: its size is now "
                       + new ByteSize(size).toHuman()
-                      + " now; make it as large as it was before it is used")));
+                      + "; resize it to its former size before you use it")));
     }
     if (held.strays > 0) {
       return Optional.of(
           finding(
               name,
               held.strays
-                  + " chunks of it lie where another metadata store had put them: they are kept"
-                  + " there, and not read"));
+                  + " chunks are in copysets that another metadata store assigned: they are kept"
+                  + " but not read"));
     }
     return missing.isEmpty()
         ? Optional.empty()
         : Optional.of(
             finding(
                 name,
-                "had got room for "
+                "mapped "
                     + missing.size()
-                    + " GiB more after the copy was made: what was written there is found again"));
+                    + " GiB more after the backup: the data written there was found again"));
   }
 
   private static Step finding(String about, String text) {
@@ -199,9 +199,9 @@ final class Comparison {
             made,
             new Finding(
                 "volume " + made.name(),
-                "was created after the copy was made, and its name is lost: it has at least "
+                "was created after the backup, and its name is lost: its size is at least "
                     + new ByteSize(made.sizeBytes()).toHuman()
-                    + "; make it as large as it was before it is used"));
+                    + "; resize it to its former size before you use it"));
   }
 
   private static Step step(VolumeRecord volume, Finding finding) {

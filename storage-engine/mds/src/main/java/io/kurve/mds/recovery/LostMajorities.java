@@ -332,7 +332,8 @@ public final class LostMajorities {
           ErrorCode.REFUSED,
           "the replica of %s on %s is out of service, but has writes that the replica on %s lacks"
               .formatted(id, name(other), name(best)),
-          "free space on that disk or restart its chunkserver, so that the replica resumes; if it can't resume, stop that chunkserver permanently, then try again");
+          "free space on that disk or restart its chunkserver, so that the replica resumes; if it"
+              + " can't resume, stop that chunkserver permanently, then try again");
     }
   }
 

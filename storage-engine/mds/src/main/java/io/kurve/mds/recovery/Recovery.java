@@ -86,10 +86,10 @@ public final class Recovery {
   private static final int MOST_FINDINGS = 1000;
 
   private static final String GIVEN_UP =
-      "it was said to be lost for good when the metadata store was recovered";
+      "the disk was declared permanently lost when the metadata store was recovered";
   private static final String BIN_IS_OLD =
-      "the metadata store was recovered from an older copy, and may take a volume for deleted that"
-          + " was had back since";
+      "the metadata store was recovered from an older copy, so its recycle bin may list a volume"
+          + " that has since been restored";
 
   private final LeaderContext context;
   private final AttachmentTable attachmentTable;

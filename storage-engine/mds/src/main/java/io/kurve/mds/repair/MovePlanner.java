@@ -54,7 +54,7 @@ final class MovePlanner {
     Optional<String> leave(ChunkserverRecord disk);
 
     /** Why its disk has no room for this replica; the others may stay. */
-    Optional<String> outOfRoom(ReplicaId replica, CopysetId copyset);
+    Optional<String> outOfSpace(ReplicaId replica, CopysetId copyset);
 
     /** Whether replicas may move only to even out what the disks hold. */
     boolean atRest();
@@ -81,8 +81,8 @@ final class MovePlanner {
     this.topologyTable = image.table(TopologyTable.class);
     this.volumeTable = image.table(VolumeTable.class);
     this.view = view;
-    SegmentAllocator room = new SegmentAllocator(image, _ -> true, view::slotsInUse);
-    topologyTable.chunkservers().values().forEach(disk -> free.put(disk.id(), room.left(disk)));
+    SegmentAllocator space = new SegmentAllocator(image, _ -> true, view::slotsInUse);
+    topologyTable.chunkservers().values().forEach(disk -> free.put(disk.id(), space.left(disk)));
     repairTable.moves().values().forEach(move -> takingIn.add(move.joining().chunkserver()));
   }
 
@@ -197,7 +197,7 @@ final class MovePlanner {
       Optional<String> why =
           disk(member)
               .flatMap(view::leave)
-              .or(() -> view.outOfRoom(member, copyset.copyset().id()));
+              .or(() -> view.outOfSpace(member, copyset.copyset().id()));
       why.ifPresent(text -> leaving.put(member, text));
     }
     if (leaving.isEmpty()) {
@@ -235,11 +235,11 @@ final class MovePlanner {
 
   private Optional<ChunkserverRecord> target(CopysetRecord copyset, Optional<ReplicaId> leaving) {
     long needed = volumeTable.reservedChunks(copyset.copyset().id());
-    ToLongFunction<ChunkserverRecord> room = disk -> free.getOrDefault(disk.id(), 0L);
+    ToLongFunction<ChunkserverRecord> space = disk -> free.getOrDefault(disk.id(), 0L);
     return elsewhere(copyset, leaving).stream()
         .filter(disk -> !takingIn.contains(disk.id()))
-        .filter(disk -> room.applyAsLong(disk) >= needed)
-        .max(Comparator.comparingLong(room).thenComparingLong(disk -> -disk.id().value()));
+        .filter(disk -> space.applyAsLong(disk) >= needed)
+        .max(Comparator.comparingLong(space).thenComparingLong(disk -> -disk.id().value()));
   }
 
   /** Disks that may take it, with or without the room. */
@@ -275,8 +275,8 @@ final class MovePlanner {
       return Optional.of("no other healthy disk is on a server without a replica of the copyset");
     }
     long needed = volumeTable.reservedChunks(copyset.copyset().id());
-    boolean room = disks.stream().anyMatch(disk -> free.getOrDefault(disk.id(), 0L) >= needed);
-    return room
+    boolean space = disks.stream().anyMatch(disk -> free.getOrDefault(disk.id(), 0L) >= needed);
+    return space
         ? Optional.empty()
         : Optional.of("no other disk has space for the copyset's " + needed + " chunks");
   }

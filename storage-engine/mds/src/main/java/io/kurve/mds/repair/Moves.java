@@ -557,7 +557,7 @@ public final class Moves {
 
     /** For what is committed: the replica applies nothing more. */
     @Override
-    public Optional<String> outOfRoom(ReplicaId replica, CopysetId copyset) {
+    public Optional<String> outOfSpace(ReplicaId replica, CopysetId copyset) {
       return detector.report(replica.chunkserver()).stream()
           .flatMap(report -> report.outOfService().stream())
           .filter(one -> one.needsMove() && one.copyset().id().equals(copyset))

@@ -161,7 +161,8 @@ public final class Heartbeats {
               + record.start()
               + " at "
               + record.addresses().data(),
-          "one of the two chunkservers is an old process or runs on a copy of the disk; stop that one");
+          "one of the two chunkservers is an old process or runs on a copy of the disk; stop that"
+              + " one");
     }
     boolean mustWriteFirst =
         topologyTable

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class MetastoreBehind {
   public static final String CURE =
-      "the metadata store is an older copy: restore the newest copy, or continue from this copy with"
-          + " `kurve recover`; no data has been touched";
+      "the metadata store is an older copy: restore the newest copy, or continue from this copy"
+          + " with `kurve recover`; no data has been touched";
   private static final Logger LOG = LoggerFactory.getLogger(MetastoreBehind.class);
 
   private final LeaderContext context;

@@ -56,22 +56,22 @@ public final class PoolBootstrap {
 
   /** Looks whether it can be done now, and does it. */
   public void kick() {
-    if (missing().isPresent() || isFounded() || clusterTable.isRecovering()) {
+    if (missing().isPresent() || isBootstrapped() || clusterTable.isRecovering()) {
       return;
     }
     context.background(
         context
             .gate()
             .write(this::decide)
-            .thenAccept(founded -> {
-              founded.forEach(this::tellMembers);
-              if (!founded.isEmpty()) {
+            .thenAccept(created -> {
+              created.forEach(this::tellMembers);
+              if (!created.isEmpty()) {
                 kick();
               }
             }));
   }
 
-  private boolean isFounded() {
+  private boolean isBootstrapped() {
     return clusterTable
         .cluster()
         .filter(cluster -> topologyTable.copysets().size() < cluster.copysets())
@@ -81,7 +81,7 @@ public final class PoolBootstrap {
   /** What the pool waits for, in words; empty when nothing. */
   public Optional<String> missing() {
     Optional<ClusterRecord> cluster = clusterTable.cluster();
-    if (cluster.isEmpty() || isFounded()) {
+    if (cluster.isEmpty() || isBootstrapped()) {
       return Optional.empty();
     }
     List<CopysetPlanner.Candidate> candidates = candidates();
@@ -109,7 +109,7 @@ public final class PoolBootstrap {
 
   private Decision<List<CopysetRecord>> decide() {
     Optional<ClusterRecord> cluster = clusterTable.cluster();
-    if (cluster.isEmpty() || missing().isPresent() || isFounded()) {
+    if (cluster.isEmpty() || missing().isPresent() || isBootstrapped()) {
       return Decision.reply(List.of());
     }
     Map<ChunkserverId, ReplicaId> replicas =
@@ -122,22 +122,22 @@ public final class PoolBootstrap {
         plans(cluster.get()).stream().skip(there).limit(AT_ONCE).toList();
     Ids.Taken ids = context.ids().take(IdKind.GENERAL, plans.size());
     List<Change> changes = new ArrayList<>(ids.changes());
-    List<CopysetRecord> founded = new ArrayList<>();
+    List<CopysetRecord> created = new ArrayList<>();
     for (CopysetPlanner.Plan plan : plans) {
-      CopysetId id = new CopysetId(ids.first() + founded.size());
+      CopysetId id = new CopysetId(ids.first() + created.size());
       List<ReplicaId> members =
           replicas.values().stream()
               .filter(replica -> plan.members().contains(replica.chunkserver()))
               .toList();
-      founded.add(
+      created.add(
           new CopysetRecord(
               new CopysetKey(id, CopysetGeneration.FIRST),
               Membership.ofVoters(members),
               plan.preferredLeader(),
               0));
     }
-    founded.forEach(copyset -> changes.add(new Change.Put(copyset)));
-    return new Decision<>(changes, () -> founded);
+    created.forEach(copyset -> changes.add(new Change.Put(copyset)));
+    return new Decision<>(changes, () -> created);
   }
 
   private List<CopysetPlanner.Plan> plans(ClusterRecord cluster) {

@@ -188,7 +188,7 @@ public final class Registry implements ChunkserverRegistry {
     }
     Optional<String> lost = lostMemory(newcomer, known);
     if (lost.isPresent()) {
-      String why = known.id() + " is older than what it had reported: " + lost.get();
+      String why = known.id() + " has older data than it reported before: " + lost.get();
       if (detector.beats(known.replica())) {
         // The store itself runs: what comes is a copy, or the store asks again in a moment.
         return Decision.reply(

@@ -153,7 +153,8 @@ public final class AttachmentTakeover {
             + volume.name()
             + " is attached: "
             + Volumes.holder(leases.describe(volume, holding)),
-        "detach it there; if that host is dead or cut off, attach again when its lease has expired ("
+        "detach it there; if that host is dead or cut off, attach again when its lease has expired"
+            + " ("
             + context.timings().attachmentLease().toSeconds()
             + " s after its last renewal), or immediately with `kurve volume attach "
             + volume.name()
@@ -238,6 +239,7 @@ public final class AttachmentTakeover {
             + " is not fenced yet: "
             + fencing.holdUp(before.getFirst()).orElse("the metadata store update")
             + " is blocking the fence",
-        "the takeover continues automatically when the copyset has a quorum; attach again to wait for it");
+        "the takeover continues automatically when the copyset has a quorum; attach again to wait"
+            + " for it");
   }
 }

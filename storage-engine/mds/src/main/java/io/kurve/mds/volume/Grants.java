@@ -104,7 +104,8 @@ public final class Grants {
                   + " waits for "
                   + holdUp(volume, copysets).orElse("its copysets")
                   + " to grant access",
-              "this continues automatically when the copyset has a quorum; see `kurve cluster status`");
+              "this continues automatically when the copyset has a quorum; see `kurve cluster"
+                  + " status`");
         });
   }
 

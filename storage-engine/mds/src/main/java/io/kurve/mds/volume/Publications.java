@@ -78,7 +78,7 @@ public final class Publications implements Provisioning {
 
   @Override
   public CompletionStage<Long> room() {
-    return context.gate().read(() -> VolumeSpace.roomBytes(context.image()));
+    return context.gate().read(() -> VolumeSpace.availableBytes(context.image()));
   }
 
   @Override
@@ -153,7 +153,8 @@ public final class Publications implements Provisioning {
                     access.manyHosts() && !volume.shared()
                         ? " and was not created as a shared volume"
                         : ""),
-            "stop the workload that uses the volume on that node; if the node is dead, taint it out-of-service");
+            "stop the workload that uses the volume on that node; if the node is dead, taint it"
+                + " out-of-service");
       }
     }
     // The open of a shared volume waits for no fence: who had it must be gone before anybody comes.

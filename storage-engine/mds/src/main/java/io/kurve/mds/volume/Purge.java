@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class Purge {
   private static final Logger LOG = LoggerFactory.getLogger(Purge.class);
   private static final int AT_ONCE = 4;
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /** Well below the number of writes that any store takes in one transaction. */
   private static final int REMOVALS_AT_ONCE = 100;
@@ -154,7 +154,7 @@ public final class Purge {
         context
             .loop()
             .schedule(
-                PATIENCE,
+                TIMEOUT,
                 () -> {
                   boolean over = running.get(volume) != turn || turn.calls.isEmpty();
                   if (over || context.gate().ended()) {

@@ -184,8 +184,8 @@ public final class RecycleBin {
     return apart.abs().compareTo(JUMP) <= 0
         ? Optional.empty()
         : Optional.of(
-            "the MDS's clock went "
-                + (apart.isNegative() ? "back" : "forth")
+            "the MDS's clock jumped "
+                + (apart.isNegative() ? "back" : "forward")
                 + " by "
                 + TimeSpan.toHuman(apart.abs())
                 + ", to "

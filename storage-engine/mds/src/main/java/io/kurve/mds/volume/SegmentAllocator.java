@@ -56,9 +56,9 @@ public final class SegmentAllocator {
       Image image, Predicate<CopysetRecord> usable, ToIntFunction<ChunkserverRecord> slotsInUse) {
     this.image = image;
     this.usable = usable;
-    Map<ChunkserverId, Long> promised = promisedSlots(image);
+    Map<ChunkserverId, Long> reserved = reservedSlots(image);
     for (ChunkserverRecord disk : image.table(TopologyTable.class).chunkservers().values()) {
-      long taken = Math.max(promised.getOrDefault(disk.id(), 0L), slotsInUse.applyAsInt(disk));
+      long taken = Math.max(reserved.getOrDefault(disk.id(), 0L), slotsInUse.applyAsInt(disk));
       free.put(disk.id(), PoolCapacity.usableSlots(disk.slots()) - taken);
     }
   }
@@ -94,13 +94,13 @@ public final class SegmentAllocator {
   }
 
   /** Of all that is promised, also to replicas that are being made (rule 9). */
-  private static Map<ChunkserverId, Long> promisedSlots(Image image) {
-    Map<ChunkserverId, Long> promised = new TreeMap<>();
+  private static Map<ChunkserverId, Long> reservedSlots(Image image) {
+    Map<ChunkserverId, Long> reserved = new TreeMap<>();
     for (CopysetRecord copyset : image.table(TopologyTable.class).copysets().values()) {
       long chunks = image.table(VolumeTable.class).reservedChunks(copyset.copyset().id());
-      copyset.members().forEach(member -> promised.merge(member.chunkserver(), chunks, Long::sum));
+      copyset.members().forEach(member -> reserved.merge(member.chunkserver(), chunks, Long::sum));
     }
-    return promised;
+    return reserved;
   }
 
   /**
@@ -123,13 +123,13 @@ public final class SegmentAllocator {
     List<CopysetId> chosen = new ArrayList<>();
     Map<Set<ReplicaId>, CopysetRecord> emptiest = emptiest(candidates);
     for (int chunk = 0; chunk < Geometry.CHUNKS_PER_SEGMENT; chunk++) {
-      boolean needsRoom = chunk < chunksInUse;
+      boolean needsSpace = chunk < chunksInUse;
       int best = -1;
       double bestWeight = 0;
       for (int i = 0; i < candidates.size(); i++) {
         int at = (turn + i) % candidates.size();
-        long room = freeOf(candidates.get(at));
-        double weight = (double) Math.max(room, needsRoom ? 0 : 1) / (1 + got[at]);
+        long space = freeOf(candidates.get(at));
+        double weight = (double) Math.max(space, needsSpace ? 0 : 1) / (1 + got[at]);
         if (weight > bestWeight) {
           best = at;
           bestWeight = weight;
@@ -140,7 +140,7 @@ public final class SegmentAllocator {
       }
       got[best]++;
       chosen.add(Objects.requireNonNull(emptiest.get(disks(candidates.get(best)))).copyset().id());
-      if (needsRoom) {
+      if (needsSpace) {
         take(candidates.get(best));
       }
     }
@@ -174,7 +174,7 @@ public final class SegmentAllocator {
    * Checks the room for chunks whose copysets are chosen already: a mapped segment's that a growing
    * volume reaches now.
    */
-  void promise(String what, List<CopysetId> copysets) {
+  void reserve(String what, List<CopysetId> copysets) {
     for (int i = 0; i < copysets.size(); i++) {
       CopysetRecord copyset = image.table(TopologyTable.class).copysets().get(copysets.get(i));
       if (copyset == null || freeOf(copyset) < 1) {

@@ -30,7 +30,8 @@ final class VolumeRules {
     if (volume.shared() && volume.logicalBlockBytes() != 4096) {
       throw invalid(
           "a shared volume can't have logical blocks of " + volume.logicalBlockBytes() + " bytes",
-          "use 4096: with smaller blocks, hosts would overwrite each other's parts of a 4 KiB block");
+          "use 4096: with smaller blocks, hosts would overwrite each other's parts of a 4 KiB"
+              + " block");
     }
   }
 
@@ -38,7 +39,8 @@ final class VolumeRules {
     if (!NAME.matcher(name).matches()) {
       throw invalid(
           "'" + shorten(name) + "' is not a valid volume name",
-          "use 1 to 63 lower-case letters, digits, '-', '.' or '_', a letter or digit at both ends");
+          "use 1 to 63 lower-case letters, digits, '-', '.' or '_', a letter or digit at both"
+              + " ends");
     }
   }
 

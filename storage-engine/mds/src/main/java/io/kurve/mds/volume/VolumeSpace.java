@@ -23,7 +23,7 @@ final class VolumeSpace {
   private VolumeSpace() {}
 
   /** Of the largest volume that would not be refused; none before the pool is founded. */
-  static long roomBytes(Image image) {
+  static long availableBytes(Image image) {
     long capacity = SegmentAllocator.capacity(image).map(ByteSize::bytes).orElse(0L);
     long most =
         Math.clamp(

@@ -168,7 +168,8 @@ public final class Volumes implements VolumeAdmin {
             + " is revoked at the MDS but not fenced yet: "
             + fencing.holdUp(attachment).orElse("the metadata store update")
             + " is blocking the fence",
-        "fencing continues automatically when the copyset has a quorum; repeat the request to wait for it");
+        "fencing continues automatically when the copyset has a quorum; repeat the request to wait"
+            + " for it");
   }
 
   /**
@@ -246,7 +247,7 @@ public final class Volumes implements VolumeAdmin {
     VolumeSpace.refuseTooMuch(context.image(), name, sizeBytes, volume.sizeBytes());
     List<CopysetId> reached = newlyReached(volume, sizeBytes);
     if (!reached.isEmpty()) {
-      allocators.get().promise("growing volume " + name, reached);
+      allocators.get().reserve("growing volume " + name, reached);
     }
     VolumeRecord grown = volume.withSize(sizeBytes);
     return new Decision<>(List.of(new Change.Put(grown)), () -> volumeTable.describe(grown));
@@ -412,8 +413,8 @@ public final class Volumes implements VolumeAdmin {
       case OPEN -> "detach it there; if that host is dead, force the detach with " + force;
       case LEASE_EXPIRED -> "force the detach with " + force;
       case FENCING, FENCED ->
-          "wait: the attachment is removed as soon as every copyset has a quorum; see `kurve cluster"
-              + " status`";
+          "wait: the attachment is removed as soon as every copyset has a quorum; see `kurve"
+              + " cluster status`";
     };
   }
 }

@@ -30,9 +30,11 @@ final class HolderTest {
 
   @ParameterizedTest
   @CsvSource({
-    "OPEN, 'detach it there; if that host is dead, force the detach with `kurve volume detach v --force`'",
+    "OPEN, 'detach it there; if that host is dead, force the detach with `kurve volume detach v"
+        + " --force`'",
     "LEASE_EXPIRED, force the detach with `kurve volume detach v --force`",
-    "FENCING, 'wait: the attachment is removed as soon as every copyset has a quorum; see `kurve cluster status`'",
+    "FENCING, 'wait: the attachment is removed as soon as every copyset has a quorum; see `kurve"
+        + " cluster status`'",
   })
   void theCureIsOneThatWorks(Attachment.State state, String cure) {
     assertThat(Volumes.release(in(state))).isEqualTo(cure);

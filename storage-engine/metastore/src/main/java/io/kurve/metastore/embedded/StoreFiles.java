@@ -52,7 +52,7 @@ final class StoreFiles implements AutoCloseable {
     Image image = snapshot.orElse(EMPTY);
     this.logNumber = image.nextLog();
     Path file = logPath(logNumber);
-    boolean fresh = snapshot.isEmpty() && !isBorn(file);
+    boolean fresh = snapshot.isEmpty() && !isBootstrapped(file);
     if (fresh) {
       refuseStrayLogs();
       this.log = createLog(logNumber);
@@ -154,7 +154,7 @@ final class StoreFiles implements AutoCloseable {
   /**
    * Before its header is whole nobody was told of anything: a start was killed, or found no room.
    */
-  private static boolean isBorn(Path firstLog) throws IOException {
+  private static boolean isBootstrapped(Path firstLog) throws IOException {
     return Files.exists(firstLog) && Files.size(firstLog) >= StoreFormat.FILE_HEADER_BYTES;
   }
 

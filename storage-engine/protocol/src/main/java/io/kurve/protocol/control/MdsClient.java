@@ -120,12 +120,12 @@ public final class MdsClient implements AutoCloseable {
     CompletableFuture<B> attempt() {
       int asked = preferred.get();
       number++;
-      Deadline patience = patience();
+      Deadline timeout = timeout();
       return servers
           .get(asked)
-          .call(method, request, patience)
+          .call(method, request, timeout)
           .exceptionallyCompose(thrown -> {
-            if (patience.isExpired()) {
+            if (timeout.isExpired()) {
               silent = asked;
               passedOverUntil =
                   Deadline.after(config.attemptTimeout().toNanos() / 2, TimeUnit.NANOSECONDS);
@@ -135,7 +135,7 @@ public final class MdsClient implements AutoCloseable {
     }
 
     /** One that is silent, stopped perhaps, must not use up the time of all. */
-    private Deadline patience() {
+    private Deadline timeout() {
       return servers.size() == 1
           ? deadline
           : deadline.minimum(

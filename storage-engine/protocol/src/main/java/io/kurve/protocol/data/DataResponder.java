@@ -26,7 +26,7 @@ public interface DataResponder {
    * Memory for the blocks that a read is answered with, as many bytes as it asked for, of undefined
    * content. It is lent until {@link #reply}, whatever that says; a second call may give the same.
    */
-  default ByteBuffer room(int bytes) {
+  default ByteBuffer buffer(int bytes) {
     return ByteBuffer.allocate(bytes);
   }
 }

@@ -138,7 +138,7 @@ final class ServerConnection extends SimpleChannelInboundHandler<Frame> {
 
     /** Outside the heap: a long read goes from the disk to the socket through this one buffer. */
     @Override
-    public ByteBuffer room(int wanted) {
+    public ByteBuffer buffer(int wanted) {
       ByteBuf memory = lent;
       if (memory == null) {
         memory = connection.payloadBuffer(wanted);

@@ -77,7 +77,7 @@ public final class ClientHandshake {
     if (challenge.getStoreGeneration() > 0) {
       serverGeneration = Optional.of(new StoreGeneration(challenge.getStoreGeneration()));
     }
-    return Proof.newBuilder().setProof(ByteString.copyFrom(transcript.askerProof())).build();
+    return Proof.newBuilder().setProof(ByteString.copyFrom(transcript.clientProof())).build();
   }
 
   /** Which start of its store the server is; empty before its answer, and if it did not say. */

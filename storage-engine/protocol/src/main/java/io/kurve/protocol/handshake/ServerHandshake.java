@@ -137,7 +137,7 @@ public final class ServerHandshake {
     if (transcript == null || claimed == null) {
       throw outOfOrder("a Proof without a Hello");
     }
-    if (!Transcript.same(proof.getProof().toByteArray(), transcript.askerProof())) {
+    if (!Transcript.same(proof.getProof().toByteArray(), transcript.clientProof())) {
       throw new KurveException(
           ErrorCode.REFUSED,
           callerAddress + " could not prove that it has " + self.key() + " of this cluster",

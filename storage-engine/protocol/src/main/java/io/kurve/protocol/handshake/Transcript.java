@@ -29,7 +29,7 @@ final class Transcript {
     return proof("kurve server proof 1");
   }
 
-  byte[] askerProof() {
+  byte[] clientProof() {
     return proof("kurve asker proof 1");
   }
 

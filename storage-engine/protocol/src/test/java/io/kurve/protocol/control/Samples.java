@@ -50,7 +50,7 @@ import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.metadata.VolumeHostService.DeviceState;
 import io.kurve.core.metadata.VolumePolicy;
-import io.kurve.testkit.volume.TestVolume;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -72,7 +72,7 @@ final class Samples {
   static final Leader LEADER = new Leader(new HostAndPort("mds-2", 7400), new MdsTerm(77));
   static final Membership MEMBERSHIP = new Membership(List.of(REPLICA), List.of(OTHER));
   static final Volume VOLUME =
-      TestVolume.builder()
+      VolumeFixture.builder()
           .id(VOLUME_ID)
           .name("demo")
           .sizeBytes(4L << 30)
@@ -89,7 +89,7 @@ final class Samples {
       new VolumeUse(VOLUME, List.of(ATTACHMENT), Optional.of("3 of 64 chunks"), Optional.empty());
   static final VolumeUse BINNED =
       new VolumeUse(
-          TestVolume.builder()
+          VolumeFixture.builder()
               .id(new VolumeId(22))
               .name("demo")
               .sizeBytes(1L << 30)

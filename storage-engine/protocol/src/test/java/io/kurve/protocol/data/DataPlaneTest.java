@@ -110,7 +110,7 @@ class DataPlaneTest {
     DataServer server =
         plane.server((request, responder) -> {
           DataReply.Data data = (DataReply.Data) DataPlane.echo(request);
-          ByteBuffer room = responder.room(data.data().remaining());
+          ByteBuffer room = responder.buffer(data.data().remaining());
           responder.reply(new DataReply.Data(room.put(data.data()).flip(), data.checksums()));
         });
     DataClient client = plane.client(plane.client());

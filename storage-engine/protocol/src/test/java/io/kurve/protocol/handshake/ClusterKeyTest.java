@@ -70,7 +70,7 @@ class ClusterKeyTest {
         new Transcript(key, "hello".getBytes(StandardCharsets.US_ASCII), challenge);
     ByteArrayOutputStream proofs = new ByteArrayOutputStream();
     proofs.writeBytes(transcript.serverProof());
-    proofs.writeBytes(transcript.askerProof());
+    proofs.writeBytes(transcript.clientProof());
     proofs.writeBytes(transcript.sessionProof());
     proofs.writeBytes(key.fingerprint().getBytes(StandardCharsets.US_ASCII));
     new GoldenFile(ClusterKeyTest.class, "handshake-proofs-v1.hex")

@@ -8,7 +8,7 @@ import java.util.List;
 
 /** What one replica's log has on its disk: it outlives the process. */
 final class KeptLog {
-  private final Membership founders;
+  private final Membership initialMembers;
 
   /** The end of the log that was here before, and was removed. */
   private final LogPosition owed;
@@ -18,22 +18,22 @@ final class KeptLog {
   private Roster baseRoster;
   private List<LogEntry> entries = new ArrayList<>();
 
-  KeptLog(Membership founders, LogPosition owed) {
-    this.founders = founders;
+  KeptLog(Membership initialMembers, LogPosition owed) {
+    this.initialMembers = initialMembers;
     this.owed = owed;
-    this.baseRoster = Roster.of(founders);
+    this.baseRoster = Roster.of(initialMembers);
   }
 
   KeptLog copy() {
-    KeptLog copy = new KeptLog(founders, owed);
+    KeptLog copy = new KeptLog(initialMembers, owed);
     copy.term = term;
     copy.keep(base, baseRoster, entries);
     return copy;
   }
 
   /** Without voters when it was opened to join as a learner. */
-  Membership founders() {
-    return founders;
+  Membership initialMembers() {
+    return initialMembers;
   }
 
   LogPosition owed() {

@@ -167,7 +167,7 @@ public final class SimRaft {
     return installs;
   }
 
-  KeptLog found(ReplicaId replica, CopysetKey copyset, Membership initial) {
+  KeptLog bootstrap(ReplicaId replica, CopysetKey copyset, Membership initial) {
     return kept(replica)
         .computeIfAbsent(
             copyset,

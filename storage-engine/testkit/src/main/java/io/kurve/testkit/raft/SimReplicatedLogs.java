@@ -83,7 +83,7 @@ public final class SimReplicatedLogs implements ReplicatedLogs {
       CopysetKey copyset, Membership initial, ReplicatedStateMachine<R> stateMachine) {
     SimReplicatedLog<R> log =
         new SimReplicatedLog<>(
-            new Site(raft, this, copyset), raft.found(self, copyset, initial), stateMachine);
+            new Site(raft, this, copyset), raft.bootstrap(self, copyset, initial), stateMachine);
     open.put(copyset, log);
     log.start();
     return log;

@@ -39,7 +39,7 @@ final class Standing {
    * it ever acknowledged (rule 11).
    */
   boolean mayGiveVotes(ReplicaId self) {
-    boolean named = kept.founders().voters().contains(self) || log.names(self);
+    boolean named = kept.initialMembers().voters().contains(self) || log.names(self);
     long last = log.lastIndex();
     return named && new LogPosition(log.termAt(last), last).isAsNewAs(kept.owed());
   }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * the world's thread waits for it, so that nothing is ever concurrent and every run is the same.
  */
 public final class Fiber {
-  private static final long PATIENCE_SECONDS = 60;
+  private static final long TIMEOUT_SECONDS = 60;
 
   private final Semaphore fiberMayRun = new Semaphore(0);
   private final Semaphore worldMayRun = new Semaphore(0);
@@ -126,7 +126,7 @@ public final class Fiber {
 
   private static void acquire(Semaphore semaphore) {
     try {
-      if (!semaphore.tryAcquire(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+      if (!semaphore.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         throw new AssertionError("a fiber and the world wait for each other");
       }
     } catch (InterruptedException e) {

@@ -92,10 +92,10 @@ final class SimLogCluster implements ReplicatedLogCluster {
     SimReplicatedLogs logs =
         new SimReplicatedLogs(raft, replica, machine.process, loop, state::mayVote, () -> false);
     machine.state = state;
-    machine.log = logs.open(copyset, founders(replica), state);
+    machine.log = logs.open(copyset, initialMembers(replica), state);
   }
 
-  private Membership founders(ReplicaId replica) {
+  private Membership initialMembers(ReplicaId replica) {
     return replica.equals(spare)
         ? new Membership(List.of(), List.of(spare))
         : Membership.ofVoters(replicas);

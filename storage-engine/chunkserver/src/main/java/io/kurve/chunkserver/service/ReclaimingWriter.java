@@ -9,8 +9,8 @@ import io.kurve.core.id.CopysetKey;
 import java.io.IOException;
 
 /** Writes control states, and asks the other copysets of the disk for the slots they dropped. */
-record RelievingWriter(ControlWriter writer, Relief relief) implements ControlWriter {
-  interface Relief {
+record ReclaimingWriter(ControlWriter writer, Reclaimer reclaimer) implements ControlWriter {
+  interface Reclaimer {
     boolean othersHaveDropped(CopysetKey needy);
 
     Slot releaseDropped(CopysetKey needy, SlotSource source)
@@ -24,11 +24,11 @@ record RelievingWriter(ControlWriter writer, Relief relief) implements ControlWr
 
   @Override
   public Slot relieve(CopysetKey needy, SlotSource source) throws NoFreeSlot, InterruptedException {
-    return relief.releaseDropped(needy, source);
+    return reclaimer.releaseDropped(needy, source);
   }
 
   @Override
   public boolean othersHaveDropped(CopysetKey needy) {
-    return relief.othersHaveDropped(needy);
+    return reclaimer.othersHaveDropped(needy);
   }
 }

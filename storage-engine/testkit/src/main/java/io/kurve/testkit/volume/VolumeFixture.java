@@ -7,7 +7,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /** Builds the volumes of tests, so that a new field of a volume changes no test but this file. */
-public final class TestVolume {
+public final class VolumeFixture {
   private VolumeId id = new VolumeId(1);
   private String name = "demo";
   private long sizeBytes = 1L << 30;
@@ -19,14 +19,14 @@ public final class TestVolume {
   private Optional<Volume.Formatted> formatted = Optional.empty();
   private long mappedBytes;
 
-  private TestVolume() {}
+  private VolumeFixture() {}
 
   /** An active, exclusive, unformatted volume, until a method says otherwise. */
-  public static TestVolume builder() {
-    return new TestVolume();
+  public static VolumeFixture builder() {
+    return new VolumeFixture();
   }
 
-  public static TestVolume from(Volume volume) {
+  public static VolumeFixture from(Volume volume) {
     return builder()
         .id(volume.id())
         .name(volume.name())
@@ -41,7 +41,7 @@ public final class TestVolume {
   }
 
   /** The volume that the request creates. */
-  public static TestVolume from(NewVolume request) {
+  public static VolumeFixture from(NewVolume request) {
     return builder()
         .name(request.name())
         .sizeBytes(request.sizeBytes())
@@ -54,52 +54,52 @@ public final class TestVolume {
     return new NewVolume(name, sizeBytes, 4096, false);
   }
 
-  public TestVolume id(VolumeId value) {
+  public VolumeFixture id(VolumeId value) {
     id = value;
     return this;
   }
 
-  public TestVolume name(String value) {
+  public VolumeFixture name(String value) {
     name = value;
     return this;
   }
 
-  public TestVolume sizeBytes(long value) {
+  public VolumeFixture sizeBytes(long value) {
     sizeBytes = value;
     return this;
   }
 
-  public TestVolume logicalBlockBytes(int value) {
+  public VolumeFixture logicalBlockBytes(int value) {
     logicalBlockBytes = value;
     return this;
   }
 
-  public TestVolume shared(boolean value) {
+  public VolumeFixture shared(boolean value) {
     shared = value;
     return this;
   }
 
-  public TestVolume sequence(long value) {
+  public VolumeFixture sequence(long value) {
     sequence = value;
     return this;
   }
 
-  public TestVolume state(Volume.State value) {
+  public VolumeFixture state(Volume.State value) {
     state = value;
     return this;
   }
 
-  public TestVolume created(Instant value) {
+  public VolumeFixture created(Instant value) {
     created = value;
     return this;
   }
 
-  public TestVolume formatted(Optional<Volume.Formatted> value) {
+  public VolumeFixture formatted(Optional<Volume.Formatted> value) {
     formatted = value;
     return this;
   }
 
-  public TestVolume mappedBytes(long value) {
+  public VolumeFixture mappedBytes(long value) {
     mappedBytes = value;
     return this;
   }
