@@ -93,7 +93,7 @@ final class MetastoreOpening {
     };
   }
 
-  private static Optional<EtcdAccess.Login> login(Optional<Path> file) throws IOException {
+  static Optional<EtcdAccess.Login> login(Optional<Path> file) throws IOException {
     if (file.isEmpty()) {
       return Optional.empty();
     }
@@ -105,13 +105,13 @@ final class MetastoreOpening {
     }
     Properties lines = new Properties();
     lines.load(new StringReader(Files.readString(file.get())));
-    String user = lines.getProperty("user");
-    String password = lines.getProperty("password");
-    if (user == null || password == null || lines.size() != 2) {
+    String user = lines.getProperty("user", "");
+    String password = lines.getProperty("password", "");
+    if (user.isEmpty() || password.isEmpty() || lines.size() != 2) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
           file.get() + " does not have the two lines user=NAME and password=WORD",
-          "write those two lines and nothing else");
+          "write those two lines, each with a value, and nothing else");
     }
     return Optional.of(new EtcdAccess.Login(user, password));
   }

@@ -154,6 +154,19 @@ class TakeOverTest {
     assertThat(holders()).extracting(Attachment::state).containsExactly(Attachment.State.OPEN);
   }
 
+  /** The bound that docs/SAFETY.md states, in simulated time. */
+  @Test
+  void aDeadHoldersVolumeIsTakenOverWithinFifteenSeconds() {
+    cluster.await(cluster.mds.services().metadata().renew("host-1", List.of(first.attachment())));
+    long died = cluster.loop.nanoTime();
+    cluster.run(LEASE.plusSeconds(1));
+
+    cluster.await(open("host-2", "r2", TakeOver.FROM_THE_SILENT));
+
+    nobodyAdmits(first.attachment());
+    assertThat(Duration.ofNanos(cluster.loop.nanoTime() - died)).isLessThan(Duration.ofSeconds(15));
+  }
+
   @Test
   void rule19And26ASilentHolderLosesTheVolumeToWhoAsksAfterItsLeaseAndAfterAFullOneAnew() {
     cluster.run(LEASE.minusSeconds(1));

@@ -76,5 +76,14 @@ final class EtcdInterceptor implements ClientInterceptor {
           },
           headers);
     }
+
+    /**
+     * jetcd only half-closes the stream of a watch that etcd has canceled, and then forgets the
+     * stream. etcd keeps a half-closed stream open.
+     */
+    @Override
+    public void halfClose() {
+      cancel("the watch has ended", null);
+    }
   }
 }

@@ -120,6 +120,28 @@ final class EtcdClientTest {
     assertThat(put(store, "a")).isInstanceOf(Outcome.Applied.class);
   }
 
+  @Test
+  void aWatchThatEtcdCancelsLeavesNoStreamOpen() throws Exception {
+    ScriptedEtcd etcd = scripted();
+    Events events = new Events();
+    open.add(store(Optional.empty(), etcd.address()).watch("", 5, events));
+
+    WatchStream stream = etcd.nextWatch();
+    stream.responses().onNext(confirmation(100));
+    stream
+        .responses()
+        .onNext(
+            WatchResponse.newBuilder()
+                .setHeader(ScriptedEtcd.header(100))
+                .setCanceled(true)
+                .setCompactRevision(50)
+                .build());
+
+    assertThat(await(events.lost)).contains("revision 50");
+    assertThat(Status.fromThrowable(await(stream.canceledByClient())).getCode())
+        .isEqualTo(Status.Code.CANCELLED);
+  }
+
   /** jetcd would resume at 100, the revision of the confirmation. */
   @Test
   void aWatchThatBreaksWhileCatchingUpResumesAtItsFirstUndeliveredEvent() throws Exception {

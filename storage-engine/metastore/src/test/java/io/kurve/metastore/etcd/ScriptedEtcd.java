@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -34,7 +35,10 @@ final class ScriptedEtcd implements AutoCloseable {
   private final BlockingQueue<WatchStream> watches = new LinkedBlockingQueue<>();
   private final Server server;
 
-  record WatchStream(long startRevision, StreamObserver<WatchResponse> responses) {}
+  record WatchStream(
+      long startRevision,
+      StreamObserver<WatchResponse> responses,
+      CompletableFuture<Throwable> canceledByClient) {}
 
   ScriptedEtcd() throws IOException {
     server =
@@ -104,14 +108,19 @@ final class ScriptedEtcd implements AutoCloseable {
   private final class Watches extends WatchGrpc.WatchImplBase {
     @Override
     public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responses) {
+      CompletableFuture<Throwable> canceledByClient = new CompletableFuture<>();
       return new StreamObserver<>() {
         @Override
         public void onNext(WatchRequest request) {
-          watches.add(new WatchStream(request.getCreateRequest().getStartRevision(), responses));
+          watches.add(
+              new WatchStream(
+                  request.getCreateRequest().getStartRevision(), responses, canceledByClient));
         }
 
         @Override
-        public void onError(Throwable canceledByClient) {}
+        public void onError(Throwable cause) {
+          canceledByClient.complete(cause);
+        }
 
         @Override
         public void onCompleted() {}
