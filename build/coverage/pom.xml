@@ -7,7 +7,7 @@
     <version>0.1.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <!-- Last of all: what the tests of all rooms together cover of each room. -->
+  <!-- Last of all: what the tests of all modules together cover of each module. -->
   <artifactId>kurve-coverage</artifactId>
   <packaging>pom</packaging>
   <name>kurve :: coverage</name>
@@ -97,7 +97,7 @@
         <artifactId>jacoco-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>all-rooms</id>
+            <id>all-modules</id>
             <phase>verify</phase>
             <goals>
               <goal>report-aggregate</goal>

@@ -11,6 +11,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
@@ -33,12 +34,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/** The walls between the rooms. Changing one is a decision of its own: write an ADR. */
+/** The allowed dependencies between modules. Changing a rule needs an ADR. */
 @AnalyzeClasses(packages = "io.kurve", importOptions = DoNotIncludeTests.class)
 final class ArchitectureTest {
-  /** One a line; build/report compares their coverage with its floor. */
-  private static final String[] CORES = cores();
-
   /** What io.kurve.mds itself has of the process around the core. */
   private static final Set<String> SHELLS =
       Set.of("MdsArguments", "MdsMain", "MetadataFiles", "MetastoreOpening");
@@ -47,6 +45,10 @@ final class ArchitectureTest {
     return type.getEnclosingClass().map(ArchitectureTest::outermost).orElse(type);
   }
 
+  /**
+   * The packages in build/cores, whose coverage build/report checks. Not a constant: Maven loads
+   * this class to find its tests, in another working directory.
+   */
   private static String[] cores() {
     try (Stream<String> lines = Files.lines(Path.of("../build/cores"))) {
       return lines.map(line -> line + "..").toArray(String[]::new);
@@ -90,7 +92,7 @@ final class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage("io.netty..")
           .because(
-              "rooms talk in the plain types of io.kurve.core; wire formats change in one place");
+              "modules talk in the plain types of io.kurve.core; wire formats change in one place");
 
   @ArchTest
   static final ArchRule etcdUsesNettyForTlsOnly =
@@ -250,42 +252,44 @@ final class ArchitectureTest {
           .because("ports and adapters don't know who uses them");
 
   @ArchTest
-  static final ArchRule coresHaveNoClockNoDiceAndNoThreads =
-      noClasses()
-          .that()
-          .resideInAnyPackage(CORES)
-          .or(
-              describe(
-                  "the MDS around its cores",
-                  type ->
-                      type.getPackageName().equals("io.kurve.mds")
-                          && !SHELLS.contains(outermost(type).getSimpleName())))
-          .should()
-          .callMethod(System.class, "nanoTime")
-          .orShould()
-          .callMethod(System.class, "currentTimeMillis")
-          .orShould()
-          .callMethod(Instant.class, "now")
-          .orShould()
-          .callMethod(Thread.class, "sleep", long.class)
-          .orShould()
-          .callMethod(Thread.class, "start")
-          .orShould()
-          .callMethod(TimeUnit.class, "sleep", long.class)
-          .orShould()
-          .callMethod(UUID.class, "randomUUID")
-          .orShould()
-          .dependOnClassesThat()
-          .belongToAnyOf(
-              Clock.class,
-              Random.class,
-              Executors.class,
-              Thread.Builder.class,
-              LockSupport.class,
-              Files.class,
-              FileChannel.class,
-              Socket.class)
-          .because("the same core runs in the simulated world, where each seed has one trace");
+  static void coresUseNoClockRandomnessOrThreads(JavaClasses classes) {
+    noClasses()
+        .that()
+        .resideInAnyPackage(cores())
+        .or(
+            describe(
+                "the MDS around its cores",
+                type ->
+                    type.getPackageName().equals("io.kurve.mds")
+                        && !SHELLS.contains(outermost(type).getSimpleName())))
+        .should()
+        .callMethod(System.class, "nanoTime")
+        .orShould()
+        .callMethod(System.class, "currentTimeMillis")
+        .orShould()
+        .callMethod(Instant.class, "now")
+        .orShould()
+        .callMethod(Thread.class, "sleep", long.class)
+        .orShould()
+        .callMethod(Thread.class, "start")
+        .orShould()
+        .callMethod(TimeUnit.class, "sleep", long.class)
+        .orShould()
+        .callMethod(UUID.class, "randomUUID")
+        .orShould()
+        .dependOnClassesThat()
+        .belongToAnyOf(
+            Clock.class,
+            Random.class,
+            Executors.class,
+            Thread.Builder.class,
+            LockSupport.class,
+            Files.class,
+            FileChannel.class,
+            Socket.class)
+        .because("the same core runs in the simulated world, where each seed has one trace")
+        .check(classes);
+  }
 
   @ArchTest
   static final ArchRule noMutableStatics =
@@ -305,7 +309,7 @@ final class ArchitectureTest {
           .matching("io.kurve.(*)..")
           .should()
           .beFreeOfCycles()
-          .because("a room that needs its user is in the wrong place");
+          .because("a module that needs its user is in the wrong place");
 
   @ArchTest
   static final ArchRule featuresOfTheMdsFormNoCycles =

@@ -105,7 +105,7 @@ class MdsArgumentsTest {
           --metastore etcd:a:1 --etcd-cert c --etcd-ca ca | belong together
           --metastore etcd:a:1 --etcd-cert c --etcd-key k | needs --etcd-ca
           --metastore etcd:a:1 --port 0                   | needs --advertise
-          --data-dir d --grace 600                        | '600' is not a length of time
+          --data-dir d --grace 600                        | '600' is not a duration
           --data-dir d --grace 100ms                      | less than 1s
           --data-dir d --bootstrap --replicas 8           | not a number from 1 to 7
           --data-dir d --bootstrap --overcommit 500       | is not between

@@ -342,7 +342,7 @@ class MovesTest {
     cluster.run(Duration.ofMinutes(5));
     drain(cluster, first, false);
     drain(cluster, cluster.disk(2).id.orElseThrow(), true);
-    assertThat(progress()).endsWith("; 0 are done");
+    assertThat(progress()).endsWith(", 0 are done");
     cluster.until(() -> progress().contains("the rest will take"));
     assertThat(progress()).containsPattern(", 1 are done; the rest will take about [1-5]?[0-9] s");
   }

@@ -129,7 +129,10 @@ public record Syntax(
     try {
       var _ = option.parser().apply(value);
     } catch (IllegalArgumentException e) {
-      problems.add(option.name() + " '" + value + "': " + e.getMessage());
+      String quoted = "'" + value + "'";
+      String cause = String.valueOf(e.getMessage());
+      problems.add(
+          option.name() + " " + (cause.startsWith(quoted) ? cause : quoted + ": " + cause));
     }
   }
 }
