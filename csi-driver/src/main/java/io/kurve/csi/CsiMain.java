@@ -51,7 +51,10 @@ public final class CsiMain {
   private static final Option<String> NODE =
       Option.text("--node", "NAME", "run as the plug-in of this node");
   private static final Option<Path> REGISTRATION =
-      Option.path("--registration", "FILE", "the socket in the kubelet's plug-in registry")
+      Option.path(
+              "--registration",
+              "FILE",
+              "the socket in the kubelet's plug-in registry, ROOT/plugins_registry; volumes are mounted only below ROOT")
           .required()
           .onlyWith(NODE);
   private static final Option<Path> STATE_DIR =
@@ -101,7 +104,8 @@ public final class CsiMain {
               node.get(),
               volumesPerNode,
               new ClusterFolder(contacts, state),
-              state.resolve("staged"));
+              state.resolve("staged"),
+              introduction.toAbsolutePath().resolve("../..").normalize());
       Runtime.getRuntime().addShutdownHook(new Thread(service::finish, "finish"));
       KubeletRegistration registration = new KubeletRegistration(socket);
       SocketServer.start(socket, identity, service);

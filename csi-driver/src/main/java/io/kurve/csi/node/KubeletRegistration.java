@@ -18,7 +18,9 @@ public final class KubeletRegistration extends RegistrationGrpc.RegistrationImpl
   private static final Logger LOG = LoggerFactory.getLogger(KubeletRegistration.class);
 
   private final Path driverSocket;
-  private volatile Optional<String> notRegistered = Optional.of("the kubelet has not called yet");
+  private volatile Optional<String> notRegistered =
+      Optional.of(
+          "the kubelet has not called yet — if this lasts, set the chart value csi.kubeletDir to the kubelet's --root-dir");
 
   public KubeletRegistration(Path driverSocket) {
     this.driverSocket = driverSocket;

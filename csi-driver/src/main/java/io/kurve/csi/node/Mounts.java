@@ -13,6 +13,9 @@ import java.util.Optional;
 /** What is mounted where, by the kernel's table: no path on a device that may stall is touched. */
 record Mounts(Programs programs) {
 
+  /** An option such as _netdev would be noted in /run, and the root file system is read-only. */
+  private static final String NO_TABLE = "--no-mtab";
+
   /** The topmost one. */
   Optional<Mount> at(Path path) throws IOException {
     String point = real(path).toString();
@@ -60,10 +63,11 @@ record Mounts(Programs programs) {
 
   void mount(HeldDevice device, String type, List<String> options, Path at)
       throws IOException, InterruptedException {
-    Files.createDirectories(at);
+    makePlace(at, true);
     programs
         .run(
             "mount",
+            NO_TABLE,
             "-t",
             type,
             "-o",
@@ -90,7 +94,7 @@ record Mounts(Programs programs) {
     try {
       makePlace(between, folder);
       bind(source, between);
-      programs.run("mount", "-o", "remount,bind,ro", between.toString()).orThrow();
+      programs.run("mount", NO_TABLE, "-o", "remount,bind,ro", between.toString()).orThrow();
       bind(between, target);
     } finally {
       unmount(between);
@@ -100,12 +104,16 @@ record Mounts(Programs programs) {
   }
 
   private void bind(Path source, Path target) throws IOException, InterruptedException {
-    programs.run("mount", "--bind", source.toString(), target.toString()).orThrow();
+    programs.run("mount", NO_TABLE, "--bind", source.toString(), target.toString()).orThrow();
   }
 
   private static void makePlace(Path place, boolean folder) throws IOException {
-    Files.createDirectories(folder ? place : place.getParent());
-    if (Files.notExists(place)) {
+    if (Files.exists(place)) {
+      return;
+    }
+    if (folder) {
+      Files.createDirectory(place);
+    } else {
       Files.createFile(place);
     }
   }
@@ -113,7 +121,7 @@ record Mounts(Programs programs) {
   /** All that is stacked there; without effect when nothing is. */
   void unmount(Path path) throws IOException, InterruptedException {
     while (at(path).isPresent()) {
-      programs.run("umount", "--no-canonicalize", real(path).toString()).orThrow();
+      programs.run("umount", NO_TABLE, "--no-canonicalize", real(path).toString()).orThrow();
     }
   }
 

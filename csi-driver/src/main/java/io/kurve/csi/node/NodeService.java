@@ -51,20 +51,29 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   private final Programs programs;
   private final Mounts mounts;
   private final Staging staging;
+  private final KubeletFolder kubelet;
   private final InFlight inFlight = new InFlight();
 
   /**
    * @param host the node's name
    * @param notes a folder of the node that outlives a reboot
+   * @param kubelet the kubelet's root folder
    */
-  public NodeService(String host, int mostVolumes, Clusters clusters, Path notes) {
-    this(host, mostVolumes, clusters, notes, Programs::onThisMachine);
+  public NodeService(String host, int mostVolumes, Clusters clusters, Path notes, Path kubelet) {
+    this(host, mostVolumes, clusters, notes, kubelet, Programs::onThisMachine);
   }
 
-  NodeService(String host, int mostVolumes, Clusters clusters, Path notes, Programs programs) {
+  NodeService(
+      String host,
+      int mostVolumes,
+      Clusters clusters,
+      Path notes,
+      Path kubelet,
+      Programs programs) {
     this.host = host;
     this.mostVolumes = mostVolumes;
     this.notes = new StagedNotes(notes);
+    this.kubelet = new KubeletFolder(host, kubelet);
     this.programs = programs;
     this.mounts = new Mounts(programs);
     this.staging = new Staging(host, clusters, this.notes, programs);
@@ -140,6 +149,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
         out,
         () -> {
           Staging.Wanted wanted = wanted(request);
+          kubelet.requireSeen(wanted.staging());
           return alone(wanted.handle(), () -> staging.stage(wanted).close());
         });
   }
@@ -189,6 +199,8 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
                       .setStagingPath(request.getStagingPath())
                       .setCapability(request.getCapability())
                       .build());
+          kubelet.requireSeen(wanted.staging());
+          kubelet.requireSeen(target);
           boolean readOnly = request.getReadOnly() || wanted.use().readsOnly();
           return alone(wanted.handle(), () -> publish(wanted, target, readOnly));
         });

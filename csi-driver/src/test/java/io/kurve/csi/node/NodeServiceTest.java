@@ -50,6 +50,7 @@ class NodeServiceTest {
 
   private Runnable beforeProgram = () -> {};
   private String mkfsOptions = "";
+  private String staging = "staging";
   private Capability capability = capability("ext4", Mode.SINGLE_NODE_MULTI_WRITER);
 
   /** Nothing catches it, so nothing is undone. */
@@ -59,6 +60,8 @@ class NodeServiceTest {
 
   @BeforeEach
   void start() {
+    LoopVolume.run("mount", "--bind", "--make-private", folder.toString(), folder.toString());
+    LoopVolume.run("mount", "--make-shared", folder.toString());
     volume = new LoopVolume(folder);
     node =
         new NodeService(
@@ -66,6 +69,7 @@ class NodeServiceTest {
             1,
             volume,
             folder.resolve("notes"),
+            folder,
             command -> {
               programs.add(command.getFirst());
               beforeProgram.run();
@@ -83,6 +87,7 @@ class NodeServiceTest {
       new Mounts(Programs::onThisMachine).unmount(folder.resolve(name));
     }
     volume.close();
+    LoopVolume.run("umount", "--lazy", folder.toString());
   }
 
   private static Capability capability(String type, Mode mode) {
@@ -122,7 +127,7 @@ class NodeServiceTest {
             .setHandle(LoopVolume.HANDLE.toString())
             .putPublishContext(Driver.PUBLICATION, "1")
             .putVolumeContext("mkfsOptions", mkfsOptions)
-            .setStagingPath(folder + "/staging")
+            .setStagingPath(folder.resolve(staging).toString())
             .setCapability(capability)
             .build();
     return call(out -> node.nodeStageVolume(request, out));
@@ -132,8 +137,8 @@ class NodeServiceTest {
     PodMount request =
         PodMount.newBuilder()
             .setHandle(LoopVolume.HANDLE.toString())
-            .setStagingPath(folder + "/staging")
-            .setTargetPath(folder + "/" + target)
+            .setStagingPath(folder.resolve(staging).toString())
+            .setTargetPath(folder.resolve(target).toString())
             .setCapability(capability)
             .setReadOnly(readOnly)
             .build();
@@ -294,16 +299,54 @@ class NodeServiceTest {
         .isEqualTo("0");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void nothingIsMountedWhereTheKubeletWouldNotSeeIt(boolean block, @TempDir Path elsewhere)
+      throws IOException {
+    if (block) {
+      capability = capability.toBuilder().setBlock(Empty.getDefaultInstance()).build();
+    }
+    Files.createSymbolicLink(folder.resolve("link"), elsewhere);
+    Files.createSymbolicLink(folder.resolve("dangling"), elsewhere.resolve("absent"));
+    for (String path : List.of(elsewhere + "/x", "link", "link/x", "dangling/x", "absent/x")) {
+      staging = "staging";
+      is(Status.Code.FAILED_PRECONDITION, "csi.kubeletDir", publish(path, false));
+      staging = path;
+      is(Status.Code.FAILED_PRECONDITION, "csi.kubeletDir", stage());
+      is(Status.Code.FAILED_PRECONDITION, "csi.kubeletDir", publish("pod", false));
+    }
+    staging = elsewhere + "/plugins/kubernetes.io/csi/csi.kurve.io/1/globalmount";
+    is(Status.Code.FAILED_PRECONDITION, "csi.kubeletDir to " + elsewhere + ";", stage());
+    staging = "staging";
+    LoopVolume.run("mount", "--make-private", folder.toString());
+    is(Status.Code.FAILED_PRECONDITION, "Bidirectional", stage());
+
+    assertThat(elsewhere).isEmptyDirectory();
+    assertThat(programs).isEmpty();
+    assertThat(volume.steps).isEmpty();
+  }
+
+  @Test
+  void aLinkThatStaysInTheKubeletsFolderIsFollowed() throws IOException {
+    Files.createSymbolicLink(folder.resolve("link"), folder);
+    ok(publish("link/pod", false));
+    assertThat(source("pod")).isPresent();
+  }
+
   @Test
   void optionsReachMkfsAndMount() {
     mkfsOptions = "-L asked";
     Capability.Builder wanted = capability.toBuilder();
-    wanted.getFileSystemBuilder().addMountOptions("noatime");
+    wanted.getFileSystemBuilder().addMountOptions("noatime").addMountOptions("noexec");
     capability = wanted.build();
 
     ok(stage());
     ok(publish("pod", false));
+    ok(publish("second", true));
 
+    assertThat(LoopVolume.run("findmnt", "-no", "OPTIONS", folder + "/second"))
+        .startsWith("ro,")
+        .contains("noexec");
     assertThat(LoopVolume.run("blkid", "-p", volume.bytes().toString()))
         .contains("LABEL=\"asked\"");
     assertThat(LoopVolume.run("findmnt", "-no", "OPTIONS", folder + "/pod")).contains("noatime");

@@ -6,6 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What is mounted, read from a mountinfo file:
@@ -20,9 +22,16 @@ public record MountTable(List<Mount> mounts) {
   /**
    * @param device major and minor number with a colon between them
    * @param root what of the file system is mounted
+   * @param shared whether what is mounted below it also appears below its peers
    */
   public record Mount(
-      String device, String point, String type, String source, String root, boolean readOnly) {}
+      String device,
+      String point,
+      String type,
+      String source,
+      String root,
+      boolean readOnly,
+      boolean shared) {}
 
   public MountTable {
     mounts = List.copyOf(mounts);
@@ -56,10 +65,22 @@ public record MountTable(List<Mount> mounts) {
                 source[0],
                 unescape(source[1]),
                 unescape(mount[3]),
-                mount[5].startsWith("ro")));
+                mount[5].startsWith("ro"),
+                Stream.of(mount).skip(6).anyMatch(tag -> tag.startsWith("shared:"))));
       }
     }
     return new MountTable(mounts);
+  }
+
+  /**
+   * The mount in which a file lies.
+   *
+   * @param real an absolute path without links
+   */
+  public Optional<Mount> holding(Path real) {
+    return mounts.stream()
+        .filter(mount -> mount.point().equals("/") || (real + "/").startsWith(mount.point() + "/"))
+        .reduce((lower, upper) -> upper.point().length() >= lower.point().length() ? upper : lower);
   }
 
   private static String unescape(String text) {
