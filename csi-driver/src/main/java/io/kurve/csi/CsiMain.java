@@ -76,6 +76,8 @@ public final class CsiMain {
 
   private static final Duration SWEEP_PAUSE = Duration.ofMinutes(1);
 
+  private static final Duration REPORT_PAUSE = Duration.ofSeconds(5);
+
   private CsiMain() {}
 
   /** Serves until the process is ended. */
@@ -111,6 +113,8 @@ public final class CsiMain {
       SocketServer.start(socket, identity, service);
       SocketServer.start(introduction, registration);
       observe(metrics, List.of(socket, introduction), registration::notRegistered);
+      // In a thread of its own: a repair may wait for minutes.
+      Thread.ofPlatform().daemon().name("report").start(() -> report(service));
       repair(service);
       while (true) {
         Thread.sleep(SWEEP_PAUSE);
@@ -137,6 +141,19 @@ public final class CsiMain {
                         .map(gone -> gone + " is gone"),
                 notReady));
     LOG.info("{} {} is listening on {}", Driver.NAME, Release.VERSION, sockets.getFirst());
+  }
+
+  private static void report(NodeService service) {
+    while (!Thread.currentThread().isInterrupted()) {
+      try {
+        Thread.sleep(REPORT_PAUSE);
+        service.reportFailures();
+      } catch (IOException e) {
+        LOG.warn("the file systems can't be looked at: {}", e.toString());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
   }
 
   private static void repair(NodeService service) throws IOException, InterruptedException {

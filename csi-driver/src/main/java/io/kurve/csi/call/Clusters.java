@@ -32,8 +32,9 @@ public interface Clusters {
     List<Cluster> meant =
         all().stream().filter(cluster -> name.map(cluster.name()::equals).orElse(true)).toList();
     if (meant.isEmpty()) {
+      // Not UNAVAILABLE: the provisioner would go on trying after the claim is deleted.
       throw new CsiException(
-          Status.Code.UNAVAILABLE,
+          Status.Code.FAILED_PRECONDITION,
           "there is no KurveCluster" + name.map(text -> " " + text).orElse(""),
           "apply one; the driver learns of a new cluster within a minute");
     }

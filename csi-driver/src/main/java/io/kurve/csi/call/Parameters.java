@@ -15,27 +15,32 @@ import java.util.TreeSet;
  *
  * @param cluster name of a KurveCluster; empty: the only one
  * @param retention empty: the pool's
+ * @param fileSystem empty: as the capability says
  */
 public record Parameters(
     Optional<String> cluster,
     Optional<Duration> retention,
     boolean allowSharedBlock,
-    String mkfsOptions) {
+    String mkfsOptions,
+    String fileSystem) {
 
   private static final String CLUSTER = "cluster";
   private static final String RETENTION = "retention";
   private static final String ALLOW_SHARED_BLOCK = "allowSharedBlock";
   private static final String MKFS_OPTIONS = "mkfsOptions";
+  private static final String FS_TYPE = "fsType";
   private static final List<String> KNOWN =
-      List.of(CLUSTER, RETENTION, ALLOW_SHARED_BLOCK, MKFS_OPTIONS);
+      List.of(CLUSTER, RETENTION, ALLOW_SHARED_BLOCK, MKFS_OPTIONS, FS_TYPE);
 
   /**
    * @throws CsiException INVALID_ARGUMENT, also for a typo
    */
   public static Parameters of(Map<String, String> given) {
+    String fileSystem = "";
     for (String name : new TreeSet<>(given.keySet())) {
-      // With a slash they are Kubernetes' own.
-      if (!KNOWN.contains(name) && !name.contains("/")) {
+      if (name.equalsIgnoreCase(FS_TYPE)) { // in any case, as the provisioner reads it
+        fileSystem = given.getOrDefault(name, "");
+      } else if (!KNOWN.contains(name) && !name.contains("/")) { // with a slash: Kubernetes' own
         throw invalid(
             "there is no parameter " + name, "the parameters are " + String.join(", ", KNOWN));
       }
@@ -48,7 +53,8 @@ public record Parameters(
         Optional.ofNullable(given.get(CLUSTER)),
         Optional.ofNullable(given.get(RETENTION)).map(Parameters::retention),
         shared.equals("true"),
-        given.getOrDefault(MKFS_OPTIONS, "").strip());
+        given.getOrDefault(MKFS_OPTIONS, "").strip(),
+        fileSystem);
   }
 
   private static Duration retention(String text) {
@@ -69,7 +75,24 @@ public record Parameters(
     if (!mkfsOptions.isEmpty()) {
       context.put(MKFS_OPTIONS, mkfsOptions);
     }
+    if (!fileSystem.isEmpty()) {
+      context.put(FS_TYPE, fileSystem);
+    }
     return context;
+  }
+
+  /**
+   * With this file system, if the capability names none.
+   *
+   * @throws CsiException INVALID_ARGUMENT when that is not served
+   */
+  public Use complete(Use use) {
+    if (use.block() || !use.fileSystem().isEmpty()) {
+      return use;
+    }
+    Use complete = new Use(false, fileSystem, use.mountOptions(), use.mode());
+    complete.requireServedFileSystem(Status.Code.INVALID_ARGUMENT);
+    return complete;
   }
 
   /**

@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.kurve.csi.v1.Capability;
 import io.kurve.csi.v1.Mode;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * How a volume is to be used: a capability that this driver can serve.
@@ -16,6 +17,7 @@ public record Use(boolean block, String fileSystem, List<String> mountOptions, M
   public static final String XFS = "xfs";
 
   public Use {
+    fileSystem = fileSystem.toLowerCase(Locale.ROOT);
     mountOptions = List.copyOf(mountOptions);
   }
 
@@ -37,10 +39,7 @@ public record Use(boolean block, String fileSystem, List<String> mountOptions, M
             capability.getFileSystem().getType(),
             capability.getFileSystem().getMountOptionsList(),
             capability.getSharing().getMode());
-    if (!List.of("", EXT4, XFS).contains(use.fileSystem)) {
-      throw new CsiException(
-          unserved, "the file system " + use.fileSystem + " is not supported", "use ext4 or xfs");
-    }
+    use.requireServedFileSystem(unserved);
     return switch (use.mode) {
       case MODE_UNKNOWN, UNRECOGNIZED, MULTI_NODE_SINGLE_WRITER ->
           throw new CsiException(
@@ -63,6 +62,18 @@ public record Use(boolean block, String fileSystem, List<String> mountOptions, M
           MULTI_NODE_READER_ONLY ->
           use;
     };
+  }
+
+  void requireServedFileSystem(Status.Code unserved) {
+    if (!List.of("", EXT4, XFS).contains(fileSystem)) {
+      throw new CsiException(
+          unserved, "the file system " + fileSystem + " is not supported", "use ext4 or xfs");
+    }
+  }
+
+  /** What a volume without a file system gets. */
+  public String newFileSystem() {
+    return fileSystem.isEmpty() ? EXT4 : fileSystem;
   }
 
   public boolean manyNodes() {

@@ -301,7 +301,15 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
       return volume.sizeBytes();
     }
     long sizeBytes = Sizes.within(volume.name(), range, List.of());
-    return Stages.await(cluster.volumes().resize(volume.name(), sizeBytes)).sizeBytes();
+    try {
+      return Stages.await(cluster.volumes().resize(volume.name(), sizeBytes)).sizeBytes();
+    } catch (KurveException e) {
+      // To the resizer RESOURCE_EXHAUSTED means "may be under way": it would insist on this size
+      // after the claim has been set back.
+      throw e.code() == ErrorCode.NO_SPACE
+          ? Sizes.noSpace(Status.Code.OUT_OF_RANGE, cluster, e)
+          : e;
+    }
   }
 
   /** What a call compares later. One whose caller has given up meanwhile goes no further. */

@@ -16,6 +16,9 @@ import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Driver;
 import io.kurve.csi.call.Parameters;
 import io.kurve.csi.call.Use;
+import io.kurve.csi.tool.Mkfs;
+import io.kurve.csi.tool.MountOptions;
+import io.kurve.csi.tool.Programs;
 import io.kurve.csi.v1.Creation;
 import io.kurve.csi.v1.Topology;
 import io.kurve.csi.v1.VolumeFacts;
@@ -42,13 +45,16 @@ final class Creations {
 
   private Creations() {}
 
-  static VolumeFacts create(Clusters clusters, Creation request) throws IOException {
-    List<Use> uses = request.getCapabilitiesList().stream().map(Use::of).toList();
-    CsiException.require(!uses.isEmpty(), "volume capability");
+  static VolumeFacts create(Clusters clusters, Creation request)
+      throws IOException, InterruptedException {
     Parameters parameters = Parameters.of(request.getParametersMap());
+    List<Use> uses =
+        request.getCapabilitiesList().stream().map(Use::of).map(parameters::complete).toList();
+    CsiException.require(!uses.isEmpty(), "volume capability");
     uses.forEach(parameters::allow);
+    refuseMixedModes(uses);
     refuseWhatIsNotServed(request);
-    boolean shared = parameters.allowSharedBlock() || uses.stream().anyMatch(Use::manyNodes);
+    boolean shared = uses.stream().anyMatch(Use::manyNodes);
     NewVolume wanted =
         new NewVolume(
             volumeName(request.getName()),
@@ -56,11 +62,16 @@ final class Creations {
             shared ? 4096 : 512,
             shared);
     Cluster cluster = clusters.named(parameters.cluster());
-    Volume volume =
-        existing(cluster, wanted.name()).orElseGet(() -> make(cluster, wanted, parameters));
+    Optional<Volume> existing = existing(cluster, wanted.name());
+    if (existing.isEmpty()) {
+      refuseBadOptions(uses, parameters, wanted.sizeBytes());
+    }
+    Volume volume = existing.orElseGet(() -> make(cluster, wanted, parameters));
     Provisioned made = Stages.await(cluster.provisioning().provisioned(volume.id()));
+    // An earlier release made all volumes of a class with allowSharedBlock shared.
+    boolean sharingFits = volume.shared() ? shared || parameters.allowSharedBlock() : !shared;
     if (!Sizes.fits(volume.sizeBytes(), request.getSize())
-        || volume.shared() != shared
+        || !sharingFits
         || !made.retention().equals(parameters.retention())) {
       throw new CsiException(
           Status.Code.ALREADY_EXISTS,
@@ -77,6 +88,32 @@ final class Creations {
         .setSizeBytes(volume.sizeBytes())
         .addReachableFrom(Driver.REACH)
         .build();
+  }
+
+  /** The attacher passes on one access mode for all of a volume's, and has none for this pair. */
+  private static void refuseMixedModes(List<Use> uses) {
+    if (uses.stream().anyMatch(Use::manyNodes)
+        && uses.stream().anyMatch(use -> !use.readsOnly())
+        && uses.stream().noneMatch(Use::manyWriters)) {
+      throw new CsiException(
+          Status.Code.INVALID_ARGUMENT,
+          "Kubernetes can't attach a volume that is both ReadWriteOnce and ReadOnlyMany",
+          "give the claim one of these access modes");
+    }
+  }
+
+  /**
+   * Now, while a corrected StorageClass still helps: a volume keeps the options it was made with.
+   */
+  private static void refuseBadOptions(List<Use> uses, Parameters parameters, long sizeBytes)
+      throws IOException, InterruptedException {
+    for (Use use : uses) {
+      if (!use.block()) {
+        String type = use.newFileSystem();
+        MountOptions.of(type, use.mountOptions(), false).requireKnown(type);
+        new Mkfs(type, parameters.mkfsOptions()).dryRun(Programs::onThisMachine, sizeBytes);
+      }
+    }
   }
 
   private static void refuseWhatIsNotServed(Creation request) {
@@ -138,11 +175,7 @@ final class Creations {
       if (e.code() != ErrorCode.NO_SPACE) {
         throw e;
       }
-      ByteSize free = new ByteSize(Stages.await(cluster.provisioning().room()));
-      throw new CsiException(
-          Status.Code.RESOURCE_EXHAUSTED,
-          "KurveCluster %s has %s free: %s".formatted(cluster.name(), free, e.text()),
-          e.cure());
+      throw Sizes.noSpace(Status.Code.RESOURCE_EXHAUSTED, cluster, e);
     }
   }
 

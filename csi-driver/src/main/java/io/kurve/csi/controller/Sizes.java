@@ -1,8 +1,11 @@
 package io.kurve.csi.controller;
 
 import io.grpc.Status;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
+import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.v1.SizeRange;
@@ -46,6 +49,20 @@ final class Sizes {
           "the size must be a multiple of 16Mi, up to 256Ti, and at least 304Mi for xfs");
     }
     return granules * granule;
+  }
+
+  /**
+   * @param refusal the MDS's NO_SPACE
+   */
+  static CsiException noSpace(Status.Code code, Cluster cluster, KurveException refusal) {
+    ByteSize free = new ByteSize(Stages.await(cluster.provisioning().room()));
+    String where =
+        "; run these commands after `kubectl --namespace KURVE_NAMESPACE exec %s-mds-0 --`"
+            .formatted(cluster.name());
+    return new CsiException(
+        code,
+        "KurveCluster %s has %s free: %s".formatted(cluster.name(), free, refusal.text()),
+        refusal.cure() + (refusal.cure().contains("`") ? where : ""));
   }
 
   static boolean fits(long sizeBytes, SizeRange range) {

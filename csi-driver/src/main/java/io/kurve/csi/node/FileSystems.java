@@ -6,12 +6,14 @@ import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.Volume;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Use;
+import io.kurve.csi.tool.Mkfs;
+import io.kurve.csi.tool.MountOptions;
+import io.kurve.csi.tool.Programs;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,10 +51,7 @@ record FileSystems(Programs programs, Mounts mounts) {
     void record(Volume.Formatted fileSystem, boolean whole);
   }
 
-  /**
-   * @param wanted empty: whichever it has, else ext4
-   */
-  record Wish(String wanted, String mkfsOptions, boolean readOnly) {}
+  record Wish(Use use, String mkfsOptions) {}
 
   /** Returns the type of the file system that is on the device now. */
   String ensure(HeldDevice device, Provisioned volume, Wish wish, Journal journal)
@@ -61,13 +60,16 @@ record FileSystems(Programs programs, Mounts mounts) {
     Optional<Volume.Formatted> recorded = volume.volume().formatted();
     if (recorded.isPresent() && volume.fileSystemBegun()) {
       requireWanted(name, recorded.get(), wish);
-      return make(device, name, recorded.get(), wish, journal);
+      return make(device, volume.volume(), recorded.get(), wish, journal);
     }
     Optional<Volume.Formatted> found = probe(device);
     if (recorded.isPresent()) {
       String type = recorded.get().fileSystem();
       requireWanted(name, recorded.get(), wish);
-      if (found.filter(there -> there.fileSystem().equals(type)).isEmpty()) {
+      // With fewer features, which mkfsOptions may ask for, blkid calls ext4 by an older name.
+      if (found
+          .filter(there -> there.fileSystem().replaceFirst("^ext[23]$", Use.EXT4).equals(type))
+          .isEmpty()) {
         throw refused(
             "volume %s was formatted with %s (UUID %s), but %s is found on it; a volume is never formatted twice"
                 .formatted(
@@ -96,57 +98,33 @@ record FileSystems(Programs programs, Mounts mounts) {
           "use it in Block mode, or use a new volume");
     }
     Volume.Formatted fresh =
-        new Volume.Formatted(
-            wish.wanted().isEmpty() ? Use.EXT4 : wish.wanted(), UUID.randomUUID().toString());
-    return make(device, name, fresh, wish, journal);
+        new Volume.Formatted(wish.use().newFileSystem(), UUID.randomUUID().toString());
+    return make(device, volume.volume(), fresh, wish, journal);
   }
 
   private static void requireWanted(String volume, Volume.Formatted has, Wish wish) {
-    if (!wish.wanted().isEmpty() && !wish.wanted().equals(has.fileSystem())) {
+    String wanted = wish.use().fileSystem();
+    if (!wanted.isEmpty() && !wanted.equals(has.fileSystem())) {
       throw refused(
-          "volume %s has %s, not %s".formatted(volume, has.fileSystem(), wish.wanted()),
+          "volume %s has %s, not %s".formatted(volume, has.fileSystem(), wanted),
           "set fsType " + has.fileSystem() + " in its PersistentVolume");
     }
   }
 
   private String make(
-      HeldDevice device, String volume, Volume.Formatted fileSystem, Wish wish, Journal journal)
+      HeldDevice device, Volume volume, Volume.Formatted fileSystem, Wish wish, Journal journal)
       throws IOException, InterruptedException {
-    if (wish.readOnly()) {
-      throw refused(
-          "volume " + volume + " is requested read-only but has no file system yet",
-          "populate it through a writable PersistentVolume first");
-    }
+    Mkfs mkfs = new Mkfs(fileSystem.fileSystem(), wish.mkfsOptions());
+    // What is on record stays, so a type that can't be made must not get there.
+    mkfs.dryRun(programs, device.path(), volume.sizeBytes());
     // Also when it is on record: the MDS refuses if it has become whole since it was read.
     journal.record(fileSystem, false);
-    List<String> command = new ArrayList<>();
-    // Nothing is discarded or zeroed: what was never written reads as zeros.
-    command.addAll(
-        fileSystem.fileSystem().equals(Use.XFS)
-            ? List.of(
-                "mkfs.xfs", "-q", "-f", "-K", "-s", "size=4096", "-m", "uuid=" + fileSystem.uuid())
-            : List.of(
-                "mkfs.ext4",
-                "-q",
-                "-F",
-                "-b",
-                "4096",
-                "-m",
-                "0",
-                "-U",
-                fileSystem.uuid(),
-                "-E",
-                "nodiscard,lazy_itable_init=1,lazy_journal_init=1"));
-    if (!wish.mkfsOptions().isEmpty()) {
-      command.addAll(List.of(wish.mkfsOptions().split("\\s+")));
-    }
-    command.add(device.path().toString());
-    programs.run(command).orThrow();
+    programs.run(mkfs.command(fileSystem.uuid(), device.path())).orThrow();
     programs.run("sync", "-d", device.path().toString()).orThrow();
     journal.record(fileSystem, true);
     LOG.info(
         "volume {} is formatted with {}, UUID {}",
-        volume,
+        volume.name(),
         fileSystem.fileSystem(),
         fileSystem.uuid());
     return fileSystem.fileSystem();
@@ -186,17 +164,18 @@ record FileSystems(Programs programs, Mounts mounts) {
     }
   }
 
-  /** Checked before, and as large as its device afterwards, unless it is read only. */
-  void mount(HeldDevice device, String type, List<String> asked, boolean readOnly, Path at)
+  /**
+   * Checked before, and as large as its device afterwards, unless it is read only.
+   *
+   * @param failed whether its last mount had failed: it may not have been able to record that
+   */
+  void mount(
+      HeldDevice device, String type, List<String> asked, boolean readOnly, boolean failed, Path at)
       throws IOException, InterruptedException {
-    List<String> options = new ArrayList<>(asked);
-    options.add(readOnly || asked.contains("ro") ? "ro" : "rw");
-    if (type.equals(Use.XFS)) {
-      // A pod may still hold the dead mount of the attachment before. xfs checks itself as it
-      // mounts.
-      options.add("nouuid");
-    } else if (!readOnly) {
-      check(device, "-p");
+    MountOptions options = MountOptions.of(type, asked, readOnly);
+    // xfs checks itself as it mounts.
+    if (type.equals(Use.EXT4) && !readOnly) {
+      check(device, failed ? "-fp" : "-p");
     }
     try {
       mounts.mount(device, type, options, at);
@@ -207,7 +186,7 @@ record FileSystems(Programs programs, Mounts mounts) {
               "if its last writer died, its journal must be replayed: mount it writable once")
           : e;
     }
-    if (!options.contains("ro") && !growMounted(device, type, at)) {
+    if (!options.readOnly() && !growMounted(device, type, at)) {
       mounts.unmount(at);
       check(device, "-fp");
       programs.run("resize2fs", device.path().toString()).orThrow();
@@ -220,7 +199,7 @@ record FileSystems(Programs programs, Mounts mounts) {
     if (result.exit() >= LEAST_FAILURE) {
       throw refused(
           "the file system on " + device.path() + " was not mounted: " + result,
-          "run e2fsck on it, through a PersistentVolume in Block mode");
+          "run e2fsck on it, through a PersistentVolume in Block mode: see \"Repair a file system\" in docs/how-to/use-volumes.md");
     }
   }
 

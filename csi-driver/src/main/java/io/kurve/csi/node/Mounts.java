@@ -1,8 +1,12 @@
 package io.kurve.csi.node;
 
+import io.grpc.Status;
 import io.kurve.blockdev.loop.HeldDevice;
 import io.kurve.blockdev.posix.MountTable;
 import io.kurve.blockdev.posix.MountTable.Mount;
+import io.kurve.csi.call.CsiException;
+import io.kurve.csi.tool.MountOptions;
+import io.kurve.csi.tool.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,8 +22,12 @@ record Mounts(Programs programs) {
 
   /** The topmost one. */
   Optional<Mount> at(Path path) throws IOException {
+    return at(MountTable.own(), path);
+  }
+
+  static Optional<Mount> at(MountTable table, Path path) throws IOException {
     String point = real(path).toString();
-    return MountTable.own().mounts().stream()
+    return table.mounts().stream()
         .filter(mount -> mount.point().equals(point))
         .reduce((_, upper) -> upper);
   }
@@ -61,20 +69,43 @@ record Mounts(Programs programs) {
     return isNode(mount) && mount.root().equals("/" + device.getFileName());
   }
 
-  void mount(HeldDevice device, String type, List<String> options, Path at)
+  void mount(HeldDevice device, String type, MountOptions options, Path at)
       throws IOException, InterruptedException {
     makePlace(at, true);
-    programs
-        .run(
+    Programs.Result result =
+        programs.run(
             "mount",
             NO_TABLE,
             "-t",
             type,
             "-o",
-            String.join(",", options),
+            String.join(",", options.all()),
             device.path().toString(),
-            at.toString())
-        .orThrow();
+            at.toString());
+    if (result.exit() != 0) {
+      throw new CsiException(
+          Status.Code.INTERNAL,
+          "%s (options %s)%s"
+              .formatted(result, String.join(",", options.all()), kernelErrors(device, type)),
+          "check the PersistentVolume's mountOptions; if the file system is damaged, repair it"
+              + " through a PersistentVolume in Block mode");
+    }
+  }
+
+  /** mount(8) has one text for all causes, and leaves the real one in the kernel's log. */
+  private String kernelErrors(HeldDevice device, String type)
+      throws IOException, InterruptedException {
+    Programs.Result log =
+        programs.run(
+            "sh",
+            "-c",
+            "dmesg --notime --level crit,err,warn,alert 2>/dev/null | tail -n 10 | grep -F -e \"($1)\" -e \"$2: \" | tail -n 2",
+            "sh",
+            device.path().getFileName().toString(),
+            type);
+    return log.output().isEmpty()
+        ? ""
+        : "; the kernel's latest messages: " + log.output().replace('\n', ' ');
   }
 
   /**
@@ -122,6 +153,14 @@ record Mounts(Programs programs) {
   void unmount(Path path) throws IOException, InterruptedException {
     while (at(path).isPresent()) {
       programs.run("umount", NO_TABLE, "--no-canonicalize", real(path).toString()).orThrow();
+    }
+  }
+
+  /** Also from containers that have a private copy of the mount: it goes with its folder. */
+  void unmountEverywhere(Path folder) throws IOException, InterruptedException {
+    unmount(folder);
+    if (Files.deleteIfExists(folder)) {
+      Files.createDirectory(folder);
     }
   }
 

@@ -16,6 +16,7 @@ import io.kurve.csi.call.InFlight;
 import io.kurve.csi.call.Parameters;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.node.StagedNotes.Note;
+import io.kurve.csi.tool.Programs;
 import io.kurve.csi.v1.CallFeatures;
 import io.kurve.csi.v1.Count;
 import io.kurve.csi.v1.Empty;
@@ -45,6 +46,9 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   private static final int VOLUME_CONDITION = 4;
   private static final int SINGLE_NODE_MULTI_WRITER = 5;
 
+  private static final String AFTER_FAILURE =
+      "delete the pods that have it mounted; it is then checked and mounted again for the next pod";
+
   private final String host;
   private final int mostVolumes;
   private final StagedNotes notes;
@@ -52,6 +56,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   private final Mounts mounts;
   private final Staging staging;
   private final KubeletFolder kubelet;
+  private final FailureReports reports;
   private final InFlight inFlight = new InFlight();
 
   /**
@@ -77,6 +82,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     this.programs = programs;
     this.mounts = new Mounts(programs);
     this.staging = new Staging(host, clusters, this.notes, programs);
+    this.reports = new FailureReports(clusters, this.notes, staging);
   }
 
   /**
@@ -118,6 +124,11 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     }
   }
 
+  /** To be called well within {@link io.kurve.core.metadata.Provisioning#REPORT_HOLDS}. */
+  public void reportFailures() throws IOException {
+    reports.send();
+  }
+
   @Override
   public void nodeGetCapabilities(Empty request, StreamObserver<CallFeatures> out) {
     Calls.answer(
@@ -157,12 +168,13 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   private static Staging.Wanted wanted(Stage request) {
     Path path = path(request.getStagingPath(), "staging path");
     Use use = Use.of(request.getCapability(), Status.Code.FAILED_PRECONDITION);
+    Parameters parameters = Parameters.of(request.getVolumeContextMap());
     return new Staging.Wanted(
         Driver.handle(request.getHandle()),
         request.getPublishContextOrDefault(Driver.PUBLICATION, ""),
         path,
-        use,
-        Parameters.of(request.getVolumeContextMap()).mkfsOptions());
+        parameters.complete(use),
+        parameters.mkfsOptions());
   }
 
   @Override
@@ -239,6 +251,17 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
                 .formatted(wanted.handle(), others.getFirst()),
             "stop that pod first");
       }
+      Optional<String> failure = staging.failure(wanted.staging());
+      if (failure.isPresent()) {
+        throw new CsiException(
+            Status.Code.FAILED_PRECONDITION,
+            failed(wanted.handle().toString(), failure.get())
+                + others.stream()
+                    .findFirst()
+                    .map(at -> ", and is still in use at " + at)
+                    .orElse(""),
+            AFTER_FAILURE);
+      }
       mounts.bind(wanted.use().block() ? device.path() : wanted.staging(), target, readOnly);
     }
   }
@@ -301,15 +324,14 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     Optional<AttachedDevice> device =
         staging.device(note).filter(one -> one.state() == DeviceState.READY);
     if (device.isEmpty() || !(note.block() || isOn(path, device.get()))) {
-      statistics
-          .getConditionBuilder()
-          .setAbnormal(true)
-          .setText(
-              "the device of volume "
-                  + note.volumeName()
-                  + " is dead — delete the pod, so that the volume is staged again");
-      statistics.addUsageBuilder().setUnit(Statistics.Unit.BYTES);
-      return statistics.build();
+      return abnormal(
+          "the device of volume "
+              + note.volumeName()
+              + " is dead — delete the pod, so that the volume is staged again");
+    }
+    Optional<String> failure = staging.failure(note.staging());
+    if (failure.isPresent()) {
+      return abnormal(failed(note.volumeName(), failure.get()) + " — " + AFTER_FAILURE);
     }
     statistics.getConditionBuilder().setText("attached as " + device.get().device());
     if (note.block()) {
@@ -335,6 +357,18 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
         .setUsed(figures[4] - figures[5])
         .setAvailable(figures[5]);
     return statistics.build();
+  }
+
+  private static Statistics abnormal(String text) {
+    Statistics.Builder statistics = Statistics.newBuilder();
+    statistics.getConditionBuilder().setAbnormal(true).setText(text);
+    statistics.addUsageBuilder().setUnit(Statistics.Unit.BYTES);
+    return statistics.build();
+  }
+
+  private String failed(String volume, String failure) {
+    return "the file system of volume %s has failed on node %s (%s)"
+        .formatted(volume, host, failure);
   }
 
   private boolean isOn(Path path, AttachedDevice device) throws IOException {

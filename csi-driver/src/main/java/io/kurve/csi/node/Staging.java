@@ -19,9 +19,11 @@ import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.node.StagedNotes.Note;
+import io.kurve.csi.tool.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -37,6 +39,7 @@ import org.slf4j.LoggerFactory;
  *   the host's device is of an attachment that the MDS has? ── no ──> unmount, detach it by force
  *   fence what else this node has had (an earlier boot) ── note ── attach ── hold the device
  *   raw: done.   the staging path has this device? ── no ──> unmount, file system, mount
+ *   the file system has failed, and no pod has it? ── yes ──> unmount, check, mount
  * </pre>
  *
  * Whoever calls has the volume to himself.
@@ -102,11 +105,16 @@ final class Staging {
     boolean prepared = false;
     try {
       // The flag outlives a loop device's file, so it is set either way.
-      programs.run("blockdev", readOnly ? "--setro" : "--setrw", attached.device()).orThrow();
+      setReadOnly(device, readOnly);
       if (wanted.use().block()) {
         endResumption(cluster, attached);
       } else if (!isMounted(device, wanted)) {
-        mount(cluster, attached, device, wanted, readOnly);
+        mount(cluster, attached, device, wanted, readOnly, false);
+      } else if (failure(wanted.staging()).isPresent()
+          && mounts.besides(device, wanted.staging()).isEmpty()) {
+        LOG.warn("volume {}: its failed file system is mounted anew", attached.volumeName());
+        mounts.unmountEverywhere(wanted.staging());
+        mount(cluster, attached, device, wanted, readOnly, true);
       }
       prepared = true;
       return device;
@@ -115,6 +123,17 @@ final class Staging {
         device.close();
       }
     }
+  }
+
+  private void setReadOnly(HeldDevice device, boolean readOnly)
+      throws IOException, InterruptedException {
+    programs.run("blockdev", readOnly ? "--setro" : "--setrw", device.path().toString()).orThrow();
+  }
+
+  /** Empty unless a file system that has failed is mounted at that staging path. */
+  Optional<String> failure(Path staging) throws IOException {
+    Optional<Mount> mount = mounts.at(staging);
+    return mount.isEmpty() ? Optional.empty() : FileSystemFailure.of(mount.get());
   }
 
   /**
@@ -217,7 +236,12 @@ final class Staging {
   }
 
   private void mount(
-      Cluster cluster, AttachedDevice attached, HeldDevice device, Wanted wanted, boolean readOnly)
+      Cluster cluster,
+      AttachedDevice attached,
+      HeldDevice device,
+      Wanted wanted,
+      boolean readOnly,
+      boolean failed)
       throws IOException, InterruptedException {
     mounts.unmount(wanted.staging());
     VolumeId id = wanted.handle().volume();
@@ -226,19 +250,57 @@ final class Staging {
     if (volume.volume().sizeBytes() > attached.sizeBytes()) {
       Stages.await(cluster.host().get().resize(attached.volumeName()));
     }
+    boolean readerFormats = readOnly && lacksFileSystem(volume);
+    if (readerFormats) {
+      requireFirstReader(volume);
+      setReadOnly(device, false);
+    } else if (readOnly) {
+      // udev may have read the device while another node was still formatting it.
+      programs.run("blockdev", "--flushbufs", attached.device()).orThrow();
+    }
     String type =
         fileSystems.ensure(
             device,
             volume,
-            new FileSystems.Wish(wanted.use().fileSystem(), wanted.mkfsOptions(), readOnly),
+            new FileSystems.Wish(wanted.use(), wanted.mkfsOptions()),
             (fileSystem, whole) ->
                 Stages.await(
                     cluster
                         .provisioning()
                         .recordFileSystem(id, attached.attachment(), fileSystem, whole)));
-    fileSystems.mount(device, type, wanted.use().mountOptions(), readOnly, wanted.staging());
+    if (readerFormats) {
+      setReadOnly(device, true);
+    }
+    fileSystems.mount(
+        device, type, wanted.use().mountOptions(), readOnly, failed, wanted.staging());
     LOG.info(
         "volume {} is staged: {} at {}", attached.volumeName(), device.path(), wanted.staging());
+  }
+
+  private static boolean lacksFileSystem(Provisioned volume) {
+    return volume.fileSystemBegun()
+        || (volume.volume().formatted().isEmpty() && volume.volume().mappedBytes() == 0);
+  }
+
+  /**
+   * A new volume that is only read gets an empty file system too, from one node alone: the one that
+   * has had it longest, while nobody else can write.
+   */
+  private void requireFirstReader(Provisioned volume) {
+    Optional<String> first =
+        volume.publications().stream()
+            .min(Comparator.comparingLong(Publication::id))
+            .map(Publication::host);
+    if (!first.equals(Optional.of(host))
+        || !volume.publications().stream().allMatch(one -> one.access().readOnly())
+        || volume.use().attachments().stream()
+            .anyMatch(one -> one.state() == Attachment.State.FENCING)) {
+      throw new CsiException(
+          Status.Code.FAILED_PRECONDITION,
+          "volume %s is requested read-only and has no file system yet, and another node has it too"
+              .formatted(volume.volume().name()),
+          "wait until that node has formatted it");
+    }
   }
 
   /** Needs no MDS. Without effect when it is not staged there. */
@@ -246,9 +308,8 @@ final class Staging {
     mounts.unmount(staging);
     Optional<Note> note = notes.read(handle).filter(found -> found.staging().equals(staging));
     if (note.isPresent()) {
-      // With its folder a mount goes from containers that have a private copy of it.
-      if (!note.get().block() && Files.deleteIfExists(staging)) {
-        Files.createDirectory(staging);
+      if (!note.get().block()) {
+        mounts.unmountEverywhere(staging);
       }
       Cluster cluster = clusters.of(handle);
       Optional<AttachedDevice> device = device(cluster, note.get().volumeName());
@@ -269,7 +330,7 @@ final class Staging {
     if (device.state() == DeviceState.READY && !force) {
       // Whoever gets its number next must be able to write. Held no longer: the host would refuse.
       try (HeldDevice held = hold(device)) {
-        programs.run("blockdev", "--setrw", held.path().toString()).orThrow();
+        setReadOnly(held, false);
         // Here, not in the volume host's container: one that a stalled process keeps from ending is
         // not started again.
         programs.run("sync", "-d", held.path().toString()).orThrow();
@@ -326,6 +387,14 @@ final class Staging {
       Optional<Mount> mount = mounts.at(note.staging());
       if (mount.isEmpty() || !Mounts.isOf(mount.get(), device)) {
         throw notAt(handle, note.staging());
+      }
+      // With any other code the kubelet would start no pod until the growth has succeeded.
+      if (mount.get().readOnly() || FileSystemFailure.of(mount.get()).isPresent()) {
+        throw new CsiException(
+            Status.Code.FAILED_PRECONDITION,
+            "volume %s has grown, but its file system on node %s is read-only or has failed"
+                .formatted(note.volumeName(), host),
+            "the file system grows when it is next mounted writable");
       }
       if (!fileSystems.growMounted(device, mount.get().type(), note.staging())) {
         throw new CsiException(

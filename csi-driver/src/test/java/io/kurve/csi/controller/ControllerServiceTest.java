@@ -19,6 +19,8 @@ import io.kurve.csi.call.Driver;
 import io.kurve.csi.v1.Capability;
 import io.kurve.csi.v1.Creation;
 import io.kurve.csi.v1.Empty;
+import io.kurve.csi.v1.Expanded;
+import io.kurve.csi.v1.Expansion;
 import io.kurve.csi.v1.Mode;
 import io.kurve.csi.v1.OneVolume;
 import io.kurve.csi.v1.Unpublishing;
@@ -48,6 +50,7 @@ class ControllerServiceTest {
   private final Map<String, Volume> volumes = new LinkedHashMap<>();
 
   private final Map<String, Runnable> before = new HashMap<>();
+  private final List<NewVolume> asked = new ArrayList<>();
   private boolean loseAnswer;
   private final List<Cluster> clusters =
       new ArrayList<>(
@@ -84,6 +87,7 @@ class ControllerServiceTest {
       case "room" -> 3L << 30;
       case "provision" -> {
         NewVolume wanted = (NewVolume) arguments[1];
+        asked.add(wanted);
         Volume made =
             volumes.computeIfAbsent(
                 (String) arguments[0],
@@ -210,6 +214,99 @@ class ControllerServiceTest {
   }
 
   @Test
+  void aGrowthWithoutSpaceGetsACodeThatTheResizerTakesForFinal() {
+    create();
+    refuse("resize", ErrorCode.NO_SPACE);
+    Expansion.Builder request = Expansion.newBuilder().setHandle(CLUSTER + ":1");
+    request.getSizeBuilder().setLeastBytes(2L << 40);
+    assertThat(
+            ControllerServiceTest.<Expanded>said(
+                out -> controller.controllerExpandVolume(request.build(), out)))
+        .startsWith("OUT_OF_RANGE")
+        .contains("GiB free");
+  }
+
+  @Test
+  void onlyAClaimForSeveralNodesGetsASharedVolume() {
+    assertThat(create(request -> request.putParameters("allowSharedBlock", "true")))
+        .startsWith("OK");
+    create(request -> {
+      request.setName("pvc-2").putParameters("allowSharedBlock", "true");
+      request.getCapabilitiesBuilder(0).setBlock(Empty.getDefaultInstance());
+      also(request, Mode.MULTI_NODE_READER_ONLY);
+      also(request, Mode.MULTI_NODE_MULTI_WRITER);
+    });
+    assertThat(asked)
+        .map(one -> one.shared() + " " + one.logicalBlockBytes())
+        .containsExactly("false 512", "true 4096");
+  }
+
+  private static void also(Creation.Builder request, Mode mode) {
+    request
+        .addCapabilitiesBuilder()
+        .mergeFrom(request.getCapabilities(0))
+        .getSharingBuilder()
+        .setMode(mode);
+  }
+
+  @Test
+  void whatCouldNeverBeMountedIsNotCreated() {
+    assertThat(create(request -> also(request, Mode.MULTI_NODE_READER_ONLY)))
+        .startsWith("INVALID_ARGUMENT")
+        .contains("ReadWriteOnce and ReadOnlyMany");
+    assertThat(create(request -> request.putParameters("mkfsOptions", "-i 4096")))
+        .startsWith("INVALID_ARGUMENT")
+        .contains("unknown option -i 4096");
+    assertThat(create(request -> request.putParameters("mkfsOptions", "-N")))
+        .contains("writes nothing");
+    assertThat(
+            create(request ->
+                request
+                    .getCapabilitiesBuilder(0)
+                    .getFileSystemBuilder()
+                    .addMountOptions("noatime,data=ordered")))
+        .startsWith("INVALID_ARGUMENT")
+        .contains("'data=ordered' is not a valid mount option of xfs");
+    assertThat(
+            create(request ->
+                request
+                    .putParameters("fstype", "btrfs")
+                    .getCapabilitiesBuilder(0)
+                    .getFileSystemBuilder()
+                    .clearType()))
+        .contains("use ext4 or xfs");
+    assertThat(volumes).isEmpty();
+  }
+
+  @Test
+  void usualSpellingsAndOptionsAreTaken() {
+    assertThat(
+            create(request -> {
+              request
+                  .putParameters("fsType", "XFS")
+                  .putParameters("mkfsOptions", "-s size=512 -i size=1024");
+              request
+                  .getCapabilitiesBuilder(0)
+                  .getFileSystemBuilder()
+                  .setType("XFS")
+                  .addMountOptions(
+                      "context=\"system_u:object_r:container_file_t:s0:c1,c2\",noatime")
+                  .addMountOptions("logbsize=256k,pquota,discard,_netdev");
+            }))
+        .startsWith("OK");
+    assertThat(
+            create(request -> {
+              request.setName("pvc-2").putParameters("mkfsOptions", "-i 4096 -E stride=4");
+              request
+                  .getCapabilitiesBuilder(0)
+                  .getFileSystemBuilder()
+                  .clearType()
+                  .addMountOptions("errors=remount-ro,commit=30,nobarrier");
+            }))
+        .startsWith("OK");
+  }
+
+  @Test
   void refusalsSayWhatWouldBeRight() {
     assertThat(create(request -> request.putParameters("retension", "0")))
         .startsWith("INVALID_ARGUMENT")
@@ -218,6 +315,7 @@ class ControllerServiceTest {
         .startsWith("INVALID_ARGUMENT")
         .contains("24h");
     assertThat(create(request -> request.putParameters("cluster", "other")))
+        .startsWith("FAILED_PRECONDITION")
         .contains("no KurveCluster other");
     assertThat(create(request -> request.getSizeBuilder().setMostBytes(100 << 20)))
         .startsWith("OUT_OF_RANGE")

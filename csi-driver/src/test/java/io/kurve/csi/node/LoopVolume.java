@@ -19,6 +19,7 @@ import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.metadata.VolumeHostService.DeviceState;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
+import io.kurve.csi.tool.Programs;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -49,6 +50,7 @@ final class LoopVolume implements Clusters, AutoCloseable {
 
   final List<Attachment> admitted = new ArrayList<>();
   final List<String> steps = new ArrayList<>();
+  final List<String> reports = new ArrayList<>();
   Optional<AttachedDevice> device = Optional.empty();
   Optional<Volume.Formatted> formatted = Optional.empty();
   boolean begun;
@@ -119,6 +121,9 @@ final class LoopVolume implements Clusters, AutoCloseable {
         return device.orElseThrow(
             () -> new KurveException(ErrorCode.NOT_FOUND, "not attached", ""));
       }
+      case "resize" -> {
+        return device.orElseThrow();
+      }
       case "attach" -> {
         steps.add(call);
         AttachedDevice made = attach();
@@ -130,6 +135,8 @@ final class LoopVolume implements Clusters, AutoCloseable {
         begun = !(Boolean) arguments[3];
         steps.add(begun ? "begun" : "whole");
       }
+      case "reportFileSystem" ->
+          reports.add(((Optional<?>) arguments[2]).map(Object::toString).orElse("works"));
       case "fence" -> {
         steps.add(call);
         admitted.removeIf(attachment -> attachment.id().equals(arguments[0]));

@@ -10,7 +10,9 @@ import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.Volume;
 import io.kurve.csi.call.Driver;
+import io.kurve.csi.tool.Programs;
 import io.kurve.csi.v1.Capability;
+import io.kurve.csi.v1.Count;
 import io.kurve.csi.v1.Empty;
 import io.kurve.csi.v1.Mode;
 import io.kurve.csi.v1.PodMount;
@@ -33,6 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** With real loop devices, mkfs and mounts; as root. */
@@ -71,10 +74,11 @@ class NodeServiceTest {
             folder.resolve("notes"),
             folder,
             command -> {
-              programs.add(command.getFirst());
+              boolean dry = command.contains("-n") || command.contains("-N");
+              programs.add(dry ? "dry run" : command.getFirst());
               beforeProgram.run();
               Programs.Result result = Programs.onThisMachine(command);
-              if (command.getFirst().equals(fatal)) {
+              if (programs.getLast().equals(fatal)) {
                 throw new Killed();
               }
               return result;
@@ -350,6 +354,114 @@ class NodeServiceTest {
     assertThat(LoopVolume.run("blkid", "-p", volume.bytes().toString()))
         .contains("LABEL=\"asked\"");
     assertThat(LoopVolume.run("findmnt", "-no", "OPTIONS", folder + "/pod")).contains("noatime");
+  }
+
+  private void ask(String type, String... mountOptions) {
+    Capability.Builder wanted = capability(type, Mode.SINGLE_NODE_MULTI_WRITER).toBuilder();
+    wanted.getFileSystemBuilder().addAllMountOptions(List.of(mountOptions));
+    capability = wanted.build();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "xfs, -s size=512, BLOCK_SIZE=\"512\"",
+    "xfs, -b size=2k, TYPE=\"xfs\"",
+    "xfs, -m uuid=11111111-1111-1111-1111-111111111111, UUID=\"11111111-",
+    "ext4, -b 1024 -E stride=4, BLOCK_SIZE=\"1024\"",
+    "ext4, -t ext3, TYPE=\"ext3\""
+  })
+  void aUsersMkfsOptionsWin(String type, String options, String found) {
+    ask(type);
+    mkfsOptions = options;
+    ok(stage());
+    ok(unstage());
+    ok(stage());
+    assertThat(LoopVolume.run("blkid", "-p", volume.bytes().toString())).contains(found);
+  }
+
+  @Test
+  void aToolsOwnErrorIsTheAnswerAndAMistakeThatIsTakenBackHeals() {
+    ask("xfs");
+    mkfsOptions = "-i 4096";
+    Status refusal = stage();
+    is(Status.Code.INVALID_ARGUMENT, "unknown option -i 4096", refusal);
+    assertThat(refusal.getDescription()).doesNotContain("Usage");
+    ask("ext4", "nosuch");
+    is(Status.Code.INTERNAL, "Unknown parameter 'nosuch'", stage());
+    ask("ext4", "noatime,ro");
+    ok(stage());
+    assertThat(LoopVolume.run("findmnt", "-no", "OPTIONS", folder + "/staging")).startsWith("ro,");
+  }
+
+  @Test
+  void aNewReadOnlyVolumeIsFormattedByItsFirstNodeAlone() {
+    capability = capability("ext4", Mode.MULTI_NODE_READER_ONLY);
+    Publication own = new Publication(1, LoopVolume.HOST, new Access(true, true));
+    for (Publication other :
+        List.of(
+            new Publication(0, "earlier", new Access(true, true)),
+            new Publication(2, "writer", new Access(false, true)))) {
+      volume.publications = List.of(own, other);
+      is(Status.Code.FAILED_PRECONDITION, "another node has it too", stage());
+    }
+    assertThat(volume.formatted).isEmpty();
+    volume.publications = List.of(own, new Publication(2, "later", new Access(true, true)));
+    ok(publish("pod", false));
+    assertThat(LoopVolume.run("blockdev", "--getro", volume.device.orElseThrow().device()))
+        .isEqualTo("1");
+    is(
+        Status.Code.FAILED_PRECONDITION,
+        "next mounted writable",
+        NodeServiceTest.<Count>call(out -> node.nodeExpandVolume(at("pod"), out), _ -> {}));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "ext4, errors=remount-ro, error, ext4 has become read-only",
+    "ext4, errors=continue, error, ext4 has found errors",
+    "xfs, defaults, shutdown, xfs has shut down"
+  })
+  void aFailedFileSystemIsReportedAndGivenToNoNewPod(
+      String type, String option, String how, String said) throws IOException {
+    ask(type, option);
+    fill();
+    ok(publish("pod", false));
+    node.reportFailures();
+    assertThat(volume.reports).isEmpty();
+    if (how.equals("shutdown")) {
+      LoopVolume.run("xfs_io", "-x", "-c", "shutdown", folder + "/pod");
+    } else {
+      Path loop = Path.of(volume.device.orElseThrow().device()).getFileName();
+      Files.writeString(Path.of("/sys/fs/ext4/" + loop + "/trigger_fs_error"), "test");
+      // The kernel counts the error in the background.
+      LoopVolume.run(
+          "timeout",
+          "120",
+          "sh",
+          "-c",
+          "while grep -qx 0 $0; do :; done",
+          "/sys/fs/ext4/" + loop + "/errors_count");
+    }
+
+    node.reportFailures();
+    List<Statistics> statistics = new ArrayList<>();
+    ok(
+        NodeServiceTest.<Statistics>call(
+            out -> node.nodeGetVolumeStats(at("pod"), out), statistics::add));
+    assertThat(statistics.getFirst().getCondition().getAbnormal()).isTrue();
+    assertThat(statistics.getFirst().getCondition().getText()).contains(said);
+    is(Status.Code.FAILED_PRECONDITION, said, publish("second", false));
+    assertThat(folder.resolve("second")).doesNotExist();
+    ok(publish("pod", false));
+
+    ok(call(out -> node.nodeUnpublishVolume(at("pod"), out)));
+    ok(publish("second", false));
+    assertThat(folder.resolve("second/file")).hasContent("kept");
+    Files.writeString(folder.resolve("second/new"), "written");
+    node.reportFailures();
+    node.reportFailures();
+    assertThat(volume.reports).hasSize(2).endsWith("works");
+    assertThat(volume.reports.getFirst()).startsWith(said);
   }
 
   @Test

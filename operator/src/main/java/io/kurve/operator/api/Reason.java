@@ -44,6 +44,7 @@ public enum Reason {
   VolumeGone(true),
   OnlyShown(true),
   GrowthWaits(true),
+  FileSystemFailed(true),
   HostSilent(true);
 
   private final boolean warns;

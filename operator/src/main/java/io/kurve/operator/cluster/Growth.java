@@ -43,14 +43,7 @@ final class Growth {
                     Reason.GrowthWaits,
                     condition.getMessage().replaceFirst(".* desc = ", "")))
             .findFirst();
-    boolean told =
-        mirror.getStatus() != null
-            && mirror.getStatus().conditions().stream()
-                .anyMatch(one -> one.reason() == Reason.GrowthWaits);
-    if (!told) {
-      waits.ifPresent(
-          finding -> context.statuses().tell(growing.get(), finding.reason(), finding.message()));
-    }
+    waits.ifPresent(finding -> Claims.tellOnce(context, mirror, finding));
     return waits;
   }
 
@@ -64,14 +57,7 @@ final class Growth {
 
   private static Optional<PersistentVolumeClaim> growingClaim(
       KubernetesClient client, String volume) {
-    return Optional.ofNullable(client.persistentVolumes().withName(volume).get())
-        .map(found -> found.getSpec().getClaimRef())
-        .map(to ->
-            client
-                .persistentVolumeClaims()
-                .inNamespace(to.getNamespace())
-                .withName(to.getName())
-                .get())
+    return Claims.of(client, volume)
         .filter(claim ->
             claim.getStatus().getConditions().stream()
                 .anyMatch(condition -> condition.getType().contains("Resiz")));

@@ -116,6 +116,9 @@ final class Mirrors {
       ClusterId cluster,
       Provisioned volume,
       Finding health) {
+    if (health.reason() == Reason.FileSystemFailed) {
+      Claims.tellOnce(context, object, health);
+    }
     String nodes =
         volume.use().attachments().stream()
             .map(Attachment::host)
@@ -142,6 +145,14 @@ final class Mirrors {
     if (status.health() == Health.STALLED) {
       return Finding.not(
           Reason.Stalled, "some of the pool's data has no majority: I/O may stall" + see);
+    }
+    if (volume.fileSystemFailure().isPresent()) {
+      return Finding.not(
+          Reason.FileSystemFailed,
+          "the volume's file system has failed: "
+              + volume.fileSystemFailure().get()
+              + " — delete the pods that have it mounted; it is then checked and mounted again for"
+              + " the next pod");
     }
     for (Attachment attachment : volume.use().attachments()) {
       if (attachment.state() == Attachment.State.LEASE_EXPIRED) {

@@ -196,6 +196,37 @@ class ProvisioningTest {
   }
 
   @Test
+  void aFailedFileSystemIsShownWhileItsHolderSaysSo() {
+    AttachmentId holder = use("a", ALONE);
+    Optional<String> failure = Optional.of("xfs has shut down");
+    List<Runnable> ends =
+        List.of(
+            () -> cluster.await(mds().reportFileSystem(volume.id(), holder, Optional.empty())),
+            () -> cluster.run(Provisioning.REPORT_HOLDS),
+            () -> cluster.await(unpublish("a")));
+    for (Runnable end : ends) {
+      cluster.await(mds().reportFileSystem(volume.id(), holder, failure));
+      assertThat(now().fileSystemFailure()).contains("xfs has shut down on a");
+      end.run();
+      assertThat(now().fileSystemFailure()).isEmpty();
+    }
+    assertThat(refusal(mds().reportFileSystem(volume.id(), holder, failure)))
+        .isEqualTo(ErrorCode.FENCED);
+  }
+
+  @Test
+  void aRefusalForSpaceNamesThePurgeCommandWhenTheRecycleBinHasSome() {
+    long room = cluster.await(mds().room());
+    NewVolume more = new NewVolume("more", room + 16 * TestCluster.MIB, 512, false);
+    assertThat(cluster.refusal(mds().provision("r", more, Optional.empty())).cure())
+        .doesNotContain("`");
+    cluster.await(
+        cluster.mds.services().volumes().delete(volume.id(), Optional.of(Duration.ofHours(1))));
+    assertThat(cluster.refusal(mds().provision("r", more, Optional.empty())).cure())
+        .contains("`kurve volume purge NAME`");
+  }
+
+  @Test
   void whoIsInTheWayIsNamed() {
     cluster.await(publish("a", TOGETHER));
     assertThat(cluster.refusal(publish("b", TOGETHER)).text())

@@ -23,6 +23,7 @@ public record MountTable(List<Mount> mounts) {
    * @param device major and minor number with a colon between them
    * @param root what of the file system is mounted
    * @param shared whether what is mounted below it also appears below its peers
+   * @param fileSystemOptions the same for all mounts of the file system
    */
   public record Mount(
       String device,
@@ -31,7 +32,8 @@ public record MountTable(List<Mount> mounts) {
       String source,
       String root,
       boolean readOnly,
-      boolean shared) {}
+      boolean shared,
+      List<String> fileSystemOptions) {}
 
   public MountTable {
     mounts = List.copyOf(mounts);
@@ -66,7 +68,8 @@ public record MountTable(List<Mount> mounts) {
                 unescape(source[1]),
                 unescape(mount[3]),
                 mount[5].startsWith("ro"),
-                Stream.of(mount).skip(6).anyMatch(tag -> tag.startsWith("shared:"))));
+                Stream.of(mount).skip(6).anyMatch(tag -> tag.startsWith("shared:")),
+                source.length > 2 ? List.of(source[2].split(",", -1)) : List.of()));
       }
     }
     return new MountTable(mounts);

@@ -23,10 +23,19 @@ class MountTableTest {
 
     assertThat(table.mounts())
         .containsExactly(
-            new MountTable.Mount("7:0", "/mnt with blanks", "ext4", "/dev/loop0", "/", false, true),
             new MountTable.Mount(
-                "0:50", "/run/m", "fuse.kurve", "kurve-attachment-1", "/", false, false),
-            new MountTable.Mount("0:51", "/none", "tmpfs", "", "/loop 3", true, false));
+                "7:0", "/mnt with blanks", "ext4", "/dev/loop0", "/", false, true, List.of("rw")),
+            new MountTable.Mount(
+                "0:50",
+                "/run/m",
+                "fuse.kurve",
+                "kurve-attachment-1",
+                "/",
+                false,
+                false,
+                List.of("rw", "user_id=0")),
+            new MountTable.Mount(
+                "0:51", "/none", "tmpfs", "", "/loop 3", true, false, List.of("rw")));
   }
 
   @Test

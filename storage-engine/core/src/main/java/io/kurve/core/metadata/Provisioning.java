@@ -1,21 +1,27 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
  * What an orchestrator asks of the MDS: volumes with a retention of their own, the hosts that may
  * open them, and the file system that they got. Stages end exceptionally with a {@link
- * io.kurve.core.failure.KurveException}; NOT_FOUND is also what a deleted volume gets.
+ * KurveException}; NOT_FOUND is also what a deleted volume gets.
  *
  * <p>A change of publications names the epoch that its caller has read, and is REFUSED when there
  * was another change since: so a call that comes late undoes nothing that came after it.
  */
 public interface Provisioning {
+
+  /** How long the MDS remembers a report of a file system's failure that is not repeated. */
+  Duration REPORT_HOLDS = Duration.ofMinutes(1);
 
   /**
    * As {@link VolumeAdmin#create}.
@@ -63,6 +69,20 @@ public interface Provisioning {
       VolumeId volume, AttachmentId attachment, Volume.Formatted fileSystem, boolean whole);
 
   /**
+   * Says whether the mounted file system has failed. The MDS only shows this, and does not store
+   * it.
+   *
+   * @param attachment through which it is mounted; FENCED unless it holds the volume
+   * @param failure what has happened; empty: it works again
+   */
+  default CompletionStage<Void> reportFileSystem(
+      VolumeId volume, AttachmentId attachment, Optional<String> failure) {
+    return CompletableFuture.failedStage(
+        new KurveException(
+            ErrorCode.UNSUPPORTED, "this service takes no reports of file systems", "upgrade it"));
+  }
+
+  /**
    * @param manyHosts other hosts may have the volume too, if they say the same
    */
   record Access(boolean readOnly, boolean manyHosts) {}
@@ -76,16 +96,27 @@ public interface Provisioning {
    * @param fileSystemBegun the volume's file system is on record, but not known to be whole: it was
    *     never mounted
    * @param epoch raised by each change of its publications; 0: it never had one
+   * @param fileSystemFailure as a host that has the volume reports it, with the host's name
    */
   record Provisioned(
       VolumeAdmin.VolumeUse use,
       Optional<Duration> retention,
       boolean fileSystemBegun,
       long epoch,
-      List<Publication> publications) {
+      List<Publication> publications,
+      Optional<String> fileSystemFailure) {
 
     public Provisioned {
       publications = List.copyOf(publications);
+    }
+
+    public Provisioned(
+        VolumeAdmin.VolumeUse use,
+        Optional<Duration> retention,
+        boolean fileSystemBegun,
+        long epoch,
+        List<Publication> publications) {
+      this(use, retention, fileSystemBegun, epoch, publications, Optional.empty());
     }
 
     public Volume volume() {

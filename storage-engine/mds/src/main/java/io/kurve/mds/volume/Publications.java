@@ -44,12 +44,14 @@ public final class Publications implements Provisioning {
   private final AttachmentTable attachmentTable;
   private final VolumeTable volumeTable;
   private final Volumes volumes;
+  private final FileSystemReports reports;
 
   public Publications(LeaderContext context, Volumes volumes) {
     this.context = context;
     this.attachmentTable = context.table(AttachmentTable.class);
     this.volumeTable = context.table(VolumeTable.class);
     this.volumes = volumes;
+    this.reports = new FileSystemReports(() -> context.loop().nanoTime());
   }
 
   @Override
@@ -111,6 +113,27 @@ public final class Publications implements Provisioning {
         .gate()
         .write(() -> decideFileSystem(volumes.active(volume), attachment, fileSystem, whole))
         .thenAccept(_ -> {});
+  }
+
+  @Override
+  public CompletionStage<Void> reportFileSystem(
+      VolumeId volume, AttachmentId attachment, Optional<String> failure) {
+    failure.ifPresent(text -> VolumeRules.label("a file system's failure", text));
+    return context
+        .gate()
+        .read(() -> {
+          requireHolder(volumes.active(volume), attachment);
+          reports.put(attachment, failure);
+          return true;
+        })
+        .thenAccept(_ -> {});
+  }
+
+  private void requireHolder(VolumeRecord volume, AttachmentId attachment) {
+    if (holdings(volume.id()).stream()
+        .noneMatch(holding -> holding.id().equals(attachment) && !holding.fencing())) {
+      throw Attachments.fenced(attachment);
+    }
   }
 
   private Decision<Publication> decidePublish(
@@ -207,10 +230,7 @@ public final class Publications implements Provisioning {
 
   private Decision<Boolean> decideFileSystem(
       VolumeRecord volume, AttachmentId attachment, Volume.Formatted fileSystem, boolean whole) {
-    if (holdings(volume.id()).stream()
-        .noneMatch(holding -> holding.id().equals(attachment) && !holding.fencing())) {
-      throw Attachments.fenced(attachment);
-    }
+    requireHolder(volume, attachment);
     ProvisionRecord record = attachmentTable.provision(volume.id());
     Optional<Volume.Formatted> known = volume.formatted();
     if (known.isPresent()
@@ -239,6 +259,9 @@ public final class Publications implements Provisioning {
         record.retention(),
         record.fileSystemBegun(),
         record.epoch(),
-        record.publications());
+        record.publications(),
+        holdings(volume.id()).stream()
+            .flatMap(one -> reports.of(one.id()).map(text -> text + " on " + one.host()).stream())
+            .findFirst());
   }
 }

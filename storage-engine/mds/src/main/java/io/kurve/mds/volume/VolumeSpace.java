@@ -73,13 +73,13 @@ final class VolumeSpace {
               .formatted(name, new ByteSize(sizeBytes).toExact(), capacity.toExact()),
           capacity.bytes() == 0
               ? "the pool's disks are too small: see `kurve cluster status`"
-              : cure(Math.min(capacity.bytes(), limit - others), beforeBytes));
+              : cure(image, Math.min(capacity.bytes(), limit - others), beforeBytes));
     }
     if (sizeBytes > limit - others) {
       throw new KurveException(
           ErrorCode.NO_SPACE,
           tooMuch(image, name, sizeBytes, others, capacity),
-          cure(Math.min(capacity.bytes(), limit - others), beforeBytes));
+          cure(image, Math.min(capacity.bytes(), limit - others), beforeBytes));
     }
   }
 
@@ -108,10 +108,14 @@ final class VolumeSpace {
    *
    * @param mostBytes with regard to both bounds
    */
-  private static String cure(long mostBytes, long beforeBytes) {
+  private static String cure(Image image, long mostBytes, long beforeBytes) {
     long granules = Math.max(0, mostBytes) / Geometry.VOLUME_GRANULE_BYTES;
     ByteSize most = new ByteSize(granules * Geometry.VOLUME_GRANULE_BYTES);
     return (most.bytes() <= beforeBytes ? "" : "ask for at most " + most.toArgument() + ", ")
-        + "delete volumes, purge deleted ones, or add disks";
+        + "delete volumes, purge deleted ones, or add disks"
+        + (binnedBytes(image) == 0
+            ? ""
+            : "; `kurve volume list --deleted` shows the recycle bin, and `kurve volume purge NAME`"
+                + " frees a deleted volume's space now");
   }
 }

@@ -8,6 +8,7 @@ import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.protocol.convert.Ids;
 import io.kurve.protocol.convert.ProvisionMessages;
 import io.kurve.protocol.convert.VolumeMessages;
+import io.kurve.protocol.v1.FileSystemReport;
 import io.kurve.protocol.v1.FileSystemRequest;
 import io.kurve.protocol.v1.FormattedRecord;
 import io.kurve.protocol.v1.Nothing;
@@ -152,6 +153,26 @@ record ProvisioningMethods(Caller mds) implements Provisioning {
             .build());
   }
 
+  private static final Rpc<Provisioning, FileSystemReport, Void> REPORT_FILE_SYSTEM =
+      Rpc.withoutResult(
+          ProvisioningGrpc.getReportFileSystemMethod(),
+          (service, request) ->
+              service.reportFileSystem(
+                  Ids.volume(request.getVolumeId()),
+                  Ids.attachment(request.getAttachmentId()),
+                  request.hasFailure() ? Optional.of(request.getFailure()) : Optional.empty()));
+
+  @Override
+  public CompletionStage<Void> reportFileSystem(
+      VolumeId volume, AttachmentId attachment, Optional<String> failure) {
+    FileSystemReport.Builder request =
+        FileSystemReport.newBuilder()
+            .setVolumeId(volume.value())
+            .setAttachmentId(attachment.value());
+    failure.ifPresent(request::setFailure);
+    return REPORT_FILE_SYSTEM.call(mds, request.build());
+  }
+
   static final MdsMethods.Service<Provisioning> TABLE =
       new MdsMethods.Service<>(
           Provisioning.class,
@@ -164,5 +185,6 @@ record ProvisioningMethods(Caller mds) implements Provisioning {
               ROOM.requires(Precondition.READY),
               PUBLISH.requires(Precondition.READY),
               UNPUBLISH.requires(Precondition.READY),
-              RECORD_FILE_SYSTEM.requires(Precondition.READY)));
+              RECORD_FILE_SYSTEM.requires(Precondition.READY),
+              REPORT_FILE_SYSTEM.requires(Precondition.READY)));
 }

@@ -58,6 +58,7 @@ public final class ProvisionMessages {
             .setFileSystemBegun(volume.fileSystemBegun())
             .setEpoch(volume.epoch());
     volume.retention().ifPresent(time -> record.setRetentionMillis(time.toMillis()));
+    volume.fileSystemFailure().ifPresent(record::setFileSystemFailure);
     volume.publications().forEach(one -> record.addPublications(publication(one)));
     return record.build();
   }
@@ -68,7 +69,10 @@ public final class ProvisionMessages {
         duration(record.hasRetentionMillis(), record.getRetentionMillis()),
         record.getFileSystemBegun(),
         record.getEpoch(),
-        record.getPublicationsList().stream().map(ProvisionMessages::publication).toList());
+        record.getPublicationsList().stream().map(ProvisionMessages::publication).toList(),
+        record.hasFileSystemFailure()
+            ? Optional.of(record.getFileSystemFailure())
+            : Optional.empty());
   }
 
   private static Optional<Duration> duration(boolean present, long millis) {

@@ -37,6 +37,7 @@ import io.kurve.protocol.v1.DetachRequest;
 import io.kurve.protocol.v1.DeviceList;
 import io.kurve.protocol.v1.DiskList;
 import io.kurve.protocol.v1.DrainRequest;
+import io.kurve.protocol.v1.FileSystemReport;
 import io.kurve.protocol.v1.FileSystemRequest;
 import io.kurve.protocol.v1.FormattedRecord;
 import io.kurve.protocol.v1.FoundDiskList;
@@ -129,6 +130,9 @@ class ControlGoldenTest {
             .setFileSystem(FormattedRecord.newBuilder().setFileSystem("xfs").setUuid("0-1"))
             .setWhole(true)
             .build());
+    all.put(
+        "file-system-report",
+        FileSystemReport.newBuilder().setVolumeId(21).setAttachmentId(31).setFailure("ro").build());
     all.put(
         "found-disks",
         FoundDiskList.newBuilder().addDisks(DiskMessages.disk(Samples.FOUND_DISK)).build());

@@ -23,6 +23,7 @@ import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.protocol.convert.ProvisionMessages;
 import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
@@ -64,6 +65,14 @@ class ControlPlaneTest extends ControlFixture {
     Volume.Formatted xfs = new Volume.Formatted("xfs", "0-1");
     get(mds.recordFileSystem(Samples.VOLUME_ID, Samples.ATTACHMENT_ID, xfs, true));
     assertThat(last()).containsExactly(Samples.VOLUME_ID, Samples.ATTACHMENT_ID, xfs, true);
+    for (Optional<String> failure : List.of(Optional.of("shut down"), Optional.<String>empty())) {
+      get(mds.reportFileSystem(Samples.VOLUME_ID, Samples.ATTACHMENT_ID, failure));
+      assertThat(last()).containsExactly(Samples.VOLUME_ID, Samples.ATTACHMENT_ID, failure);
+      Provisioning.Provisioned volume =
+          new Provisioning.Provisioned(Samples.USE, Optional.empty(), false, 1, List.of(), failure);
+      assertThat(ProvisionMessages.provisioned(ProvisionMessages.provisioned(volume)))
+          .isEqualTo(volume);
+    }
   }
 
   @Test

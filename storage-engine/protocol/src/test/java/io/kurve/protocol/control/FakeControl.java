@@ -371,6 +371,12 @@ final class FakeControl {
         VolumeId volume, AttachmentId attachment, Volume.Formatted fileSystem, boolean whole) {
       return done(volume, attachment, fileSystem, whole);
     }
+
+    @Override
+    public CompletionStage<Void> reportFileSystem(
+        VolumeId volume, AttachmentId attachment, Optional<String> failure) {
+      return done(volume, attachment, failure);
+    }
   }
 
   final class Agent implements DiskAgent {

@@ -1,4 +1,4 @@
-package io.kurve.csi.node;
+package io.kurve.csi.tool;
 
 import io.grpc.Status;
 import io.kurve.csi.call.CsiException;
@@ -11,20 +11,20 @@ import java.time.Duration;
 import java.util.List;
 
 /** Runs mkfs, fsck, mount and their like. */
-interface Programs {
+public interface Programs {
 
   /** A check of a large file system takes hours, and one that is killed may leave it worse. */
   Duration LONGEST = Duration.ofHours(12);
 
   /**
-   * @param output the end of what it printed
+   * @param output what it printed, without a usage text and without the middle of a long one
    */
   record Result(List<String> command, int exit, String output) {
 
     /**
      * @throws CsiException INTERNAL unless it ended well
      */
-    String orThrow() {
+    public String orThrow() {
       if (exit != 0) {
         throw new CsiException(Status.Code.INTERNAL, toString(), "see dmesg on the node");
       }
@@ -58,13 +58,24 @@ interface Programs {
         throw new IOException(
             command.getFirst() + " did not finish within " + LONGEST.toHours() + " h");
       }
-      try (InputStream in = Files.newInputStream(printed)) {
-        in.skipNBytes(Math.max(0, Files.size(printed) - 1000));
-        String output = new String(in.readAllBytes(), StandardCharsets.UTF_8).strip();
-        return new Result(command, process.exitValue(), output);
-      }
+      return new Result(command, process.exitValue(), excerpt(printed));
     } finally {
       Files.delete(printed);
+    }
+  }
+
+  /** mkfs prints its error first, and e2fsck its verdict last. */
+  private static String excerpt(Path printed) throws IOException {
+    int partBytes = 400;
+    try (InputStream in = Files.newInputStream(printed)) {
+      String head = new String(in.readNBytes(partBytes), StandardCharsets.UTF_8);
+      long skipped = Math.max(0, Files.size(printed) - 2L * partBytes);
+      in.skipNBytes(skipped);
+      String text =
+          head
+              + (skipped > 0 ? " [...] " : "")
+              + new String(in.readAllBytes(), StandardCharsets.UTF_8);
+      return text.replaceFirst("(?s)\\nUsage: .*", "").strip();
     }
   }
 }

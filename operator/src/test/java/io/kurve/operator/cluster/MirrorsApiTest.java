@@ -1,0 +1,68 @@
+package io.kurve.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.operator.api.KurveVolume;
+import io.kurve.operator.api.Reason;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class MirrorsApiTest extends WorldFixture {
+
+  @Test
+  void aFailedFileSystemIsAConditionAndOneEventOnTheVolumeAndItsClaim() {
+    ready();
+    world.create(
+        "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %s, namespace: default}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}"
+            .formatted(world.name));
+    world.create(
+        "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %1$s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, claimRef: {name: %1$s, namespace: default}, csi: {driver: csi.kurve.io, volumeHandle: x}}}"
+            .formatted(world.name));
+    Provisioned well = world.engine.made(new NewVolume(world.name, 1 << 30, 512, false));
+    world.engine.volumes.put(
+        world.name,
+        new Provisioned(
+            well.use(),
+            Optional.empty(),
+            false,
+            0,
+            List.of(),
+            Optional.of("xfs has shut down on a")));
+    world.reconciliation();
+    world.reconciliation();
+
+    assertThat(reason()).isEqualTo(Reason.FileSystemFailed);
+    assertThat(
+            world
+                .admin
+                .v1()
+                .events()
+                .inNamespace("default")
+                .withField("involvedObject.name", world.name)
+                .withField("reason", "FileSystemFailed")
+                .list()
+                .getItems())
+        .allMatch(event -> event.getMessage().contains("xfs has shut down on a"))
+        .map(event -> event.getInvolvedObject().getKind())
+        .containsExactlyInAnyOrder("KurveVolume", "PersistentVolumeClaim");
+
+    world.engine.volumes.put(world.name, well);
+    world.reconciliation();
+    assertThat(reason()).isEqualTo(Reason.AsWanted);
+  }
+
+  private Reason reason() {
+    return world
+        .admin
+        .resources(KurveVolume.class)
+        .withName(world.name)
+        .get()
+        .getStatus()
+        .conditions()
+        .getFirst()
+        .reason();
+  }
+}
