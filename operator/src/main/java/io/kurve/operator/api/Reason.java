@@ -45,6 +45,7 @@ public enum Reason {
   OnlyShown(true),
   GrowthWaits(true),
   FileSystemFailed(true),
+  OldKernel(true),
   HostSilent(true);
 
   private final boolean warns;

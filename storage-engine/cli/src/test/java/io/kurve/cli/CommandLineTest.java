@@ -94,7 +94,7 @@ class CommandLineTest {
     "0, is 0",
     "-1, is not a size",
     "garbage, is not a size",
-    "1.5GiB, is not a size",
+    "1.5, is not a size",
     "99999999999999999999, is not a size",
     "999999999T, more than 8 EiB",
     "9223372036854775807, ''"
@@ -585,7 +585,8 @@ class CommandLineTest {
     assertThat(cluster("volume", "create", "v", "--size=64MiB", "--shared", "--block-size=512"))
         .isZero();
     assertThat(said()).contains("v gets a block size of 4096, not 512, because it is shared");
-    assertThat(cluster("volume", "create", "w", "--size=64MiB", "--shared")).isZero();
+    assertThat(cluster("volume", "create", "w", "--size=64Mi", "--shared", "--block-size=4Ki"))
+        .isZero();
     assertThat(said()).doesNotContain("4096");
   }
 

@@ -67,6 +67,9 @@ final class DataRequests {
   }
 
   void read(RequestBuffer buffer) {
+    if (refusesOversized(reads, buffer)) {
+      return;
+    }
     MemorySegment request = buffer.request();
     long unique = FuseWire.unique(request);
     long offset = FuseWire.offset(request);
@@ -82,6 +85,9 @@ final class DataRequests {
   }
 
   void write(RequestBuffer buffer) {
+    if (refusesOversized(writes, buffer)) {
+      return;
+    }
     MemorySegment request = buffer.request();
     long unique = FuseWire.unique(request);
     long offset = FuseWire.offset(request);
@@ -105,6 +111,26 @@ final class DataRequests {
             barrier.answered(phase);
           });
     }
+  }
+
+  /**
+   * A mount that an earlier release made has no max_read. An exception would end this process, and
+   * the kernel would send its successor the same request.
+   */
+  private boolean refusesOversized(Meter meter, RequestBuffer buffer) {
+    int bytes = FuseWire.size(buffer.request());
+    if (buffer.holds(bytes)) {
+      return false;
+    }
+    new Pending(meter, buffer, FuseWire.unique(buffer.request()), 0)
+        .end(
+            new KurveException(
+                ErrorCode.INVALID_ARGUMENT,
+                "the kernel sent a request of "
+                    + Integer.toUnsignedString(bytes)
+                    + " bytes, more than was agreed",
+                "detach the volume and attach it again"));
+    return true;
   }
 
   /** Never ENOSYS: the kernel would take that for "no sync needed", for ever. */

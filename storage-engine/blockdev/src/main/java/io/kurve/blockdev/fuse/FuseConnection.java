@@ -385,7 +385,7 @@ final class FuseConnection {
                   + "."
                   + minor
                   + " and lacks features that block devices need",
-              "run a kernel with FUSE 7.28 or newer (Linux 4.20)"));
+              "run Linux 5.8 or newer"));
       return;
     }
     resends = FuseWire.kernelResends(request);

@@ -262,7 +262,9 @@ public final class FuseMounts {
   }
 
   private void mountOn(Path directory, int number, BlockVolume volume) throws PosixException {
-    String options = "fd=" + number + ",rootmode=40000,user_id=0,group_id=0";
+    // Otherwise only a number of pages limits a read, and pages may have 16 or 64 KiB.
+    String options =
+        "fd=" + number + ",rootmode=40000,user_id=0,group_id=0,max_read=" + limits.maxWriteBytes();
     try {
       posix.mount(
           "kurve-" + volume.attachment(),

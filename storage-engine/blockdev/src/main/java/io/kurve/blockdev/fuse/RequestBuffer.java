@@ -53,6 +53,13 @@ final class RequestBuffer {
     return payload;
   }
 
+  /**
+   * @param bytes unsigned, as the kernel sends it
+   */
+  boolean holds(int bytes) {
+    return Integer.toUnsignedLong(bytes) <= payload.byteSize();
+  }
+
   /** The first bytes of the payload as a buffer, for one request at a time. */
   ByteBuffer payload(int bytes) {
     return payloadBytes.clear().limit(bytes);

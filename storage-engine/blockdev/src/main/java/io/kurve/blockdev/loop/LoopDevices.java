@@ -154,6 +154,15 @@ public final class LoopDevices {
       if (e.is(Errno.EBUSY)) {
         return Optional.empty();
       }
+      // How the loop driver answers an ioctl that it does not know.
+      if (e.is(Errno.EINVAL) || e.is(Errno.ENOTTY)) {
+        throw new KurveException(
+            ErrorCode.UNSUPPORTED,
+            "Linux %s refused LOOP_CONFIGURE: %s"
+                .formatted(System.getProperty("os.version"), e.getMessage()),
+            "attaching a volume needs Linux 5.8 or newer; on such a kernel, see dmesg",
+            e);
+      }
       throw e;
     } finally {
       posix.close(writable);

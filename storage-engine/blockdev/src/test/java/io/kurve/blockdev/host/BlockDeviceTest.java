@@ -4,6 +4,7 @@ import static io.kurve.blockdev.host.HostFixture.run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kurve.blockdev.posix.MountTable;
 import io.kurve.core.disk.DirectIo;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -55,6 +56,10 @@ class BlockDeviceTest {
     assertThat(run("blockdev", "--getss", "--getsize64", device.link()).split("\\s+"))
         .containsExactly(String.valueOf(sectorBytes), String.valueOf(SIZE));
     assertThat(device.mounts()).isEmpty();
+    assertThat(MountTable.own().mounts())
+        .filteredOn(mount -> mount.point().startsWith(directory + "/"))
+        .singleElement()
+        .satisfies(mount -> assertThat(mount.fileSystemOptions()).contains("max_read=1048576"));
   }
 
   @ParameterizedTest

@@ -18,7 +18,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /** A volume in memory that can stall, be fenced, grow, and misbehave on abort. */
-final class MemoryVolume implements BlockVolume {
+public final class MemoryVolume implements BlockVolume {
   private final CompletableFuture<String> told = new CompletableFuture<>();
   private final AttachmentId attachment;
   private final boolean heedsAbort;
@@ -38,7 +38,7 @@ final class MemoryVolume implements BlockVolume {
   private @Nullable KurveException nextFailure;
   private int flushes;
 
-  MemoryVolume(String name, long attachment, int sizeBytes, int logicalBlockBytes) {
+  public MemoryVolume(String name, long attachment, int sizeBytes, int logicalBlockBytes) {
     this(name, attachment, sizeBytes, logicalBlockBytes, true);
   }
 

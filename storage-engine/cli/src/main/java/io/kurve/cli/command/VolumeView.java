@@ -51,8 +51,9 @@ record VolumeView(
         paramLabel = "512|4096",
         description =
             "the logical block size of the volume's devices; can't be changed later"
-                + " (default: 512)")
-    private @Nullable Integer blockBytes;
+                + " (default: 512)",
+        converter = SizeConverter.class)
+    private @Nullable ByteSize blockSize;
 
     @Option(
         names = "--shared",
@@ -61,11 +62,11 @@ record VolumeView(
 
     NewVolume toRequest(Console console) {
       long bytes = VolumeSizes.rounded(name, size, console);
-      int wanted = blockBytes == null ? 512 : blockBytes;
-      if (shared && blockBytes != null && blockBytes != SHARED_BLOCK_BYTES) {
+      int wanted = blockSize == null ? 512 : Math.clamp(blockSize.bytes(), 0, Integer.MAX_VALUE);
+      if (shared && blockSize != null && wanted != SHARED_BLOCK_BYTES) {
         console.progress(
             "%s gets a block size of %d, not %d, because it is shared"
-                .formatted(name, SHARED_BLOCK_BYTES, blockBytes));
+                .formatted(name, SHARED_BLOCK_BYTES, wanted));
       }
       return new NewVolume(name, bytes, shared ? SHARED_BLOCK_BYTES : wanted, shared);
     }

@@ -1,13 +1,20 @@
 package io.kurve.core.unit;
 
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A number of bytes as people write it: {@code 64MiB}, {@code 1GiB}, {@code 4096}. */
+/**
+ * A number of bytes as people write it: {@code 64MiB}, {@code 64Mi}, {@code 1.5g}, {@code 4096}.
+ */
 public record ByteSize(long bytes) {
   private static final Pattern TEXT =
-      Pattern.compile("([0-9]{1,18})\\s*(B|KiB|MiB|GiB|TiB|K|M|G|T)?");
+      Pattern.compile(
+          "(?<number>\\+?([0-9]{1,18}(\\.[0-9]{0,18})?|\\.[0-9]{1,18})(e[+-]?[0-9]{1,2})?)"
+              + "[\\s\\h]*((?<prefix>[kmgtpe])i?b?|b|bytes?)?",
+          Pattern.CASE_INSENSITIVE);
 
   private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
 
@@ -18,25 +25,34 @@ public record ByteSize(long bytes) {
   }
 
   /**
-   * K, M, G and T are powers of 1024 too, with or without {@code iB}.
+   * Every unit is a power of 1024, however it is spelled: G has always meant GiB here, and who
+   * means 1000 gets enough. A fraction of a unit is rounded up to a whole byte.
    *
    * @throws IllegalArgumentException with the text and the accepted forms when it is none of them
    */
   public static ByteSize parse(String text) {
     Matcher matcher = TEXT.matcher(text.strip());
     if (!matcher.matches()) {
-      throw new IllegalArgumentException(
-          "'"
-              + text
-              + "' is not a size: write a whole number and KiB, MiB, GiB or TiB, as in 64MiB");
+      throw notASize(text);
     }
-    long number = Long.parseLong(matcher.group(1));
-    String unit = matcher.group(2) == null ? "B" : matcher.group(2);
-    int shift = "BKMGT".indexOf(unit.charAt(0)) * 10;
-    if (number > Long.MAX_VALUE >> shift) {
+    BigDecimal number = new BigDecimal(matcher.group("number"));
+    String prefix = matcher.group("prefix");
+    // More likely a forgotten unit than a part of a byte.
+    if (prefix == null && number.stripTrailingZeros().scale() > 0) {
+      throw notASize(text);
+    }
+    int shift = prefix == null ? 0 : "BKMGTPE".indexOf(prefix.toUpperCase(Locale.ROOT)) * 10;
+    BigDecimal bytes =
+        number.multiply(BigDecimal.valueOf(1L << shift)).setScale(0, RoundingMode.CEILING);
+    if (bytes.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
       throw new IllegalArgumentException("'" + text + "' is more than 8 EiB");
     }
-    return new ByteSize(number << shift);
+    return new ByteSize(bytes.longValueExact());
+  }
+
+  private static IllegalArgumentException notASize(String text) {
+    return new IllegalArgumentException(
+        "'" + text + "' is not a size: write a number and a unit, such as 64MiB, 64Mi or 1.5G");
   }
 
   public boolean isMultipleOf(long granuleBytes) {
