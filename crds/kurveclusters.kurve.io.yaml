@@ -141,6 +141,24 @@ spec:
                 x-kubernetes-validations:
                 - message: "etcd can't be changed after the cluster is created"
                   rule: "self == oldSelf"
+              failover:
+                default:
+                  enabled: true
+                  nodeTimeoutSeconds: 20
+                description: "Moves pods off a node that has lost power or network.\
+                  \ It is on by default."
+                properties:
+                  enabled:
+                    default: true
+                    type: "boolean"
+                  nodeTimeoutSeconds:
+                    default: 20
+                    description: "How long a kubelet's Lease must stay unchanged before\
+                      \ the node's pods are moved."
+                    maximum: 3600.0
+                    minimum: 15.0
+                    type: "integer"
+                type: "object"
               failureDomainLabel:
                 default: "kubernetes.io/hostname"
                 description: "The node label that defines failure domains. Replicas\
@@ -595,6 +613,8 @@ spec:
                       - "DuplicateIdentity"
                       - "EtcdDegraded"
                       - "EtcdStarting"
+                      - "FailoverSkipped"
+                      - "FailoverWaits"
                       - "FileSystem"
                       - "FileSystemFailed"
                       - "ForeignSignature"
@@ -609,11 +629,15 @@ spec:
                       - "NoFailureDomain"
                       - "NoStableName"
                       - "NoSuchCluster"
+                      - "NodeFenced"
+                      - "NodeReturned"
+                      - "NodeTainted"
                       - "NotSelected"
                       - "OldKernel"
                       - "OnePoolOnly"
                       - "OnlyShown"
                       - "PartitionTable"
+                      - "PodDeleted"
                       - "PodNotReady"
                       - "ReadOnly"
                       - "Refused"
@@ -628,6 +652,7 @@ spec:
                       - "VolumeGone"
                       - "VolumeHostsStarting"
                       - "VolumesBound"
+                      - "VolumesReleased"
                       - "WaitingForDisks"
                       - "Wiping"
                       - "WrongContent"

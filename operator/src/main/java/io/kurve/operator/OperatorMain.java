@@ -2,6 +2,7 @@ package io.kurve.operator;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.extended.leaderelection.LeaderCallbacks;
 import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.api.config.LeaderElectionConfigurationBuilder;
 import io.kurve.core.metadata.HostAndPort;
@@ -13,6 +14,9 @@ import io.kurve.operator.cluster.EtcdCertificate;
 import io.kurve.operator.cluster.OperatorContext;
 import io.kurve.operator.cluster.RemoteEngine;
 import io.kurve.operator.cluster.UserVolumes;
+import io.kurve.operator.failover.Failover;
+import io.kurve.operator.failover.KubeletLeases;
+import io.kurve.operator.failover.Repeater;
 import io.kurve.operator.kubernetes.Statuses;
 import io.kurve.protocol.observability.ObservabilityServer;
 import io.prometheus.client.CollectorRegistry;
@@ -65,6 +69,14 @@ public final class OperatorMain {
             RemoteEngine::new,
             EtcdCertificate::make,
             new Statuses(client, InstantSource.system()));
+    Clusters clusters = new Clusters(context);
+    // A standby observes too, so that it can act as soon as it leads.
+    KubeletLeases leases = new KubeletLeases(client, () -> Duration.ofNanos(System.nanoTime()));
+    Repeater.start("observing kubelet leases", leases::observe);
+    Failover failover = new Failover(client, InstantSource.system(), leases, clusters::connect);
+    LeaderCallbacks leadership =
+        new LeaderCallbacks(
+            () -> Repeater.start("failover", failover::reconcile), () -> {}, _ -> {});
     Operator operator =
         new Operator(settings ->
             settings
@@ -76,8 +88,8 @@ public final class OperatorMain {
                         .withLeaseNamespace(namespace)
                         .withLeaseDuration(Duration.ofSeconds(30))
                         .withRenewDeadline(Duration.ofSeconds(20))
+                        .withLeaderCallbacks(leadership)
                         .build()));
-    Clusters clusters = new Clusters(context);
     operator.register(new ClusterReconciler(clusters, namespace));
     operator.register(new VolumeReconciler(new UserVolumes(context, clusters)));
     operator.start();

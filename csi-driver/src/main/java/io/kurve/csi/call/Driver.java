@@ -8,7 +8,7 @@ import java.util.Optional;
 /** The names by which Kubernetes knows this driver and what is its. They never change. */
 public final class Driver {
 
-  public static final String NAME = "csi.kurve.io";
+  public static final String NAME = VolumeHandle.CSI_DRIVER;
 
   /** Any volume is reached from every node that has the plug-in, and from no other. */
   public static final Topology REACH =

@@ -50,6 +50,10 @@ public record ClusterSpec(
             value = Forms.UNCHANGED,
             message = "the pool can't be changed after the cluster is created")
         Pool pool,
+    @JsonPropertyDescription(
+            "Moves pods off a node that has lost power or network. It is on by default.")
+        @Default(FailoverSpec.DEFAULTS_JSON)
+        @Nullable FailoverSpec failover,
     @JsonPropertyDescription("Resources, placement and patches for the pods of each role.")
         @Nullable Roles roles,
     @JsonPropertyDescription(

@@ -97,6 +97,11 @@ public final class Clusters {
     }
   }
 
+  /** The caller closes the connection. Empty when there is no such cluster yet. */
+  public Optional<Engine> connect(String name) {
+    return open(name).map(Reconciliation::engine);
+  }
+
   /** For who wants its servers; he closes the engine. Empty when there is no such cluster yet. */
   Optional<Reconciliation> open(String name) {
     return Optional.ofNullable(read(name))

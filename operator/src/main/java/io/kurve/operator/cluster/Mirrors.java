@@ -161,8 +161,8 @@ final class Mirrors {
             Reason.HostSilent,
             "node "
                 + attachment.host()
-                + " has the volume attached and is unresponsive — if the node is dead, taint it"
-                + " out-of-service");
+                + " has the volume attached and is unresponsive — if the node is dead and failover"
+                + " does not move the pod, taint the node out-of-service");
       }
     }
     return status.reasons().stream().anyMatch(reason -> reason.code().equals("COPYSET_DEGRADED"))

@@ -13,6 +13,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Teardown {
 
-  static final String DRIVER = "csi.kurve.io";
+  static final String DRIVER = VolumeHandle.CSI_DRIVER;
 
   private final Reconciliation reconciliation;
   private final Owned owned;

@@ -85,6 +85,21 @@ public final class Statuses {
 
   /** In an event, and in the log. */
   public void tell(HasMetadata object, Reason reason, String message) {
+    Event event = event(object, reason, message);
+    event.getMetadata().setGenerateName("kurve-");
+    client.resource(event).create();
+  }
+
+  /** As {@link #tell}, unless an event with this key exists. */
+  public void tellOnce(HasMetadata object, Reason reason, String message, String key) {
+    Event event = event(object, reason, message);
+    event.getMetadata().setName("kurve-" + key);
+    if (client.resource(event).get() == null) {
+      client.resource(event).create();
+    }
+  }
+
+  private Event event(HasMetadata object, Reason reason, String message) {
     String namespace = object.getMetadata().getNamespace();
     String name = object.getMetadata().getName();
     LOG.info("{} {}: {}: {}", object.getKind(), name, reason, message);
@@ -96,7 +111,6 @@ public final class Statuses {
     about.setUid(object.getMetadata().getUid());
     Event event = new Event();
     event.setMetadata(new ObjectMeta());
-    event.getMetadata().setGenerateName("kurve-");
     // Where the events of all that has no namespace are.
     event.getMetadata().setNamespace(Objects.requireNonNullElse(namespace, "default"));
     event.setInvolvedObject(about);
@@ -107,7 +121,7 @@ public final class Statuses {
     event.setFirstTimestamp(now());
     event.setLastTimestamp(now());
     event.setCount(1);
-    client.resource(event).create();
+    return event;
   }
 
   private String now() {

@@ -62,6 +62,7 @@ final class FakeEngine implements Engine {
   List<ClusterInspection.Reason> troubles = List.of();
   BooleanSupplier mdsRuns = () -> false;
   Consumer<StoreId> beforeFormat = _ -> {};
+  Runnable beforeFence = () -> {};
   Runnable beforePermit = () -> {};
   StopAnswer permit = new StopAnswer.Permitted(Duration.ofMinutes(10));
   VolumePolicy policy = VolumePolicy.STANDARD;
@@ -159,6 +160,12 @@ final class FakeEngine implements Engine {
               .filter(one -> one.volume().id().equals(arguments[0]))
               .findFirst()
               .orElseThrow(() -> new KurveException(ErrorCode.NOT_FOUND, "no such volume", ""));
+      case "unpublish" -> {
+        beforeFence.run();
+        volumes.replaceAll(
+            (_, one) -> one.volume().id().equals(arguments[0]) ? unpublished(one.volume()) : one);
+        yield true;
+      }
       case "resize" -> throw new KurveException(ErrorCode.NO_SPACE, "the pool is too small", "");
       case "delete" -> volumes.values().removeIf(one -> one.volume().id().equals(arguments[0]));
       case "permitStop" -> {
@@ -209,6 +216,10 @@ final class FakeEngine implements Engine {
             .name(wanted.name())
             .sizeBytes(wanted.sizeBytes())
             .build();
+    return unpublished(volume);
+  }
+
+  private static Provisioned unpublished(Volume volume) {
     return new Provisioned(
         new VolumeUse(volume, List.of(), Optional.empty(), Optional.empty()),
         Optional.empty(),

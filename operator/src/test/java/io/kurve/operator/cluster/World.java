@@ -38,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -191,14 +192,21 @@ final class World implements AutoCloseable {
 
   /** One whole pass; a new process makes it again for as long as one dies. */
   boolean reconciliation() {
+    return surviving(_ -> {
+      boolean deleted = cluster().isMarkedForDeletion();
+      boolean done = deleted ? clusters.release(name) : clusters.reconcile(name);
+      if (deleted && done) {
+        patch(KurveCluster.class, name, "{'metadata':{'finalizers':null}}");
+      }
+      return done;
+    });
+  }
+
+  /** Repeats the work with the operator's client until the operator survives it. */
+  <T> T surviving(Function<KubernetesClient, T> work) {
     while (true) {
       try {
-        boolean deleted = cluster().isMarkedForDeletion();
-        boolean done = deleted ? clusters.release(name) : clusters.reconcile(name);
-        if (deleted && done) {
-          patch(KurveCluster.class, name, "{'metadata':{'finalizers':null}}");
-        }
-        return done;
+        return work.apply(mortal);
       } catch (RuntimeException e) {
         if (!dead) {
           throw e;

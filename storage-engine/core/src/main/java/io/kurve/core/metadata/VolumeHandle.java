@@ -12,6 +12,9 @@ import java.util.regex.Pattern;
  */
 public record VolumeHandle(ClusterId cluster, VolumeId volume) {
 
+  /** The CSI driver whose PersistentVolumes hold these handles. */
+  public static final String CSI_DRIVER = "csi.kurve.io";
+
   private static final Pattern FORM =
       Pattern.compile("([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}):([1-9][0-9]{0,17})");
 

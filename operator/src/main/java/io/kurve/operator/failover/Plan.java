@@ -1,0 +1,20 @@
+package io.kurve.operator.failover;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A failover that has been decided. It is stored as JSON in an annotation of the node before the
+ * first step, so that another operator can finish it.
+ *
+ * @param lease the version of the kubelet's Lease; any other version means that the node is back
+ * @param publications the id of each volume's publication to the node, by volume handle; 0 if the
+ *     volume had none
+ */
+record Plan(String lease, List<Move> pods, Map<String, Long> publications) {
+
+  /**
+   * @param volumes handles
+   */
+  record Move(String namespace, String name, String uid, List<String> volumes) {}
+}

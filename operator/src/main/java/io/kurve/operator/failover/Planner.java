@@ -1,0 +1,142 @@
+package io.kurve.operator.failover;
+
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.core.metadata.Provisioning.Publication;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.failover.StorageClusters.View;
+import io.kurve.operator.kubernetes.Owned;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Decides whether a node whose kubelet is silent has failed, and what leaves that node. */
+final class Planner {
+
+  /** Until then, the other nodes may just not have renewed yet. */
+  private static final Duration MAJORITY_WAIT = Duration.ofSeconds(30);
+
+  private final KubernetesClient client;
+  private final StorageClusters clusters;
+  private final FailoverEvents events;
+
+  Planner(KubernetesClient client, StorageClusters clusters, FailoverEvents events) {
+    this.client = client;
+    this.clusters = clusters;
+    this.events = events;
+  }
+
+  /** Empty while nothing is to move. */
+  Optional<Plan> plan(Node node, Heartbeats heartbeats) {
+    String name = Owned.name(node);
+    String lease = heartbeats.version(name).orElseThrow();
+    List<PodVolumes> pods = PodVolumes.on(client, name, NodeMarks.taintedAt(node));
+    // A volume whose pod is already gone would stay attached for six minutes.
+    Set<VolumeHandle> volumes = new HashSet<>();
+    NodeMarks.volumesInUse(node).forEach(text -> VolumeHandle.parse(text).ifPresent(volumes::add));
+    pods.forEach(pod -> volumes.addAll(pod.volumes()));
+    List<View> views = volumes.stream().flatMap(one -> clusters.of(one).stream()).toList();
+    if (views.isEmpty() || views.stream().anyMatch(view -> view.hasLiveAttachment(name))) {
+      return Optional.empty();
+    }
+    if (!heartbeats.majorityOutlived(name)) {
+      if (heartbeats.isSilent(name, MAJORITY_WAIT)) {
+        events.tell(
+            node,
+            lease,
+            Reason.FailoverWaits,
+            "no pod is moved, because at least half of all nodes look dead — if this node is dead,"
+                + " taint it out-of-service");
+      }
+      return Optional.empty();
+    }
+    volumes.removeIf(volume -> !isDue(volume, name, heartbeats));
+    List<PodVolumes> moving =
+        movable(pods.stream().map(this::unlessDisabled).toList(), volumes, lease);
+    return volumes.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new Plan(
+                lease,
+                moving.stream().map(PodVolumes::move).toList(),
+                publications(volumes, name)));
+  }
+
+  private boolean isDue(VolumeHandle volume, String node, Heartbeats heartbeats) {
+    return clusters
+        .of(volume)
+        .map(View::spec)
+        .filter(spec -> spec.enabled())
+        .filter(spec -> heartbeats.isSilent(node, Duration.ofSeconds(spec.nodeTimeoutSeconds())))
+        .isPresent();
+  }
+
+  private PodVolumes unlessDisabled(PodVolumes pod) {
+    return pod.volumes().stream()
+            .flatMap(volume -> clusters.of(volume).stream())
+            .allMatch(view -> view.spec().enabled())
+        ? pod
+        : pod.staying("its KurveCluster has spec.failover.enabled set to false");
+  }
+
+  /**
+   * A pod that stays keeps its volumes, and so every pod that shares one of them stays too.
+   *
+   * @param volumes loses the volumes that stay
+   */
+  private List<PodVolumes> movable(List<PodVolumes> pods, Set<VolumeHandle> volumes, String lease) {
+    List<PodVolumes> moving = new ArrayList<>(pods);
+    Set<VolumeHandle> pinned = new HashSet<>();
+    while (true) {
+      List<PodVolumes> staying =
+          moving.stream()
+              .filter(pod -> pod.obstacle().isPresent() || !volumes.containsAll(pod.volumes()))
+              .toList();
+      if (staying.isEmpty()) {
+        return moving;
+      }
+      for (PodVolumes pod : staying) {
+        PodVolumes explained =
+            Collections.disjoint(pinned, pod.volumes())
+                ? pod
+                : pod.staying("it shares a volume with a pod that stays");
+        explained
+            .obstacle()
+            .ifPresent(reason -> {
+              pinned.addAll(pod.volumes());
+              events.tell(
+                  pod.pod(),
+                  lease,
+                  Reason.FailoverSkipped,
+                  "node %s is unresponsive, but this pod is not moved: %s — if the node is dead, taint it out-of-service"
+                      .formatted(pod.pod().getSpec().getNodeName(), reason));
+            });
+        pod.volumes().forEach(volumes::remove);
+      }
+      moving.removeAll(staying);
+    }
+  }
+
+  private Map<String, Long> publications(Set<VolumeHandle> volumes, String node) {
+    return new TreeMap<>(
+        volumes.stream()
+            .collect(
+                Collectors.toMap(
+                    VolumeHandle::toString,
+                    handle ->
+                        clusters
+                            .of(handle)
+                            .flatMap(view -> view.volume(handle))
+                            .flatMap(volume -> volume.publicationOf(node))
+                            .map(Publication::id)
+                            .orElse(0L))));
+  }
+}

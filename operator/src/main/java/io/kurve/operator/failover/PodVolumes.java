@@ -1,0 +1,121 @@
+package io.kurve.operator.failover;
+
+import io.fabric8.kubernetes.api.model.OwnerReference;
+import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Volume;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.operator.kubernetes.Owned;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A pod that has Kurve volumes on an unresponsive node.
+ *
+ * @param obstacle why the pod must stay; empty if it may be moved
+ */
+record PodVolumes(Pod pod, List<VolumeHandle> volumes, Optional<String> obstacle) {
+
+  private static final String ANNOTATION = "kurve.io/failover";
+  private static final Set<String> OFF = Set.of("false", "off", "no", "disabled", "0");
+
+  /** The scheduler may still place a pod shortly after the taint, and the clocks may differ. */
+  private static final Duration SCHEDULING_DELAY = Duration.ofSeconds(10);
+
+  /**
+   * @param tainted when the node got failover's taint
+   */
+  static List<PodVolumes> on(KubernetesClient client, String node, Optional<Instant> tainted) {
+    return client
+        .pods()
+        .inAnyNamespace()
+        .withField("spec.nodeName", node)
+        .list()
+        .getItems()
+        .stream()
+        .filter(pod -> !List.of("Succeeded", "Failed").contains(pod.getStatus().getPhase()))
+        // A pod that was force-deleted remains only for its finalizers.
+        .filter(pod -> !Objects.equals(pod.getMetadata().getDeletionGracePeriodSeconds(), 0L))
+        .map(pod -> of(client, pod, tainted))
+        .filter(pod -> !pod.volumes().isEmpty())
+        .toList();
+  }
+
+  private static PodVolumes of(KubernetesClient client, Pod pod, Optional<Instant> tainted) {
+    List<VolumeHandle> volumes = new ArrayList<>();
+    Optional<String> obstacle = obstacle(pod, tainted);
+    for (Volume volume : pod.getSpec().getVolumes()) {
+      Optional<String> claim = claim(pod, volume);
+      Optional<VolumeHandle> handle = claim.flatMap(name -> handle(client, pod, name));
+      handle.ifPresent(volumes::add);
+      if (obstacle.isEmpty() && handle.isEmpty()) {
+        obstacle = claim.map(name -> "its claim " + name + " is not bound to a Kurve volume");
+      }
+    }
+    return new PodVolumes(pod, List.copyOf(volumes), obstacle);
+  }
+
+  private static Optional<String> obstacle(Pod pod, Optional<Instant> tainted) {
+    String setting = pod.getMetadata().getAnnotations().getOrDefault(ANNOTATION, "");
+    if (OFF.contains(setting.strip().toLowerCase(Locale.ROOT))) {
+      return Optional.of("its annotation " + ANNOTATION + " turns failover off");
+    }
+    Optional<String> controller =
+        pod.getMetadata().getOwnerReferences().stream()
+            .filter(owner -> Boolean.TRUE.equals(owner.getController()))
+            .map(OwnerReference::getKind)
+            .findFirst();
+    if (controller.filter(kind -> !List.of("DaemonSet", "Node").contains(kind)).isEmpty()) {
+      return Optional.of("no controller would create it on another node");
+    }
+    // Deleting such a pod would only bring the next one to the same node.
+    Instant created = Instant.parse(pod.getMetadata().getCreationTimestamp());
+    return tainted
+        .filter(time -> created.isAfter(time.plus(SCHEDULING_DELAY)))
+        .filter(_ -> "Pending".equals(pod.getStatus().getPhase()))
+        .map(_ -> "it was placed on the node despite the taint");
+  }
+
+  private static Optional<String> claim(Pod pod, Volume volume) {
+    return volume.getEphemeral() != null
+        ? Optional.of(Owned.name(pod) + "-" + volume.getName())
+        : Optional.ofNullable(volume.getPersistentVolumeClaim()).map(one -> one.getClaimName());
+  }
+
+  private static Optional<VolumeHandle> handle(KubernetesClient client, Pod pod, String claim) {
+    return Optional.ofNullable(
+            client
+                .persistentVolumeClaims()
+                .inNamespace(pod.getMetadata().getNamespace())
+                .withName(claim)
+                .get())
+        .map(PersistentVolumeClaim::getSpec)
+        .map(spec -> spec.getVolumeName())
+        .filter(name -> !name.isEmpty())
+        .map(name -> client.persistentVolumes().withName(name).get())
+        .map(PersistentVolume::getSpec)
+        .map(spec -> spec.getCsi())
+        .filter(csi -> csi.getDriver().equals(VolumeHandle.CSI_DRIVER))
+        .flatMap(csi -> VolumeHandle.parse(csi.getVolumeHandle()));
+  }
+
+  PodVolumes staying(String reason) {
+    return new PodVolumes(pod, volumes, obstacle.or(() -> Optional.of(reason)));
+  }
+
+  Plan.Move move() {
+    return new Plan.Move(
+        pod.getMetadata().getNamespace(),
+        Owned.name(pod),
+        pod.getMetadata().getUid(),
+        volumes.stream().map(VolumeHandle::toString).toList());
+  }
+}

@@ -1,0 +1,173 @@
+package io.kurve.operator.failover;
+
+import io.fabric8.kubernetes.api.model.DeleteOptions;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Preconditions;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.failover.Plan.Move;
+import io.kurve.operator.kubernetes.Owned;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+
+/**
+ * Carries out a recorded plan. Every step can be repeated, so an operator that takes over begins at
+ * the first one.
+ *
+ * <pre>
+ *   fence the volumes ─> taint the node ─> force-delete the pods ─> clear volumesInUse ─> forget the plan
+ * </pre>
+ *
+ * The fence comes first: once a pod is deleted, its successor may start, and by then the old pod
+ * must be unable to write.
+ */
+record Steps(
+    KubernetesClient client,
+    InstantSource clock,
+    NodeMarks marks,
+    StorageClusters clusters,
+    FailoverEvents events) {
+
+  /** The HTTP codes of admission: refused by a webhook or a policy, or the webhook is down. */
+  private static final Set<Integer> REFUSALS = Set.of(400, 403, 422, 500);
+
+  /**
+   * @param returned whether the kubelet has renewed its Lease since the plan was made
+   */
+  void run(Node node, Plan plan, boolean returned) {
+    if (!plan.publications().keySet().stream()
+        .allMatch(one -> clusters.of(parse(one)).isPresent())) {
+      events.tell(
+          node,
+          plan.lease(),
+          Reason.FailoverWaits,
+          "failover waits for an MDS that does not answer — see the status of the KurveCluster");
+      return;
+    }
+    if (returned) {
+      restartFencedPods(node, plan);
+    } else {
+      evacuate(node, plan);
+    }
+    marks.forgetPlan(node);
+  }
+
+  private void evacuate(Node node, Plan plan) {
+    String name = Owned.name(node);
+    List<CompletableFuture<Void>> fences =
+        plan.publications().keySet().stream()
+            .map(handle -> fence(name, handle).toCompletableFuture())
+            .toList();
+    fences.forEach(Stages::await);
+    String volumes = names(plan);
+    events.tell(
+        node, plan.lease(), Reason.NodeFenced, "the node is unresponsive; fenced " + volumes);
+
+    marks.taint(node, clock.instant());
+    events.tell(
+        node, plan.lease(), Reason.NodeTainted, "no new pod is scheduled until the node responds");
+
+    for (Move move : plan.pods()) {
+      delete(node, plan, move, true);
+    }
+
+    marks.release(node, plan.publications().keySet());
+    events.tell(node, plan.lease(), Reason.VolumesReleased, "Kubernetes can now detach " + volumes);
+  }
+
+  /**
+   * The kubelet is back and cleans up by itself, but a fenced volume never works again for a pod.
+   */
+  private void restartFencedPods(Node node, Plan plan) {
+    for (Move move : plan.pods()) {
+      if (move.volumes().stream().anyMatch(one -> wasFenced(Owned.name(node), plan, one))) {
+        delete(node, plan, move, false);
+      }
+    }
+  }
+
+  private boolean wasFenced(String node, Plan plan, String handle) {
+    long planned = plan.publications().getOrDefault(handle, 0L);
+    return planned != 0
+        && volume(handle)
+            .flatMap(volume -> volume.publicationOf(node))
+            .filter(publication -> publication.id() == planned)
+            .isEmpty();
+  }
+
+  private CompletionStage<Void> fence(String node, String handle) {
+    return volume(handle)
+        .filter(volume ->
+            volume.publicationOf(node).isPresent()
+                || volume.use().attachments().stream().anyMatch(one -> one.host().equals(node)))
+        .map(volume ->
+            clusters
+                .of(parse(handle))
+                .orElseThrow()
+                .mds()
+                .unpublish(volume.volume().id(), volume.epoch(), Optional.of(node)))
+        .orElseGet(() -> CompletableFuture.completedFuture(null));
+  }
+
+  private void delete(Node node, Plan plan, Move move, boolean force) {
+    String pod = move.namespace() + "/" + move.name();
+    Pod found = client.pods().inNamespace(move.namespace()).withName(move.name()).get();
+    // A StatefulSet's new pod has the same name.
+    if (found != null && found.getMetadata().getUid().equals(move.uid())) {
+      events.tell(
+          found,
+          plan.lease(),
+          Reason.PodDeleted,
+          "deleting the pod, because its volumes are fenced on node " + Owned.name(node));
+      DeleteOptions options = new DeleteOptions();
+      options.setPreconditions(new Preconditions(null, move.uid()));
+      options.setGracePeriodSeconds(force ? Long.valueOf(0) : null);
+      try {
+        // The client's own delete can't combine a grace period with a precondition.
+        var _ =
+            client.raw(
+                "/api/v1/namespaces/%s/pods/%s".formatted(move.namespace(), move.name()),
+                "DELETE",
+                options);
+      } catch (KubernetesClientException e) {
+        if (!REFUSALS.contains(e.getCode())) {
+          throw e;
+        }
+        // One pod that an admission policy protects must not hold up the others. If the node stays
+        // unresponsive, the next plan includes the pod again.
+        events.tell(
+            node,
+            plan.lease(),
+            Reason.FailoverWaits,
+            "can't delete pod %s, whose volumes are fenced: %s — delete the pod"
+                .formatted(pod, e.getMessage()));
+        return;
+      }
+    }
+    events.tell(node, plan.lease(), Reason.PodDeleted, "deleted pod " + pod);
+  }
+
+  private String names(Plan plan) {
+    return plan.publications().keySet().stream()
+        .map(handle -> volume(handle).map(one -> one.volume().name()).orElse(handle))
+        .collect(Collectors.joining(", "));
+  }
+
+  private Optional<Provisioned> volume(String handle) {
+    return clusters.of(parse(handle)).flatMap(view -> view.volume(parse(handle)));
+  }
+
+  private static VolumeHandle parse(String handle) {
+    return VolumeHandle.parse(handle).orElseThrow();
+  }
+}

@@ -1,0 +1,292 @@
+package io.kurve.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.Taint;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.AttachmentId;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.Attachment;
+import io.kurve.core.metadata.Provisioning.Access;
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.Provisioning.Publication;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.failover.Failover;
+import io.kurve.operator.failover.KubeletLeases;
+import io.kurve.operator.kubernetes.Owned;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Node 3 fails. The test renews the other kubelets' Leases and moves the operator's clock. */
+class FailoverApiTest extends WorldFixture {
+
+  private static final String LEASES = "kube-node-lease";
+  private static final String OWNED =
+      "ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: s, uid: u, controller: true}]";
+  private static final String FOREIGN = "kubernetes.io/csi/other.example^1";
+
+  private Duration now = Duration.ofHours(1);
+  private final KubeletLeases leases = new KubeletLeases(world.admin, () -> now);
+
+  @BeforeEach
+  void start() {
+    world.apply();
+    world.reconciliation();
+    world.engine.mdsRuns = () -> true;
+    world.create(
+        "{apiVersion: v1, kind: ServiceAccount, metadata: {name: app, namespace: %s}}"
+            .formatted(world.name));
+    for (int node = 1; node <= 3; node++) {
+      world.create(
+          "{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: %s, namespace: %s}, spec: {leaseDurationSeconds: 40}}"
+              .formatted(world.node(node), LEASES));
+    }
+    markInUse(FOREIGN);
+    pass(5, 1, 2, 3);
+  }
+
+  /** Failover counts all nodes of the API server, which the tests share. */
+  @AfterEach
+  void removeLeases() {
+    world.admin.leases().inNamespace(LEASES).delete();
+    world.admin.nodes().withLabel("world", world.name).delete();
+  }
+
+  @Test
+  void podsMoveAlthoughTheOperatorIsKilledAfterEveryWrite() {
+    volume("a", Attachment.State.LEASE_EXPIRED);
+    volume("orphan", Attachment.State.LEASE_EXPIRED);
+    pod("app", OWNED, "a");
+    world.engine.beforeFence = () -> assertThat(pods()).as("fenced first").containsExactly("app");
+    pass(15, 1, 2);
+    assertThat(published()).containsExactly("a", "orphan");
+
+    world.dying = true;
+    pass(10, 1, 2);
+    assertThat(world.deaths).isGreaterThanOrEqualTo(4);
+    assertThat(published()).isEmpty();
+    assertThat(taints()).containsExactly("kurve.io/unresponsive");
+    assertThat(pods()).isEmpty();
+    assertThat(node().getStatus().getVolumesInUse()).containsExactly(FOREIGN);
+    assertThat(events(world.node(3)))
+        .map(Event::getReason)
+        .containsExactlyInAnyOrder("NodeFenced", "NodeTainted", "PodDeleted", "VolumesReleased");
+
+    pass(5, 1, 2, 3);
+    assertThat(taints()).isEmpty();
+    assertThat(node().getMetadata().getLabels()).doesNotContainKey("kurve.io/unresponsive");
+    assertThat(node().getMetadata().getAnnotations()).isEmpty();
+  }
+
+  @Test
+  void podsThatMayNotMoveKeepTheirVolumesAndSayWhy() {
+    for (String name : List.of("a", "b", "c", "d")) {
+      volume(name, Attachment.State.LEASE_EXPIRED);
+    }
+    pod("bare", "", "a");
+    pod("sharing", OWNED, "a");
+    pod("opted-out", OWNED + ", annotations: {kurve.io/failover: 'false'}", "b");
+    pod("mixed", OWNED, "c", "unbound");
+    pod("moving", OWNED, "d");
+    pass(25, 1, 2);
+    assertThat(pods()).containsExactly("bare", "mixed", "opted-out", "sharing");
+    assertThat(published()).containsExactly("a", "b", "c");
+    assertThat(node().getStatus().getVolumesInUse()).hasSize(4);
+    assertThat(message("bare")).contains("no controller");
+    assertThat(message("sharing")).contains("shares a volume");
+    assertThat(message("opted-out")).contains("kurve.io/failover");
+    assertThat(message("mixed")).contains("claim unbound");
+  }
+
+  @Test
+  void nothingMovesWhileOneSignOfLifeRemains() {
+    volume("a", Attachment.State.LEASE_EXPIRED);
+    pod("app", OWNED, "a");
+    pass(30, 1, 2, 3);
+    assertUntouched("only the volume host is down");
+
+    world.engine.mdsRuns = () -> false;
+    pass(30, 1, 2);
+    assertUntouched("the MDS is down");
+
+    world.engine.mdsRuns = () -> true;
+    attach(volumeNamed("a"), Attachment.State.OPEN);
+    pass(5, 1, 2);
+    assertUntouched("only the kubelet is silent");
+
+    pass(15, 1);
+    attach(volumeNamed("a"), Attachment.State.LEASE_EXPIRED);
+    pass(5, 1);
+    assertUntouched("two of three nodes look dead");
+    assertThat(message(world.node(3))).contains("half of all nodes");
+  }
+
+  @Test
+  void theClusterTurnsFailoverOffOrDelaysIt() {
+    volume("a", Attachment.State.LEASE_EXPIRED);
+    pod("app", OWNED, "a");
+    world.patch(KurveCluster.class, world.name, "{'spec':{'failover':{'enabled':false}}}");
+    pass(25, 1, 2);
+    assertUntouched("failover is off");
+    assertThat(message("app")).contains("spec.failover.enabled");
+
+    world.patch(
+        KurveCluster.class,
+        world.name,
+        "{'spec':{'failover':{'enabled':true,'nodeTimeoutSeconds':40}}}");
+    pass(10, 1, 2);
+    assertUntouched("the timeout has not passed");
+    pass(5, 1, 2);
+    assertThat(pods()).isEmpty();
+  }
+
+  @Test
+  void aNodeThatReturnsMidwayRestartsOnlyThePodsThatWereFenced() {
+    volume("a", Attachment.State.LEASE_EXPIRED);
+    volume("b", Attachment.State.LEASE_EXPIRED);
+    pod("fenced", OWNED, "a");
+    pod("spared", OWNED, "b");
+    world.engine.beforeFence =
+        () -> {
+          if (!published().contains("a")) {
+            throw new KurveException(ErrorCode.UNAVAILABLE, "copyset 7 has no quorum", "");
+          }
+        };
+    pass(25, 1, 2);
+    assertThat(pods()).as("the fence is incomplete").containsExactly("fenced", "spared");
+    assertThat(message(world.node(3))).contains("copyset 7");
+
+    pass(10, 1, 2, 3);
+    assertThat(pods()).containsExactly("spared");
+    assertThat(published()).containsExactly("b");
+    assertThat(taints()).isEmpty();
+  }
+
+  private void assertUntouched(String situation) {
+    assertThat(pods()).as(situation).containsExactly("app");
+    assertThat(published()).as(situation).containsExactly("a");
+    assertThat(taints()).as(situation).isEmpty();
+  }
+
+  /** Every pass is made by a new operator that has observed as a standby. */
+  private void pass(int seconds, int... alive) {
+    for (int elapsed = 0; elapsed < seconds; elapsed += 5) {
+      now = now.plusSeconds(5);
+      for (int node : alive) {
+        var lease = world.admin.leases().inNamespace(LEASES).withName(world.node(node)).require();
+        lease.getSpec().setHolderIdentity(now.toString());
+        world.admin.resource(lease).update();
+      }
+      leases.observe();
+      var _ =
+          world.surviving(client -> {
+            new Failover(client, InstantSource.system(), leases, _ -> Optional.of(world.engine))
+                .reconcile();
+            return true;
+          });
+    }
+  }
+
+  private void volume(String name, Attachment.State state) {
+    Volume volume = world.engine.made(new NewVolume(name, 1L << 30, 4096, false)).volume();
+    attach(volume, state);
+    VolumeHandle handle =
+        new VolumeHandle(
+            ClusterId.parse(Objects.requireNonNull(world.cluster().getStatus().clusterId())),
+            volume.id());
+    world.create(
+        "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s-%s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, csi: {driver: csi.kurve.io, volumeHandle: '%s'}}}"
+            .formatted(world.name, name, handle));
+    world.create(
+        "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %2$s, namespace: %1$s}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, volumeName: %1$s-%2$s}}"
+            .formatted(world.name, name));
+    markInUse("kubernetes.io/csi/csi.kurve.io^" + handle);
+  }
+
+  private void attach(Volume volume, Attachment.State state) {
+    Attachment attachment =
+        new Attachment(
+            new AttachmentId(1), volume.id(), volume.name(), world.node(3), Instant.EPOCH, state);
+    world.engine.volumes.put(
+        volume.name(),
+        new Provisioned(
+            new VolumeUse(volume, List.of(attachment), Optional.empty(), Optional.empty()),
+            Optional.empty(),
+            false,
+            1,
+            List.of(new Publication(1, world.node(3), new Access(false, false)))));
+  }
+
+  private Volume volumeNamed(String name) {
+    return Optional.ofNullable(world.engine.volumes.get(name)).orElseThrow().volume();
+  }
+
+  private void markInUse(String volume) {
+    Node node = node();
+    node.getStatus().getVolumesInUse().add(volume);
+    world.admin.resource(node).updateStatus();
+  }
+
+  private void pod(String name, String metadata, String... claims) {
+    String volumes =
+        Arrays.stream(claims)
+            .map(claim -> "{name: %1$s, persistentVolumeClaim: {claimName: %1$s}}".formatted(claim))
+            .collect(Collectors.joining(","));
+    world.create(
+        "{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: %s, %s}, spec: {nodeName: %s, serviceAccountName: app, containers: [{name: c, image: i}], volumes: [%s]}}"
+            .formatted(name, world.name, metadata, world.node(3), volumes));
+  }
+
+  private Node node() {
+    return world.admin.nodes().withName(world.node(3)).require();
+  }
+
+  private List<String> taints() {
+    return node().getSpec().getTaints().stream().map(Taint::getKey).toList();
+  }
+
+  private List<String> pods() {
+    return world.admin.pods().inNamespace(world.name).list().getItems().stream()
+        .filter(pod -> !pod.isMarkedForDeletion())
+        .map(Owned::name)
+        .toList();
+  }
+
+  private List<String> published() {
+    return world.engine.volumes.values().stream()
+        .filter(volume -> !volume.publications().isEmpty())
+        .map(volume -> volume.volume().name())
+        .toList();
+  }
+
+  private List<Event> events(String object) {
+    return world
+        .admin
+        .v1()
+        .events()
+        .inNamespace(object.equals(world.node(3)) ? "default" : world.name)
+        .withField("involvedObject.name", object)
+        .list()
+        .getItems();
+  }
+
+  private String message(String object) {
+    return events(object).stream().map(Event::getMessage).collect(Collectors.joining("\n"));
+  }
+}
