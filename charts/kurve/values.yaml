@@ -1,12 +1,25 @@
 # The image of the operator, the CSI driver, and every cluster that does not set spec.image.
 image: kurve:0.1.0
 
+# Secrets in the release's namespace, such as [{name: my-registry}]. The operator passes them on to its pods.
+imagePullSecrets: []
+
 operator:
-  replicas: 1
+  # Replicas run on different nodes, if there are several.
+  replicas: 2
   resources:
     requests: {cpu: 50m, memory: 200Mi}
+  priorityClassName: system-cluster-critical
+  tolerations: []
+  # kubernetes.io/os: linux is always added.
+  nodeSelector: {}
+  affinity: {}
+  # Labels and annotations go on the workload and on its pods.
+  labels: {}
+  annotations: {}
 
 csi:
+  # The kubelet's --root-dir, spelled as the kubelet spells it: not a link to it.
   kubeletDir: /var/lib/kubelet
   # The maximum number of volumes per node. Both the scheduler and the MDS enforce it.
   volumesPerNode: 50
@@ -14,17 +27,39 @@ csi:
     replicas: 2
     resources:
       requests: {cpu: 50m, memory: 150Mi}
+    priorityClassName: system-cluster-critical
+    tolerations: []
+    nodeSelector: {}
+    affinity: {}
+    labels: {}
+    annotations: {}
+  # A pod with a Kurve volume can start only on a node that runs this plug-in.
   node:
     resources:
       # After a reboot, all volumes wait for the plug-in to start. This request sets its CPU share.
       requests: {cpu: 100m, memory: 120Mi}
-  # The Kubernetes project's own sidecars.
-  sidecars:
-    # The prefix of each sidecar image: the Kubernetes project's registry, or your mirror of it.
-    registry: ""
-    provisioner: sig-storage/csi-provisioner:v6.3.0
-    attacher: sig-storage/csi-attacher:v4.13.0
-    resizer: sig-storage/csi-resizer:v2.3.0
+    priorityClassName: system-node-critical
+    # The failover taint kurve.io/unresponsive is always tolerated.
+    tolerations: [{operator: Exists}]
+    nodeSelector: {}
+    affinity: {}
+    labels: {}
+    annotations: {}
+  # The Kubernetes project's own sidecars. If you set registry, it is put before all three images.
+  # If you don't, an image that you set is used as written, and the others come from registry.k8s.io.
+  sidecars: {}
+    # registry: registry.k8s.io
+    # provisioner: sig-storage/csi-provisioner:v6.3.0
+    # attacher: sig-storage/csi-attacher:v4.13.0
+    # resizer: sig-storage/csi-resizer:v2.3.0
+
+# A ResourceQuota that admits the critical priority classes in this namespace. GKE needs it.
+resourceQuota:
+  create: true
+
+# Grants Kurve's accounts their security context constraints even if Helm does not detect OpenShift.
+openshift:
+  enabled: false
 
 # The StorageClasses kurve-ext4, kurve-xfs and kurve-block.
 storageClasses:

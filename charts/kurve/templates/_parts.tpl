@@ -1,7 +1,10 @@
+{{/*
+`helm upgrade --reuse-values` renders these templates with the values of the installed chart, defaults included.
+Every template must therefore work without the values that were added after the first release.
+*/}}
+
 {{/* Pod Security `restricted`, for a pod and for each of its containers. */}}
 {{- define "kurve.restrictedPod" -}}
-priorityClassName: system-cluster-critical
-enableServiceLinks: false
 securityContext:
   runAsNonRoot: true
   runAsUser: 65532
@@ -32,19 +35,61 @@ livenessProbe:
 {{- end }}
 
 {{/* Takes the component's name. */}}
-{{- define "kurve.labels" -}}
+{{- define "kurve.selector" -}}
 {app.kubernetes.io/name: kurve, app.kubernetes.io/component: {{ . }}}
 {{- end }}
 
+{{/* The labels and annotations of a workload and of its pods. Takes `component` and the workload's `values`. */}}
+{{- define "kurve.metadata" -}}
+labels: {{ merge (include "kurve.selector" .component | fromYaml) (.values.labels | default dict) | toJson }}
+{{- with .values.annotations }}
+annotations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/*
+The pull secrets of all pods. Without the value, those of the namespace's default account: an installation
+from before the value existed has them there, and its pods no longer use that account.
+*/}}
+{{- define "kurve.pullSecrets" -}}
+{{ .Values.imagePullSecrets | default (lookup "v1" "ServiceAccount" .Release.Namespace "default").imagePullSecrets | default list | toJson }}
+{{- end }}
+
+{{/*
+The part of a pod's spec that users set. Takes `root`, the workload's `values`, its default `priority`,
+and optionally `tolerations` that it always has.
+*/}}
+{{- define "kurve.pod" -}}
+enableServiceLinks: false
+{{- with include "kurve.pullSecrets" .root | fromJsonArray }}
+imagePullSecrets: {{ toJson . }}
+{{- end }}
+{{- with dig "priorityClassName" .priority .values }}
+priorityClassName: {{ quote . }}
+{{- end }}
+nodeSelector: {{ merge (dict "kubernetes.io/os" "linux") (.values.nodeSelector | default dict) | toJson }}
+{{- with concat (.values.tolerations | default list) (.tolerations | default list) }}
+tolerations: {{ toJson . }}
+{{- end }}
+{{- with .values.affinity }}
+affinity: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/*
+Puts replicas on different nodes wherever there are several (ADR 071). Takes the component's name.
+Only the pods of one revision count, so a rolling update needs no spare node. Nodes that the pod
+cannot use do not count either, so a single node runs all replicas.
+*/}}
 {{- define "kurve.apart" -}}
-affinity:
-  podAntiAffinity:
-    preferredDuringSchedulingIgnoredDuringExecution:
-      - weight: 100
-        podAffinityTerm:
-          topologyKey: kubernetes.io/hostname
-          labelSelector:
-            matchLabels: {{ include "kurve.labels" . }}
+topologySpreadConstraints:
+  - topologyKey: kubernetes.io/hostname
+    maxSkew: 1
+    whenUnsatisfiable: DoNotSchedule
+    nodeTaintsPolicy: Honor
+    matchLabelKeys: [pod-template-hash]
+    labelSelector:
+      matchLabels: {{ include "kurve.selector" . }}
 {{- end }}
 
 {{/* The operator keeps the Secret: how to reach each cluster. */}}
@@ -72,4 +117,16 @@ kind: RoleBinding
 metadata: {name: {{ .name }}, namespace: {{ .namespace }}}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .name }}}
 subjects: [{kind: ServiceAccount, name: {{ .name }}, namespace: {{ .namespace }}}]
+{{- end }}
+
+{{/*
+Takes a sidecar's `name` and the `values` of csi.sidecars. The defaults are here and not in values.yaml:
+the default registry must not be put before an image that the user has named (ADR 071).
+*/}}
+{{- define "kurve.sidecarImage" -}}
+{{- $versions := dict "provisioner" "v6.3.0" "attacher" "v4.13.0" "resizer" "v2.3.0" }}
+{{- $values := .values | default dict }}
+{{- $named := get $values .name }}
+{{- $registry := dig "registry" (empty $named | ternary "registry.k8s.io" "") $values }}
+{{- list $registry ($named | default (printf "sig-storage/csi-%s:%s" .name (get $versions .name))) | compact | join "/" }}
 {{- end }}

@@ -3,6 +3,8 @@ apiVersion: kurve.io/v1alpha1
 kind: KurveCluster
 metadata:
   name: {{ $.Values.cluster.name }}
-  annotations: {helm.sh/resource-policy: keep}
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec: {{ toJson . }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- $workload := dict "root" . "component" "csi-controller" "values" .Values.csi.controller "priority" "system-cluster-critical" -}}
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
 metadata: {name: csi.kurve.io}
@@ -31,16 +32,20 @@ rules:
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: kurve-csi-controller, namespace: {{ .Release.Namespace }}}
+metadata:
+  name: kurve-csi-controller
+  namespace: {{ .Release.Namespace }}
+  {{- include "kurve.metadata" $workload | nindent 2 }}
 spec:
   replicas: {{ .Values.csi.controller.replicas }}
   selector:
-    matchLabels: {{ include "kurve.labels" "csi-controller" }}
+    matchLabels: {{ include "kurve.selector" "csi-controller" }}
   template:
     metadata:
-      labels: {{ include "kurve.labels" "csi-controller" }}
+      {{- include "kurve.metadata" $workload | nindent 6 }}
     spec:
       serviceAccountName: kurve-csi-controller
+      {{- include "kurve.pod" $workload | nindent 6 }}
       {{- include "kurve.restrictedPod" . | nindent 6 }}
       {{- include "kurve.apart" "csi-controller" | nindent 6 }}
       containers:
@@ -66,8 +71,17 @@ spec:
         {{- $own := dict "provisioner" "--retry-interval-max=30s" "attacher" "--retry-interval-max=15s" "resizer" "--handle-volume-inuse-error=false" }}
         {{- range $name, $argument := $own }}
         - name: {{ $name }}
-          image: {{ list $.Values.csi.sidecars.registry (get $.Values.csi.sidecars $name) | compact | join "/" | quote }}
-          command: [/csi-{{ $name }}, --csi-address=/csi/csi.sock, --leader-election, --timeout=60s, {{ $argument }}]
+          image: {{ include "kurve.sidecarImage" (dict "name" $name "values" $.Values.csi.sidecars) | quote }}
+          command:
+            - /csi-{{ $name }}
+            - --csi-address=/csi/csi.sock
+            - --timeout=60s
+            - {{ $argument }}
+            # The other replica leads 15 to 20 s after this one has died.
+            - --leader-election
+            - --leader-election-lease-duration=15s
+            - --leader-election-renew-deadline=10s
+            - --leader-election-retry-period=2s
           resources:
             requests: {cpu: 10m, memory: 32Mi}
           volumeMounts: [{name: socket, mountPath: /csi}]

@@ -1,18 +1,38 @@
-{{- $kubelet := .Values.csi.kubeletDir }}
+{{- $kubelet := clean .Values.csi.kubeletDir }}
+{{- if or (not (isAbs $kubelet)) (eq $kubelet "/") }}
+{{- fail (printf "csi.kubeletDir is %q — set it to the absolute path of the kubelet's --root-dir, such as /var/lib/kubelet" .Values.csi.kubeletDir) }}
+{{- end }}
+
+{{- /* Fargate nodes run no DaemonSets: a pod that waits for one would stall every rolling update. */}}
+{{- $notFargate := dict "key" "eks.amazonaws.com/compute-type" "operator" "NotIn" "values" (list "fargate") }}
+{{- $values := deepCopy .Values.csi.node }}
+{{- $terms := dig "affinity" "nodeAffinity" "requiredDuringSchedulingIgnoredDuringExecution" "nodeSelectorTerms" list $values | default (list dict) }}
+{{- range $terms }}
+{{- $_ := set . "matchExpressions" (append (.matchExpressions | default list) $notFargate) }}
+{{- end }}
+{{- $required := dict "requiredDuringSchedulingIgnoredDuringExecution" (dict "nodeSelectorTerms" $terms) }}
+{{- $values = mergeOverwrite $values (dict "affinity" (dict "nodeAffinity" $required)) }}
+
+{{- $_ := set $values "tolerations" (dig "tolerations" (list (dict "operator" "Exists")) $values) }}
+{{- /* A node that returns after a failover needs the plug-in to clean up. */}}
+{{- $unresponsive := dict "key" "kurve.io/unresponsive" "operator" "Exists" "effect" "NoSchedule" }}
+{{- $workload := dict "root" . "component" "csi-node" "values" $values "priority" "system-node-critical" "tolerations" (list $unresponsive) -}}
 apiVersion: apps/v1
 kind: DaemonSet
-metadata: {name: kurve-csi-node, namespace: {{ .Release.Namespace }}}
+metadata:
+  name: kurve-csi-node
+  namespace: {{ .Release.Namespace }}
+  {{- include "kurve.metadata" $workload | nindent 2 }}
 spec:
   selector:
-    matchLabels: {{ include "kurve.labels" "csi-node" }}
+    matchLabels: {{ include "kurve.selector" "csi-node" }}
   template:
     metadata:
-      labels: {{ include "kurve.labels" "csi-node" }}
+      {{- include "kurve.metadata" $workload | nindent 6 }}
     spec:
+      serviceAccountName: kurve-csi-node
       automountServiceAccountToken: false
-      enableServiceLinks: false
-      priorityClassName: system-node-critical
-      tolerations: [{operator: Exists}]
+      {{- include "kurve.pod" $workload | nindent 6 }}
       # Gives a running file system check or resize time to finish.
       terminationGracePeriodSeconds: 600
       containers:
@@ -23,9 +43,9 @@ spec:
             - --node
             - $(NODE_NAME)
             - --socket
-            - {{ $kubelet }}/plugins/csi.kurve.io/csi.sock
+            - {{ print $kubelet "/plugins/csi.kurve.io/csi.sock" | quote }}
             - --registration
-            - {{ $kubelet }}/plugins_registry/csi.kurve.io-reg.sock
+            - {{ print $kubelet "/plugins_registry/csi.kurve.io-reg.sock" | quote }}
             - --clusters
             - /etc/kurve/clusters
             - --state-dir
@@ -38,17 +58,21 @@ spec:
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
           resources: {{ toJson .Values.csi.node.resources }}
           terminationMessagePolicy: FallbackToLogsOnError
-          securityContext: {privileged: true, runAsUser: 0, runAsGroup: 0}
+          # Read-only, so that no mount point can be created where the kubelet would not see it.
+          securityContext: {privileged: true, readOnlyRootFilesystem: true, runAsUser: 0, runAsGroup: 0}
           volumeMounts:
-            - {name: kubelet, mountPath: {{ $kubelet }}, mountPropagation: Bidirectional}
+            - {name: kubelet, mountPath: {{ quote $kubelet }}, mountPropagation: Bidirectional}
             # A private copy of a volume's mount would keep the volume from being detached.
             - {name: state, mountPath: /var/lib/kurve, mountPropagation: HostToContainer}
             - {name: devices, mountPath: /dev}
             - {name: clusters, mountPath: /etc/kurve/clusters, readOnly: true}
             - {name: scratch, mountPath: /tmp}
+            # mount and blkid keep their tables here.
+            - {name: run, mountPath: /run}
           {{- include "kurve.probes" . | nindent 10 }}
       volumes:
-        - {name: kubelet, hostPath: {path: {{ $kubelet }}, type: Directory}}
+        - {name: kubelet, hostPath: {path: {{ quote $kubelet }}, type: Directory}}
         - {name: state, hostPath: {path: /var/lib/kurve, type: DirectoryOrCreate}}
         - {name: devices, hostPath: {path: /dev, type: Directory}}
+        - {name: run, emptyDir: {medium: Memory, sizeLimit: 16Mi}}
         {{- include "kurve.driverVolumes" . | nindent 8 }}

@@ -1,3 +1,4 @@
+{{- $workload := dict "root" . "component" "operator" "values" .Values.operator "priority" "system-cluster-critical" -}}
 {{ include "kurve.account" (dict "name" "kurve-operator" "namespace" .Release.Namespace) }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -7,20 +8,35 @@ rules:
   - {apiGroups: [kurve.io], resources: [kurveclusters], verbs: [get, list, watch, patch]}
   - {apiGroups: [kurve.io], resources: [kurvedisks, kurvepools, kurvevolumes], verbs: [get, list, watch, create, update, patch, delete]}
   - {apiGroups: [kurve.io], resources: [kurveclusters/status, kurvedisks/status, kurvepools/status, kurvevolumes/status], verbs: [update]}
-  - {apiGroups: [""], resources: [nodes], verbs: [get, list]}
   - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, create, update, patch, delete]}
-  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list]}
   - {apiGroups: [storage.k8s.io], resources: [volumeattachments], verbs: [list]}
   - {apiGroups: [""], resources: [events], verbs: [create]}
+  # Failover taints a dead node, deletes its pods, and takes their volumes out of its status.
+  - {apiGroups: [""], resources: [nodes, nodes/status], verbs: [get, list, watch, update, patch]}
+  - {apiGroups: [""], resources: [pods], verbs: [get, list, delete]}
+---
+# The kubelets' Leases show which nodes are alive.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: kurve-operator-node-leases, namespace: kube-node-lease}
+rules:
+  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: kurve-operator-node-leases, namespace: kube-node-lease}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: kurve-operator-node-leases}
+subjects: [{kind: ServiceAccount, name: kurve-operator, namespace: {{ .Release.Namespace }}}]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: kurve-operator, namespace: {{ .Release.Namespace }}}
 rules:
   - {apiGroups: [""], resources: [secrets], verbs: [get, create, update, patch, delete]}
-  - {apiGroups: [""], resources: [pods], verbs: [list, watch, delete]}
+  - {apiGroups: [""], resources: [pods], verbs: [watch]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
-  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, delete]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [delete]}
   - {apiGroups: [""], resources: [services], verbs: [list, create, patch, delete]}
   - {apiGroups: [apps], resources: [statefulsets, daemonsets], verbs: [list, create, patch, delete]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, create, patch, delete]}
@@ -28,22 +44,41 @@ rules:
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: kurve-operator, namespace: {{ .Release.Namespace }}}
+metadata:
+  name: kurve-operator
+  namespace: {{ .Release.Namespace }}
+  {{- include "kurve.metadata" $workload | nindent 2 }}
 spec:
   replicas: {{ .Values.operator.replicas }}
   selector:
-    matchLabels: {{ include "kurve.labels" "operator" }}
+    matchLabels: {{ include "kurve.selector" "operator" }}
   template:
     metadata:
-      labels: {{ include "kurve.labels" "operator" }}
+      {{- include "kurve.metadata" $workload | nindent 6 }}
     spec:
       serviceAccountName: kurve-operator
+      {{- include "kurve.pod" $workload | nindent 6 }}
       {{- include "kurve.restrictedPod" . | nindent 6 }}
       {{- include "kurve.apart" "operator" | nindent 6 }}
       containers:
         - name: kurve
           image: {{ .Values.image | quote }}
-          args: [operator, --namespace, {{ .Release.Namespace | quote }}, --image, {{ .Values.image | quote }}, --metrics, "0.0.0.0:7440"]
+          args:
+            - operator
+            - --namespace
+            - {{ .Release.Namespace | quote }}
+            - --image
+            - {{ .Values.image | quote }}
+            - --metrics
+            - 0.0.0.0:7440
+            {{- $secrets := list }}
+            {{- range include "kurve.pullSecrets" . | fromJsonArray }}
+            {{- $secrets = append $secrets .name }}
+            {{- end }}
+            {{- with $secrets }}
+            - --image-pull-secrets
+            - {{ join "," . | quote }}
+            {{- end }}
           resources: {{ toJson .Values.operator.resources }}
           volumeMounts: [{name: scratch, mountPath: /tmp}]
           {{- include "kurve.restrictedContainer" . | nindent 10 }}

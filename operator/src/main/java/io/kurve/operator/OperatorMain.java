@@ -36,6 +36,8 @@ public final class OperatorMain {
   private static final Option<String> IMAGE =
       Option.text("--image", "IMAGE", "the container image for clusters that do not name one")
           .required();
+  private static final Option<String> PULL_SECRETS =
+      Option.text("--image-pull-secrets", "NAME,...", "the image pull Secrets of all clusters' pods").notBlank();
   private static final Option<HostAndPort> METRICS = Option.metrics();
 
   private static final Syntax SYNTAX =
@@ -45,7 +47,7 @@ public final class OperatorMain {
           Reconciles the KurveCluster and KurveVolume resources of the Kubernetes cluster that it runs in.
           If several operators run, they elect a leader.
           """,
-          List.of(NAMESPACE, IMAGE, METRICS));
+          List.of(NAMESPACE, IMAGE, PULL_SECRETS, METRICS));
 
   private static final int PASSES_AT_ONCE = 4;
 
@@ -66,6 +68,7 @@ public final class OperatorMain {
             client,
             namespace,
             image,
+            line.find(PULL_SECRETS).map(names -> List.of(names.split(","))).orElse(List.of()),
             RemoteEngine::new,
             EtcdCertificate::make,
             new Statuses(client, InstantSource.system()));

@@ -130,6 +130,10 @@ class CrdFilesTest {
                 Comparator.comparingInt(column -> declared.indexOf(column.path("name").asText())))
             .toList();
     columns.removeAll().addAll(sorted);
+    // The API server drops a zero. Helm would then conflict with kubectl over an equal definition.
+    sorted.stream()
+        .filter(column -> column.path("priority").asInt() == 0)
+        .forEach(column -> ((ObjectNode) column).remove("priority"));
   }
 
   /** One on a record's component is found twice: at its field and at its accessor. */

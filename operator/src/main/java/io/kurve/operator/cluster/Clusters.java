@@ -48,7 +48,7 @@ public final class Clusters {
 
   public Clusters(OperatorContext context) {
     this.context = context;
-    this.templates = new Templates(context.client().getKubernetesSerialization());
+    this.templates = new Templates(context.client().getKubernetesSerialization(), context.pullSecrets());
   }
 
   /** Returns whether nothing is wrong or under way. */

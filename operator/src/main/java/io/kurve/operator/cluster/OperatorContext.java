@@ -11,12 +11,14 @@ import java.util.function.Function;
  *
  * @param namespace the operator's, where the pods of all clusters run
  * @param image for clusters that name none
+ * @param pullSecrets the names of the image pull Secrets of all pods
  * @param certificates makes the one of an etcd, for these host names
  */
 public record OperatorContext(
     KubernetesClient client,
     String namespace,
     String image,
+    List<String> pullSecrets,
     Function<ClusterContact, Engine> engines,
     Function<List<String>, EtcdCertificate> certificates,
     Statuses statuses) {}

@@ -190,6 +190,7 @@ public final class Manifests {
     layers.forEach(layer -> Templates.merge(pod, fill(layer, role, more)));
     Templates.merge(pod, workload.at("/spec/template"));
     role.changes(spec).ifPresent(changes -> change(pod, role, changes));
+    Placing.addFixedRules(pod, templates);
     workload.withObject("/spec").set("template", pod);
     workload.withObject("/metadata/labels").put(Owned.ROLE, role.label());
     workload

@@ -4,10 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.LocalObjectReference;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,14 +29,25 @@ public final class Templates {
   private static final Pattern PLACE = Pattern.compile("\\$\\{(\\w+)}");
 
   private final KubernetesSerialization serialization;
+  private final List<LocalObjectReference> pullSecrets;
   private final Map<String, JsonNode> parsed = new ConcurrentHashMap<>();
 
   public Templates(KubernetesSerialization serialization) {
+    this(serialization, List.of());
+  }
+
+  /**
+   * @param pullSecrets the names of the Secrets that every template has as {@code ${pullSecrets}}
+   */
+  public Templates(KubernetesSerialization serialization, List<String> pullSecrets) {
     this.serialization = serialization;
+    this.pullSecrets = pullSecrets.stream().map(LocalObjectReference::new).toList();
   }
 
   public ObjectNode fill(String template, Map<String, ?> values) {
-    return (ObjectNode) filled(parsed.computeIfAbsent(template, this::read), values);
+    Map<String, Object> all = new HashMap<>(values);
+    all.put("pullSecrets", pullSecrets);
+    return (ObjectNode) filled(parsed.computeIfAbsent(template, this::read), all);
   }
 
   public JsonNode tree(Object value) {

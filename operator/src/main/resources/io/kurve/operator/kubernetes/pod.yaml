@@ -5,6 +5,8 @@ metadata:
     kurve.io/cluster: "${cluster}"
     kurve.io/role: "${role}"
 spec:
+  serviceAccountName: kurve-server
+  imagePullSecrets: "${pullSecrets}"
   automountServiceAccountToken: false
   enableServiceLinks: false
   priorityClassName: system-cluster-critical

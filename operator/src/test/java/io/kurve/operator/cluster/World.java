@@ -71,6 +71,7 @@ final class World implements AutoCloseable {
           mortal,
           name,
           "kurve:1",
+          List.of("registry"),
           _ -> engine,
           _ -> new EtcdCertificate("c", "k"),
           new Statuses(mortal, InstantSource.system()));
@@ -91,9 +92,11 @@ final class World implements AutoCloseable {
 
   World() {
     create("{apiVersion: v1, kind: Namespace, metadata: {name: %s}}".formatted(name));
-    create(
-        "{apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: %s}}"
-            .formatted(name));
+    for (String account : List.of("default", "kurve-server", "kurve-devices")) {
+      create(
+          "{apiVersion: v1, kind: ServiceAccount, metadata: {name: %s, namespace: %s}}"
+              .formatted(account, name));
+    }
     for (int i = 1; i <= 3; i++) {
       create(
           "{apiVersion: v1, kind: Node, metadata: {name: %1$s, labels: {world: %2$s, kubernetes.io/hostname: %1$s}}, status: {conditions: [{type: Ready, status: 'True'}]}}"
