@@ -126,6 +126,13 @@ spec:
                   members: 3
                 description: "The metadata store, which the operator runs."
                 properties:
+                  dataDir:
+                    description: "The absolute path on the nodes under which members\
+                      \ without a StorageClass keep their data. It must survive a\
+                      \ reboot. Defaults to /var/lib/kurve. A change does not move\
+                      \ a member that has data."
+                    pattern: "^(/[.]?[^/.][^/]*)+/?$"
+                    type: "string"
                   members:
                     default: 3
                     type: "integer"
@@ -136,6 +143,7 @@ spec:
                     description: "The StorageClass for etcd's claims; it must not\
                       \ be a Kurve class. If unset, each member uses a local directory\
                       \ on its node."
+                    maxLength: 253
                     type: "string"
                 type: "object"
                 x-kubernetes-validations:

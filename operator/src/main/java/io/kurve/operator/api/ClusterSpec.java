@@ -25,8 +25,11 @@ public record ClusterSpec(
     @JsonPropertyDescription("The metadata store, which the operator runs.")
         @Default("{\"members\":3}")
         @ValidationRule(
-            value = Forms.UNCHANGED,
-            message = "etcd can't be changed after the cluster is created")
+            value =
+                "self.members == oldSelf.members && (has(self.storageClassName) ?"
+                    + " has(oldSelf.storageClassName) && self.storageClassName =="
+                    + " oldSelf.storageClassName : !has(oldSelf.storageClassName))",
+            message = "etcd can't be changed after the cluster is created, except for dataDir")
         Etcd etcd,
     @JsonPropertyDescription(
             "The metadata servers (MDS). One is the leader; the others are standbys.")
@@ -66,6 +69,9 @@ public record ClusterSpec(
 
   /** The metadata store that the operator runs. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
+  @ValidationRule(
+      value = "!has(self.dataDir) || !has(self.storageClassName)",
+      message = "set only one of dataDir and storageClassName")
   public record Etcd(
       @Default("3")
           @ValidationRule(
@@ -75,7 +81,20 @@ public record ClusterSpec(
       @JsonPropertyDescription(
               "The StorageClass for etcd's claims; it must not be a Kurve class. If unset, each"
                   + " member uses a local directory on its node.")
-          @Nullable String storageClassName) {}
+          @Size(max = 253)
+          @Nullable String storageClassName,
+      @JsonPropertyDescription(
+              "The absolute path on the nodes under which members without a StorageClass keep their"
+                  + " data. It must survive a reboot. Defaults to /var/lib/kurve. A change does not"
+                  + " move a member that has data.")
+          @Pattern("^(/[.]?[^/.][^/]*)+/?$")
+          @Nullable String dataDir) {
+
+    /** Whether the members keep their data in folders of their nodes. */
+    public boolean usesNodeFolders() {
+      return storageClassName == null;
+    }
+  }
 
   /** One of them leads. */
   public record Mds(@Default("3") @Min(1) @Max(5) int replicas) {}

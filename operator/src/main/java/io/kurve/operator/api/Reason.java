@@ -7,6 +7,7 @@ public enum Reason {
   TooFewNodes(true),
   EtcdStarting(false),
   EtcdDegraded(true),
+  EtcdVolumeNotDurable(true),
   MetastoreLost(true),
   MdsUnreachable(true),
   WaitingForDisks(false),

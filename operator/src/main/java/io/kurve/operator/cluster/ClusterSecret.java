@@ -113,6 +113,11 @@ record ClusterSecret(Secret secret) {
     return new ClusterContact(id(), text(KEY), mds);
   }
 
+  /** Whether no MDS of this cluster has ever answered. */
+  boolean ordersBootstrap() {
+    return secret.getData().containsKey(ORDER.get(1));
+  }
+
   /** An MDS has served: from now on an empty metadata store is a lost one. */
   void withdrawOrder(OperatorContext context) {
     if (secret.getData().keySet().removeAll(ORDER)) {

@@ -212,7 +212,7 @@ public final class Clusters {
       owned.apply(DaemonSet.class, reconciliation.manifests().daemonSet(role));
     }
     MetadataServers servers = new MetadataServers(reconciliation);
-    Finding etcd = servers.applyEtcd();
+    Finding etcd = servers.applyEtcd(secret);
     report.find(Report.METASTORE, etcd);
     if (!servers.applyMds(etcd.holds())) {
       report.find(Condition.READY, etcd);

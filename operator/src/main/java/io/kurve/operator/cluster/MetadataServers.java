@@ -1,7 +1,5 @@
 package io.kurve.operator.cluster;
 
-import io.fabric8.kubernetes.api.model.Node;
-import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
@@ -12,13 +10,8 @@ import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /** The servers of a cluster's metadata: etcd, then the MDS. */
 final class MetadataServers {
@@ -37,49 +30,18 @@ final class MetadataServers {
   }
 
   /** Holds when etcd has its majority. */
-  Finding applyEtcd() {
-    if (reconciliation.spec().etcd().storageClassName() == null) {
-      for (String pod : manifests.etcdPods()) {
-        reconciliation.ensureLocalVolume(
-            PodRole.ETCD, pod, this::nodeForEtcd, manifests.etcdFolder());
-      }
-      int placed = owned.of(PersistentVolume.class, PodRole.ETCD).size();
-      if (placed < manifests.etcdPods().size()) {
-        return Finding.not(
-            Reason.TooFewNodes,
-            "etcd needs %d ready nodes that match chunkservers.nodeSelector and the placements of etcd and chunkservers, but found %d — add nodes or tolerations, or recreate the cluster with etcd.members 1"
-                .formatted(manifests.etcdPods().size(), placed));
+  Finding applyEtcd(ClusterSecret secret) {
+    if (reconciliation.spec().etcd().usesNodeFolders()) {
+      boolean unused =
+          secret.ordersBootstrap() && owned.of(StatefulSet.class, PodRole.MDS).isEmpty();
+      Optional<Finding> unplaced = new EtcdVolumes(reconciliation).place(unused);
+      if (unplaced.isPresent()) {
+        return unplaced.get();
       }
     }
     applySet(PodRole.ETCD, manifests.etcdPods());
     owned.apply(StatefulSet.class, manifests.etcd());
     return etcdFinding();
-  }
-
-  /** One without a member; of a failure domain without one, if there is such. */
-  private Optional<Node> nodeForEtcd() {
-    Set<String> taken =
-        owned.of(PersistentVolume.class, PodRole.ETCD).stream()
-            .flatMap(volume ->
-                volume.getSpec().getNodeAffinity().getRequired().getNodeSelectorTerms().stream())
-            .flatMap(term -> term.getMatchExpressions().getFirst().getValues().stream())
-            .collect(Collectors.toSet());
-    List<Node> nodes = reconciliation.storageNodes();
-    Function<Node, String> domain =
-        node -> Owned.label(node, reconciliation.spec().failureDomainLabel());
-    List<String> used =
-        nodes.stream()
-            .filter(node -> taken.contains(Reconciliation.hostname(node)))
-            .map(domain)
-            .toList();
-    return nodes.stream()
-        .filter(node ->
-            reconciliation.takesPods(node, PodRole.ETCD)
-                && reconciliation.takesPods(node, PodRole.CHUNKSERVER)
-                && !taken.contains(Reconciliation.hostname(node)))
-        .min(
-            Comparator.comparingInt((Node node) -> Collections.frequency(used, domain.apply(node)))
-                .thenComparing(Owned::name));
   }
 
   private Finding etcdFinding() {
@@ -89,6 +51,11 @@ final class MetadataServers {
     int ready = pods.size() - away.size();
     String count = ready + " of " + members + " members of etcd are ready";
     String why = away.isEmpty() ? count : count + "; " + Pods.trouble(away.getFirst());
+    Optional<String> notDurable = new EtcdVolumes(reconciliation).notDurable(away);
+    if (notDurable.isPresent()) {
+      return new Finding(
+          ready > members / 2, Reason.EtcdVolumeNotDurable, count + "; " + notDurable.get());
+    }
     if (ready > members / 2) {
       return ready == members ? Finding.good(count) : new Finding(true, Reason.EtcdDegraded, why);
     }

@@ -7,6 +7,7 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -118,7 +119,9 @@ public final class Manifests {
   }
 
   public ObjectNode daemonSet(PodRole role) {
-    return workload(role, Map.of(), List.of("privileged"));
+    return role == PodRole.DISK_AGENT && spec.etcd().usesNodeFolders()
+        ? workload(role, Map.of("etcdFolder", etcdFolder()), List.of("privileged", "etcd-folder"))
+        : workload(role, Map.of(), List.of("privileged"));
   }
 
   /** Short, whatever node and disk are called: it goes into labels. */
@@ -149,18 +152,12 @@ public final class Manifests {
    * @param hostname its node's label kubernetes.io/hostname
    */
   public ObjectNode localVolume(PodRole role, String pod, String hostname, String path) {
-    return fill(
-        "local-volume",
-        role,
-        Map.of(
-            "name",
-            volumeName(pod),
-            "hostname",
-            hostname,
-            "path",
-            path,
-            "mode",
-            role == PodRole.ETCD ? "Filesystem" : "Block"));
+    ObjectNode volume =
+        fill("local-volume", role, Map.of("name", volumeName(pod), "hostname", hostname));
+    Templates.merge(
+        volume,
+        fill(role == PodRole.ETCD ? "folder-source" : "device-source", role, Map.of("path", path)));
+    return volume;
   }
 
   /** Of a pod's claim, and of the local volume for it. */
@@ -168,9 +165,10 @@ public final class Manifests {
     return "data-" + pod;
   }
 
-  /** The disk agent's pod makes it. */
+  /** The disk agent's pod hands it to etcd's user. */
   public String etcdFolder() {
-    return "/var/lib/kurve/" + values.get("clusterId") + "/etcd";
+    String dataDir = Objects.requireNonNullElse(spec.etcd().dataDir(), "/var/lib/kurve");
+    return Path.of(dataDir, values.get("clusterId") + "/etcd").toString();
   }
 
   /**

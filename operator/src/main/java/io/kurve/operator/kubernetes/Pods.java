@@ -50,7 +50,9 @@ public final class Pods {
   /** Why one that is not ready is not: its last words, else what Kubernetes waits for. */
   public static String trouble(Pod pod) {
     Stream<String> waiting =
-        pod.getStatus().getContainerStatuses().stream()
+        Stream.concat(
+                pod.getStatus().getInitContainerStatuses().stream(),
+                pod.getStatus().getContainerStatuses().stream())
             .map(one -> one.getState().getWaiting())
             .filter(Objects::nonNull)
             .map(one -> Objects.requireNonNullElse(one.getMessage(), one.getReason()));

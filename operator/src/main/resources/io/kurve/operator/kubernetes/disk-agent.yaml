@@ -18,8 +18,5 @@ spec:
             requests: {cpu: 20m, memory: 96Mi}
           volumeMounts:
             - {name: devices, mountPath: /dev}
-            - {name: etcd, mountPath: /mnt, readOnly: true}
       volumes:
         - {name: devices, hostPath: {path: /dev, type: Directory}}
-        # Only so that it is made: a local volume needs a folder that is there.
-        - {name: etcd, hostPath: {path: "/var/lib/kurve/${clusterId}/etcd", type: DirectoryOrCreate}}

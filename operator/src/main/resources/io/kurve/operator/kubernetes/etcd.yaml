@@ -19,7 +19,8 @@ spec:
               valueFrom: {secretKeyRef: {name: "${secret}", key: new-etcd, optional: true}}
           ports: [{name: metrics, containerPort: 2381}]
           readinessProbe:
-            httpGet: {path: /health, port: metrics}
+            # A full etcd still serves reads, and the roll that raises its quota must not wait for it.
+            httpGet: {path: "/health?exclude=NOSPACE", port: metrics}
             periodSeconds: 2
             timeoutSeconds: 3
           resources:

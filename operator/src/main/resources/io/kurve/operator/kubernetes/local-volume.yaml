@@ -8,8 +8,6 @@ spec:
   # For binding only: a local volume has the size of what it names.
   capacity: {storage: 2Gi}
   persistentVolumeReclaimPolicy: Retain
-  volumeMode: "${mode}"
-  local: {path: "${path}"}
   claimRef: {namespace: "${namespace}", name: "${name}"}
   nodeAffinity:
     required:

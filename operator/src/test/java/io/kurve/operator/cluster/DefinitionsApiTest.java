@@ -63,6 +63,8 @@ class DefinitionsApiTest {
           """
           KurveCluster | {"etcd":{"members":2}}                                    | 1 or 3 members
           KurveCluster | {"etcd":{"members":1}}                                    | etcd can't be changed
+          KurveCluster | {"etcd":{"storageClassName":"fast"}}                      | etcd can't be changed
+          KurveCluster | {"etcd":{"dataDir":"/var/../run"}}                        | should match
           KurveCluster | {"failureDomainLabel":"zone"}                             | failure domain can't be changed
           KurveCluster | {"pool":{"replicas":2}}                                   | pool can't be changed
           KurveCluster | {"mds":{"replicas":0}}                                    | greater than or equal to 1

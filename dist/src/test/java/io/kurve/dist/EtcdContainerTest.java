@@ -1,0 +1,67 @@
+package io.kurve.dist;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The script that starts a member of etcd in its container, with stand-ins for what it runs. */
+final class EtcdContainerTest {
+  @TempDir Path programs = Path.of("");
+  @TempDir Path volume = Path.of("");
+
+  private record Ended(int exit, String output) {}
+
+  @ParameterizedTest
+  @ValueSource(strings = {"overlay", "fuse.fuse-overlayfs", "tmpfs", "ramfs"})
+  void aVolumeThatARebootWouldEraseIsRefused(String type) throws Exception {
+    Ended ended = startOn(type);
+
+    assertThat(ended.exit()).isEqualTo(4);
+    assertThat(ended.output()).contains(type, "spec.etcd.dataDir").doesNotContain("started");
+  }
+
+  @Test
+  void dataOnSuchAVolumeIsReportedAndKept() throws Exception {
+    Path log = Files.createFile(Files.createDirectory(volume.resolve("e-0")).resolve("0.wal"));
+
+    assertThat(startOn("overlay").exit()).isEqualTo(5);
+    assertThat(log).exists();
+  }
+
+  @Test
+  void aDiskIsAccepted() throws Exception {
+    assertThat(startOn("xfs")).isEqualTo(new Ended(0, "started\n"));
+  }
+
+  private Ended startOn(String fileSystem) throws IOException, InterruptedException {
+    printing("findmnt", fileSystem);
+    printing("etcd", "started");
+    ProcessBuilder builder = new ProcessBuilder("src/image/kurve-etcd").redirectErrorStream(true);
+    builder
+        .environment()
+        .putAll(
+            Map.of(
+                "PATH", programs + ":" + System.getenv("PATH"),
+                "POD_NAME", "e-0",
+                "KURVE_NEW_ETCD", "true",
+                "KURVE_ETCD_PEERS", "e-0=https://127.0.0.1:2380",
+                "KURVE_ETCD_VOLUME", volume.toString()));
+    Process process = builder.start();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    return new Ended(process.waitFor(), output);
+  }
+
+  private void printing(String program, String text) throws IOException {
+    Path file = Files.writeString(programs.resolve(program), "#!/bin/sh\necho " + text + "\n");
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+  }
+}

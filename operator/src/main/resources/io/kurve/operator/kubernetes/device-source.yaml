@@ -1,0 +1,3 @@
+spec:
+  volumeMode: Block
+  local: {path: "${path}"}

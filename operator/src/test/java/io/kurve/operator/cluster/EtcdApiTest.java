@@ -1,0 +1,72 @@
+package io.kurve.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodStatus;
+import io.kurve.operator.api.Condition;
+import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.PodRole;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Where a cluster's metadata is kept. */
+class EtcdApiTest extends WorldFixture {
+
+  @Test
+  void aNewDataDirMovesOnlyTheMemberThatRefusedAnEmptyVolume() {
+    world.apply("etcd: {dataDir: /run/memory/},");
+    world.reconciliation();
+    world.kubernetesActs();
+    world.reconciliation();
+    assertThat(volumes())
+        .extracting(volume -> volume.getSpec().getHostPath().getPath())
+        .containsOnly("/run/memory/" + world.cluster().getStatus().clusterId() + "/etcd");
+
+    end(0, 4);
+    end(1, 5);
+    world.reconciliation();
+    assertThat(world.condition(Condition.READY).reason()).isNotEqualTo(Reason.AsWanted);
+    assertThat(world.condition(Report.METASTORE).reason()).isEqualTo(Reason.EtcdVolumeNotDurable);
+    assertThat(world.condition(Report.METASTORE).message()).contains("spec.etcd.dataDir");
+    assertThat(volumes()).noneMatch(PersistentVolume::isMarkedForDeletion);
+
+    setDataDir("/data");
+    assertThat(volumes())
+        .extracting(PersistentVolume::isMarkedForDeletion)
+        .containsExactly(true, false, false);
+  }
+
+  @Test
+  void aDataDirInWhichEtcdNeverStartedCanBeTakenBack() {
+    world.apply("etcd: {members: 1, dataDir: /read-only},");
+    world.reconciliation();
+
+    setDataDir("/data");
+    assertThat(volumes()).singleElement().matches(PersistentVolume::isMarkedForDeletion);
+  }
+
+  private void setDataDir(String folder) {
+    world.patch(KurveCluster.class, world.name, "{'spec':{'etcd':{'dataDir':'" + folder + "'}}}");
+    world.reconciliation();
+  }
+
+  private List<PersistentVolume> volumes() {
+    return world.owned().of(PersistentVolume.class, PodRole.ETCD);
+  }
+
+  private void end(int member, int exitCode) {
+    Pod pod = world.pods(PodRole.ETCD).get(member);
+    pod.setStatus(
+        world
+            .admin
+            .getKubernetesSerialization()
+            .unmarshal(
+                "---\n{phase: Running, containerStatuses: [{name: kurve, state: {terminated: {exitCode: %d}}}]}"
+                    .formatted(exitCode),
+                PodStatus.class));
+    world.admin.resource(pod).updateStatus();
+  }
+}
