@@ -48,8 +48,23 @@ public interface MetaStore extends AutoCloseable {
   /** Who holds the election now. */
   CompletionStage<Optional<Entry>> leader(String election);
 
+  /**
+   * What will make the store refuse writes unless a person acts. Returns at once, with what the
+   * store has found out in the background while this client kept a lease alive.
+   */
+  default List<Warning> warnings() {
+    return List.of();
+  }
+
   @Override
   void close();
+
+  record Warning(Kind kind, String text, String remedy) {
+    public enum Kind {
+      NOT_COMPACTED,
+      NEAR_QUOTA
+    }
+  }
 
   record Page(List<Entry> entries, long revision, boolean more) {}
 

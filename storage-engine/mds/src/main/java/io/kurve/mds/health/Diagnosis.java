@@ -10,6 +10,7 @@ import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.ChunkserverReport.OutOfService;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.PoolCapacity;
+import io.kurve.core.metastore.MetaStore.Warning;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.StopPermits;
@@ -65,7 +66,8 @@ final class Diagnosis {
       List<SilentHost> silentHosts,
       Map<AttachmentId, String> fences,
       Map<VolumeId, String> purges,
-      Optional<String> binHeld) {
+      Optional<String> binHeld,
+      List<Warning> metastore) {
     poolWaits.ifPresent(waits ->
         add(
             ReasonCode.POOL_INCOMPLETE,
@@ -103,7 +105,17 @@ final class Diagnosis {
             "deleted volumes are kept beyond their retention period: " + jump,
             "correct the clock on the MDS's machine, then confirm it with `kurve cluster"
                 + " confirm-clock`"));
+    metastore.forEach(this::metastore);
     return reasons;
+  }
+
+  private void metastore(Warning warning) {
+    ReasonCode code =
+        switch (warning.kind()) {
+          case NOT_COMPACTED -> ReasonCode.METASTORE_NOT_COMPACTED;
+          case NEAR_QUOTA -> ReasonCode.METASTORE_NEAR_QUOTA;
+        };
+    add(code, "metadata store", warning.text(), warning.remedy());
   }
 
   private void host(SilentHost host) {

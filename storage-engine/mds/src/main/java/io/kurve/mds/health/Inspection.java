@@ -103,7 +103,8 @@ public final class Inspection implements ClusterInspection {
                             work.leases().silentHosts(),
                             work.fencing().holdUps(),
                             work.purge().holdUps(),
-                            work.bin().held())
+                            work.bin().held(),
+                            context.ports().store().warnings())
                         .stream()
                         .sorted(Comparator.comparing(Inspection::health).reversed())
                         .toList());

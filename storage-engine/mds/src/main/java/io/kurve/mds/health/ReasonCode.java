@@ -48,6 +48,10 @@ public enum ReasonCode {
   PURGE_HELD_UP(Health.DEGRADED),
   /** Deleted volumes are kept although their time is over: a clock has jumped. */
   CLOCK_JUMPED(Health.DEGRADED),
+  /** The metadata store refuses to drop its history, and grows. */
+  METASTORE_NOT_COMPACTED(Health.DEGRADED),
+  /** The metadata store will soon refuse writes. */
+  METASTORE_NEAR_QUOTA(Health.DEGRADED),
   /** A disk that has no room for a chunk besides what is kept back. */
   DISK_TOO_SMALL(Health.DEGRADED),
   /** A disk whose room is all in use or promised: no new chunk goes there. */

@@ -11,8 +11,9 @@ import io.grpc.netty.GrpcSslContexts;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.metastore.etcd.EtcdAccess.Own;
 import io.kurve.metastore.etcd.EtcdAccess.Tls;
-import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -21,6 +22,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -31,6 +33,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,6 +62,7 @@ final class EtcdMembers implements AutoCloseable {
   private final EtcdAccess access;
   private final List<String> targets;
   private final ClientBuilder settings;
+  private final Optional<JdkSslContext> tls;
   private final Set<Connection> open = new HashSet<>();
   private Connection current;
   private boolean closed;
@@ -97,9 +101,8 @@ final class EtcdMembers implements AutoCloseable {
             .keepaliveTime(Duration.ofSeconds(10))
             .keepaliveTimeout(Duration.ofSeconds(5))
             .keepaliveWithoutCalls(false);
-    if (access.tls().isPresent()) {
-      settings.sslContext(sslContext(access.tls().get()));
-    }
+    tls = access.tls().isPresent() ? Optional.of(sslContext(access.tls().get())) : Optional.empty();
+    tls.ifPresent(settings::sslContext);
     access
         .login()
         .ifPresent(login ->
@@ -109,8 +112,14 @@ final class EtcdMembers implements AutoCloseable {
     current = connect(0);
   }
 
-  private static SslContext sslContext(Tls tls) throws IOException {
-    SslContextBuilder context = GrpcSslContexts.forClient();
+  /** For requests to the members that do not go through gRPC. */
+  Optional<SSLContext> tls() {
+    return tls.map(JdkSslContext::context);
+  }
+
+  private static JdkSslContext sslContext(Tls tls) throws IOException {
+    SslContextBuilder context =
+        GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
     try (InputStream trusted = Files.newInputStream(tls.trusted())) {
       context.trustManager(trusted);
     }
@@ -121,7 +130,7 @@ final class EtcdMembers implements AutoCloseable {
         context.keyManager(certificate, key);
       }
     }
-    return context.build();
+    return (JdkSslContext) context.build();
   }
 
   private Connection connect(int member) {

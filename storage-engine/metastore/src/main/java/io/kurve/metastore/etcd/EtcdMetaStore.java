@@ -20,8 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.stream.Stream;
 
 /**
  * The metadata store in an etcd cluster.
@@ -34,13 +33,14 @@ import org.slf4j.LoggerFactory;
  * lasts whole seconds, and at least 1.5 times etcd's election timeout.
  */
 public final class EtcdMetaStore implements MetaStore {
-  private static final Logger LOG = LoggerFactory.getLogger(EtcdMetaStore.class);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(30);
 
   private final EtcdMembers members;
   private final EtcdKeys keys;
-  private final int historyRevisions;
+  private final EtcdCompaction compaction;
+  private final EtcdQuota quota;
   private final WatchTiming watchTiming;
-  private final AtomicLong compacted = new AtomicLong();
+  private final AtomicLong nextCheckNanos = new AtomicLong(System.nanoTime());
 
   /**
    * Completes when every watch that starts from now has begun. Transactions wait for it, because a
@@ -54,7 +54,8 @@ public final class EtcdMetaStore implements MetaStore {
   private EtcdMetaStore(EtcdMembers members, EtcdAccess access, RandomSource random) {
     this.members = members;
     this.keys = new EtcdKeys(access.namespace());
-    this.historyRevisions = access.historyRevisions();
+    this.compaction = new EtcdCompaction(members, keys, access.historyRevisions());
+    this.quota = new EtcdQuota(access.members(), members.tls());
     this.watchTiming = new WatchTiming(access.callTimeout(), random);
   }
 
@@ -75,7 +76,7 @@ public final class EtcdMetaStore implements MetaStore {
           if (!answer.isSucceeded()) {
             return (Outcome) new Outcome.Rejected(revision);
           }
-          compact(revision);
+          compaction.written(revision);
           return new Outcome.Applied(revision);
         })
         .exceptionallyCompose(thrown -> {
@@ -131,6 +132,7 @@ public final class EtcdMetaStore implements MetaStore {
 
   @Override
   public CompletionStage<Optional<Duration>> keepAlive(LeaseId lease) {
+    checkIfDue();
     return members
         .call(client -> client.getLeaseClient().keepAliveOnce(lease.value()))
         .thenApply(
@@ -178,6 +180,21 @@ public final class EtcdMetaStore implements MetaStore {
   }
 
   @Override
+  public List<Warning> warnings() {
+    return Stream.concat(compaction.warning().stream(), quota.warning().stream()).toList();
+  }
+
+  /** Driven by keep-alives, so that only a server checks, and no timer has to be stopped. */
+  private void checkIfDue() {
+    long now = System.nanoTime();
+    long due = nextCheckNanos.get();
+    if (now - due >= 0 && nextCheckNanos.compareAndSet(due, now + CHECK_INTERVAL.toNanos())) {
+      compaction.repeatIfRefused();
+      members.execute(quota::measure);
+    }
+  }
+
+  @Override
   public void close() {
     members.close();
   }
@@ -197,7 +214,8 @@ public final class EtcdMetaStore implements MetaStore {
         .exceptionallyCompose(thrown ->
             CompletableFuture.failedFuture(
                 isCompacted(thrown)
-                    ? new RevisionCompacted(revision, Math.max(compacted.get(), revision + 1))
+                    ? new RevisionCompacted(
+                        revision, Math.max(compaction.requested(), revision + 1))
                     : unavailable(thrown)));
   }
 
@@ -205,29 +223,12 @@ public final class EtcdMetaStore implements MetaStore {
     return answer.getKvs().stream().findFirst().map(keys::entry);
   }
 
-  /** Writers compact revisions older than the history, so that etcd's database stays small. */
-  private void compact(long revision) {
-    long before = compacted.get();
-    long target = revision - historyRevisions;
-    if (target - before < historyRevisions || !compacted.compareAndSet(before, target)) {
-      return;
-    }
-    var _ =
-        members
-            .call(client -> client.getKVClient().compact(target))
-            .exceptionally(thrown -> {
-              // Another writer may have compacted further. If not, the next compaction catches up.
-              LOG.info("etcd was not compacted to revision {}: {}", target, why(thrown));
-              return null;
-            });
-  }
-
   private static MetaStoreUnavailable unavailable(Throwable thrown) {
     return new MetaStoreUnavailable(
         "a call to etcd failed: " + why(thrown), EtcdMembers.unwrap(thrown));
   }
 
-  private static String why(Throwable thrown) {
+  static String why(Throwable thrown) {
     return String.valueOf(EtcdMembers.unwrap(thrown).getMessage());
   }
 
@@ -235,7 +236,7 @@ public final class EtcdMetaStore implements MetaStore {
     return hasStatus(thrown, Status.Code.NOT_FOUND, "lease not found");
   }
 
-  private static boolean isCompacted(Throwable thrown) {
+  static boolean isCompacted(Throwable thrown) {
     return hasStatus(thrown, Status.Code.OUT_OF_RANGE, "has been compacted");
   }
 

@@ -3,7 +3,11 @@ package io.kurve.metastore.etcd;
 import io.etcd.jetcd.api.AuthGrpc;
 import io.etcd.jetcd.api.AuthenticateRequest;
 import io.etcd.jetcd.api.AuthenticateResponse;
+import io.etcd.jetcd.api.CompactionRequest;
+import io.etcd.jetcd.api.CompactionResponse;
 import io.etcd.jetcd.api.KVGrpc;
+import io.etcd.jetcd.api.RangeRequest;
+import io.etcd.jetcd.api.RangeResponse;
 import io.etcd.jetcd.api.ResponseHeader;
 import io.etcd.jetcd.api.TxnRequest;
 import io.etcd.jetcd.api.TxnResponse;
@@ -30,6 +34,11 @@ import java.util.function.Consumer;
 final class ScriptedEtcd implements AutoCloseable {
   final AtomicInteger transactions = new AtomicInteger();
   final AtomicInteger logins = new AtomicInteger();
+
+  /** The answer to every compaction, and to every read. */
+  volatile Status compactions = Status.OK;
+
+  volatile Status reads = Status.OK;
 
   private final Queue<Consumer<StreamObserver<TxnResponse>>> script = new ConcurrentLinkedQueue<>();
   private final BlockingQueue<WatchStream> watches = new LinkedBlockingQueue<>();
@@ -81,6 +90,25 @@ final class ScriptedEtcd implements AutoCloseable {
   }
 
   private final class Transactions extends KVGrpc.KVImplBase {
+    @Override
+    public void compact(CompactionRequest request, StreamObserver<CompactionResponse> response) {
+      answer(compactions, CompactionResponse.getDefaultInstance(), response);
+    }
+
+    @Override
+    public void range(RangeRequest request, StreamObserver<RangeResponse> response) {
+      answer(reads, RangeResponse.getDefaultInstance(), response);
+    }
+
+    private static <T> void answer(Status status, T value, StreamObserver<T> response) {
+      if (status.isOk()) {
+        response.onNext(value);
+        response.onCompleted();
+      } else {
+        response.onError(status.asRuntimeException());
+      }
+    }
+
     @Override
     public void txn(TxnRequest request, StreamObserver<TxnResponse> response) {
       int number = transactions.incrementAndGet();

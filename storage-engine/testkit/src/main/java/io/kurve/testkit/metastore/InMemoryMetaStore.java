@@ -42,6 +42,7 @@ public final class InMemoryMetaStore {
   private final Deque<ArmedFault> armed = new ArrayDeque<>();
   private long lastLease;
   private long commits;
+  private List<MetaStore.Warning> warnings = List.of();
 
   public InMemoryMetaStore(EventLoop loop) {
     this.loop = loop;
@@ -69,6 +70,11 @@ public final class InMemoryMetaStore {
   /** Takes a lease away at once, as if its holder had been paused past its end. */
   public void expire(LeaseId lease) {
     endLease(lease.value());
+  }
+
+  /** From now on every session has these warnings. */
+  public void warn(MetaStore.Warning... now) {
+    warnings = List.of(now);
   }
 
   /** Forgets what was overwritten before this revision. */
@@ -249,6 +255,11 @@ public final class InMemoryMetaStore {
     private boolean cut;
     private boolean scansFail;
     private final List<Watcher> own = new ArrayList<>();
+
+    @Override
+    public List<Warning> warnings() {
+      return warnings;
+    }
 
     /** While cut off, reads fail and transactions end Unknown without having been applied. */
     public void cutOff(boolean nowCut) {
