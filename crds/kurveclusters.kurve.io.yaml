@@ -19,27 +19,21 @@ spec:
   - additionalPrinterColumns:
     - jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
       name: "Ready"
-      priority: 0
       type: "string"
     - jsonPath: ".status.phase"
       name: "Phase"
-      priority: 0
       type: "string"
     - jsonPath: ".status.capacity"
       name: "Capacity"
-      priority: 0
       type: "string"
     - jsonPath: ".status.free"
       name: "Free"
-      priority: 0
       type: "string"
     - jsonPath: ".metadata.creationTimestamp"
       name: "Age"
-      priority: 0
       type: "date"
     - jsonPath: ".status.message"
       name: "Message"
-      priority: 0
       type: "string"
     - jsonPath: ".status.clusterId"
       name: "Id"
@@ -147,8 +141,13 @@ spec:
                     type: "string"
                 type: "object"
                 x-kubernetes-validations:
-                - message: "etcd can't be changed after the cluster is created"
-                  rule: "self == oldSelf"
+                - message: "set only one of dataDir and storageClassName"
+                  rule: "!has(self.dataDir) || !has(self.storageClassName)"
+                - message: "etcd can't be changed after the cluster is created, except\
+                    \ for dataDir"
+                  rule: "self.members == oldSelf.members && (has(self.storageClassName)\
+                    \ ? has(oldSelf.storageClassName) && self.storageClassName ==\
+                    \ oldSelf.storageClassName : !has(oldSelf.storageClassName))"
               failover:
                 default:
                   enabled: true
@@ -621,6 +620,7 @@ spec:
                       - "DuplicateIdentity"
                       - "EtcdDegraded"
                       - "EtcdStarting"
+                      - "EtcdVolumeNotDurable"
                       - "FailoverSkipped"
                       - "FailoverWaits"
                       - "FileSystem"

@@ -19,27 +19,21 @@ spec:
   - additionalPrinterColumns:
     - jsonPath: ".spec.node"
       name: "Node"
-      priority: 0
       type: "string"
     - jsonPath: ".status.state"
       name: "State"
-      priority: 0
       type: "string"
     - jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
       name: "Reason"
-      priority: 0
       type: "string"
     - jsonPath: ".status.facts.size"
       name: "Size"
-      priority: 0
       type: "string"
     - jsonPath: ".status.facts.path"
       name: "Path"
-      priority: 0
       type: "string"
     - jsonPath: ".status.claim.cluster"
       name: "Cluster"
-      priority: 0
       type: "string"
     - jsonPath: ".status.facts.model"
       name: "Model"
@@ -121,6 +115,7 @@ spec:
                       - "DuplicateIdentity"
                       - "EtcdDegraded"
                       - "EtcdStarting"
+                      - "EtcdVolumeNotDurable"
                       - "FailoverSkipped"
                       - "FailoverWaits"
                       - "FileSystem"

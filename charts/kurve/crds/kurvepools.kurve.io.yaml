@@ -19,23 +19,18 @@ spec:
   - additionalPrinterColumns:
     - jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
       name: "Ready"
-      priority: 0
       type: "string"
     - jsonPath: ".spec.replicas"
       name: "Replicas"
-      priority: 0
       type: "integer"
     - jsonPath: ".spec.failureDomainLabel"
       name: "Domain"
-      priority: 0
       type: "string"
     - jsonPath: ".status.capacity"
       name: "Capacity"
-      priority: 0
       type: "string"
     - jsonPath: ".status.free"
       name: "Free"
-      priority: 0
       type: "string"
     - jsonPath: ".status.conditions[?(@.type==\"Ready\")].message"
       name: "Message"
@@ -116,6 +111,7 @@ spec:
                       - "DuplicateIdentity"
                       - "EtcdDegraded"
                       - "EtcdStarting"
+                      - "EtcdVolumeNotDurable"
                       - "FailoverSkipped"
                       - "FailoverWaits"
                       - "FileSystem"

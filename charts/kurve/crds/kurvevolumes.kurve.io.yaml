@@ -19,27 +19,21 @@ spec:
   - additionalPrinterColumns:
     - jsonPath: ".status.size"
       name: "Size"
-      priority: 0
       type: "string"
     - jsonPath: ".status.used"
       name: "Used"
-      priority: 0
       type: "string"
     - jsonPath: ".spec.pool"
       name: "Pool"
-      priority: 0
       type: "string"
     - jsonPath: ".status.attachedTo"
       name: "Node"
-      priority: 0
       type: "string"
     - jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
       name: "Ready"
-      priority: 0
       type: "string"
     - jsonPath: ".status.conditions[?(@.type==\"Ready\")].reason"
       name: "Health"
-      priority: 0
       type: "string"
     - jsonPath: ".status.handle"
       name: "Handle"
@@ -112,6 +106,7 @@ spec:
                       - "DuplicateIdentity"
                       - "EtcdDegraded"
                       - "EtcdStarting"
+                      - "EtcdVolumeNotDurable"
                       - "FailoverSkipped"
                       - "FailoverWaits"
                       - "FileSystem"

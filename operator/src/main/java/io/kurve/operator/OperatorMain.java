@@ -37,7 +37,9 @@ public final class OperatorMain {
       Option.text("--image", "IMAGE", "the container image for clusters that do not name one")
           .required();
   private static final Option<String> PULL_SECRETS =
-      Option.text("--image-pull-secrets", "NAME,...", "the image pull Secrets of all clusters' pods").notBlank();
+      Option.text(
+              "--image-pull-secrets", "NAME,...", "the image pull Secrets of all clusters' pods")
+          .notBlank();
   private static final Option<HostAndPort> METRICS = Option.metrics();
 
   private static final Syntax SYNTAX =

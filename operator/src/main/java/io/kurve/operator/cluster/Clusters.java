@@ -48,7 +48,8 @@ public final class Clusters {
 
   public Clusters(OperatorContext context) {
     this.context = context;
-    this.templates = new Templates(context.client().getKubernetesSerialization(), context.pullSecrets());
+    this.templates =
+        new Templates(context.client().getKubernetesSerialization(), context.pullSecrets());
   }
 
   /** Returns whether nothing is wrong or under way. */

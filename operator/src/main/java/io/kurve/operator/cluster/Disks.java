@@ -166,19 +166,14 @@ final class Disks {
     }
     String domain = Owned.label(nodes.get(node), reconciliation.spec().failureDomainLabel());
     Optional<Finding> against = against(disk, now, domain);
+    Optional<String> objection = Selection.objection(reconciliation.spec(), now);
     if (against.isPresent()) {
       // It was given for what the disk was then, and must not wait for the day when it is
       // unmounted.
       useUpConfirmation(disk);
       write(disk, State.Ineligible, null, against.get());
-    } else if (!Selection.wants(reconciliation.spec(), now)) {
-      write(
-          disk,
-          State.Discovered,
-          null,
-          Finding.not(
-              Reason.NotSelected,
-              "no cluster selects this disk — add it to a KurveCluster's chunkservers.devices"));
+    } else if (objection.isPresent()) {
+      write(disk, State.Discovered, null, Finding.not(Reason.NotSelected, objection.get()));
     } else if (now.store().isEmpty()
         && !Selection.names(reconciliation.spec(), now)
         && hasForeignVolumes(node)) {

@@ -1,7 +1,9 @@
 package io.kurve.operator.cluster;
 
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.DiskAgent.Names;
 import io.kurve.operator.api.ClusterSpec;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -11,15 +13,48 @@ final class Selection {
 
   private Selection() {}
 
-  static boolean wants(ClusterSpec spec, FoundDisk disk) {
+  /** Why the cluster does not ask for the disk, and what to do; empty if it does. */
+  static Optional<String> objection(ClusterSpec spec, FoundDisk disk) {
+    if (spec.chunkservers().devices().stream().noneMatch(selector -> matches(selector, disk))) {
+      return Optional.of(
+          "no cluster selects this disk — add it to a KurveCluster's chunkservers.devices");
+    }
     boolean ofClass =
         switch (spec.pool().deviceClass()) {
           case Any -> true;
           case Ssd -> !disk.rotational();
           case Hdd -> disk.rotational();
         };
-    return ofClass
-        && spec.chunkservers().devices().stream().anyMatch(selector -> matches(selector, disk));
+    if (!ofClass) {
+      return Optional.of(
+          "the disk is %s, and the pool's deviceClass is %s — use another disk"
+              .formatted(
+                  disk.rotational() ? "rotational" : "not rotational", spec.pool().deviceClass()));
+    }
+    // A store of this cluster is nobody else's, wherever it is.
+    return names(spec, disk) || disk.store().isPresent()
+        ? Optional.empty()
+        : whyOnlyByName(disk.names())
+            .map(why ->
+                "%s, so no filter or wildcard selects it — add %s to chunkservers.devices"
+                    .formatted(why, exactSelector(disk.names())));
+  }
+
+  private static Optional<String> whyOnlyByName(Names names) {
+    return switch (names.kind()) {
+      case LOCAL -> Optional.empty();
+      case REMOTE ->
+          Optional.of("the disk is attached over a network and may be somebody's empty volume");
+      case DERIVED ->
+          Optional.of("the device is a partition, a logical volume or another mapping of disks");
+      case UNKNOWN ->
+          Optional.of(
+              "the node's disk agent is of another release and does not say whether the disk is local");
+    };
+  }
+
+  private static String exactSelector(Names names) {
+    return "{byId: \"%s\"}".formatted(names.links().stream().findFirst().orElse(""));
   }
 
   /** By a name that no other disk can have. */

@@ -36,7 +36,8 @@ public record Placing(Map<String, String> nodeSelector, List<Toleration> tolerat
 
   /**
    * Adds the rules that no setting of the user removes. A pod that waits for a Windows or Fargate
-   * node would stall disks and upgrades, and a node that returns after a failover needs its servers.
+   * node would stall disks and upgrades, and a node that returns after a failover needs its
+   * servers.
    */
   static void addFixedRules(ObjectNode pod, Templates templates) {
     pod.withObject("/spec/nodeSelector").put(OS, LINUX);
@@ -53,7 +54,8 @@ public record Placing(Map<String, String> nodeSelector, List<Toleration> tolerat
     }
     for (JsonNode term : alternatives) {
       term.withArrayProperty("matchExpressions")
-          .add(templates.tree(new NodeSelectorRequirement(COMPUTE_TYPE, "NotIn", List.of(FARGATE))));
+          .add(
+              templates.tree(new NodeSelectorRequirement(COMPUTE_TYPE, "NotIn", List.of(FARGATE))));
     }
   }
 

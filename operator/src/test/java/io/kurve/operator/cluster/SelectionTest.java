@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.DiskAgent.Kind;
 import io.kurve.core.metadata.DiskAgent.Names;
 import io.kurve.operator.api.ClusterSpec;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class SelectionTest {
   /** Of a solid disk of 8 GiB, and of a loop device that is like it. */
@@ -37,18 +39,39 @@ class SelectionTest {
           """)
   void aClusterWantsWhatItsSelectorsSay(
       String device, String deviceClass, boolean disk, boolean loop) {
-    ClusterSpec spec =
-        new KubernetesSerialization()
-            .unmarshal(
-                "---\n{pool: {deviceClass: %s}, chunkservers: {devices: [%s]}}"
-                    .formatted(deviceClass, device),
-                ClusterSpec.class);
+    ClusterSpec spec = spec(device, deviceClass);
     List<String> links = List.of("ata-A.B");
 
-    assertThat(Selection.wants(spec, found(new Names("/dev/sdb", "S1", "naa.5", links, false))))
+    assertThat(
+            Selection.objection(spec, found(new Names("/dev/sdb", "S1", "naa.5", links, false)))
+                .isEmpty())
         .isEqualTo(disk);
-    assertThat(Selection.wants(spec, found(new Names("/dev/loop1", "", "", links, true))))
+    assertThat(
+            Selection.objection(spec, found(new Names("/dev/loop1", "", "", links, true)))
+                .isEmpty())
         .isEqualTo(loop);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "LOCAL", mode = EnumSource.Mode.EXCLUDE)
+  void whatIsNotKnownToBeALocalDiskIsTakenOnlyByItsExactName(Kind kind) {
+    FoundDisk disk = found(new Names("/dev/sdb", "S1", "naa.5", List.of("wwn-5"), false, kind));
+
+    for (String loose : List.of("{filter: {}}", "{byId: 'wwn-*'}", "{byId: '*'}")) {
+      assertThat(Selection.objection(spec(loose, "Any"), disk).orElseThrow())
+          .contains("add {byId: \"wwn-5\"}");
+    }
+    for (String exact : List.of("{serial: S1}", "{wwn: naa.5}", "{byId: wwn-5}")) {
+      assertThat(Selection.objection(spec(exact, "Any"), disk)).isEmpty();
+    }
+  }
+
+  private static ClusterSpec spec(String devices, String deviceClass) {
+    return new KubernetesSerialization()
+        .unmarshal(
+            "---\n{pool: {deviceClass: %s}, chunkservers: {devices: [%s]}}"
+                .formatted(deviceClass, devices),
+            ClusterSpec.class);
   }
 
   private static FoundDisk found(Names names) {

@@ -1,12 +1,16 @@
 package io.kurve.chunkserver.discovery;
 
+import static io.kurve.chunkserver.discovery.Sysfs.first;
+import static io.kurve.chunkserver.discovery.Sysfs.list;
+import static io.kurve.chunkserver.discovery.Sysfs.raw;
+import static io.kurve.chunkserver.discovery.Sysfs.text;
+
 import io.kurve.core.metadata.DiskAgent.Names;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,8 +33,6 @@ record BlockDeviceScan(Path sysfs, Path devices, Path mountInfo) {
   private static final Pattern NO_DISK =
       Pattern.compile(
           "(ram|zram|dm-|md|sr|fd|nbd|rbd|drbd|ublk|zd|bcache)[a-z]?\\d+|nvme\\d+c\\d+n\\d+");
-
-  private static final Pattern REMOTE = Pattern.compile("/(session\\d+|nvme-fabrics)/");
 
   /** Behind a loop device: a volume of ours, or the kubelet's lock on somebody's device. */
   private static final Pattern ATTACHED =
@@ -67,7 +69,8 @@ record BlockDeviceScan(Path sysfs, Path devices, Path mountInfo) {
               serial(folder),
               first(folder, "wwid", "device/wwid"),
               links.getOrDefault(name, List.of()),
-              name.startsWith("loop"));
+              name.startsWith("loop"),
+              DeviceKinds.of(folder));
       if (!names.identity().isEmpty()) {
         found.add(
             new Device(
@@ -81,11 +84,10 @@ record BlockDeviceScan(Path sysfs, Path devices, Path mountInfo) {
     return found;
   }
 
-  private boolean isNoDisk(Path folder, List<String[]> mounts) throws IOException {
+  private boolean isNoDisk(Path folder, List<String[]> mounts) {
     String name = folder.getFileName().toString();
     String number = text(folder.resolve("dev"));
     return NO_DISK.matcher(name).matches()
-        || REMOTE.matcher(folder.toRealPath().toString()).find()
         || ATTACHED.matcher(text(folder.resolve("loop/backing_file"))).find()
         // Its file system, or its node: that is how a raw volume is published.
         || mounts.stream()
@@ -148,33 +150,5 @@ record BlockDeviceScan(Path sysfs, Path devices, Path mountInfo) {
     // SCSI and SATA: a page of vital product data, whose head has four bytes.
     String page = raw(folder.resolve("device/vpd_pg80"));
     return !plain.isEmpty() || page.length() <= 4 ? plain : page.substring(4).trim();
-  }
-
-  private static String first(Path folder, String... files) {
-    return Stream.of(files)
-        .map(file -> text(folder.resolve(file)))
-        .filter(text -> !text.isEmpty())
-        .findFirst()
-        .orElse("");
-  }
-
-  private static String text(Path file) {
-    return raw(file).trim();
-  }
-
-  private static String raw(Path file) {
-    try {
-      return Files.readString(file, StandardCharsets.ISO_8859_1);
-    } catch (IOException e) {
-      return ""; // drivers say so in several ways that a device has no such attribute
-    }
-  }
-
-  private static List<Path> list(Path folder) throws IOException {
-    try (Stream<Path> entries = Files.list(folder)) {
-      return entries.sorted().toList();
-    } catch (NoSuchFileException e) {
-      return List.of();
-    }
   }
 }

@@ -15,6 +15,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.DiskAgent.Kind;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.protocol.handshake.ClusterKey;
@@ -34,6 +35,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -125,6 +127,37 @@ class LocalDisksTest {
         .map(disk -> disk.names().identity())
         .containsExactly("N1", "S1", "naa.5", "id-vda");
     assertThat(disks()).allMatch(disk -> disk.obstacle().isEmpty() && disk.sizeBytes() == BYTES);
+  }
+
+  /** The place under /sys/devices, and an attribute there that tells of the transport. */
+  @ParameterizedTest
+  @CsvSource({
+    "pci0/ata1/host0/target0/block/sda,,,LOCAL",
+    "pci0/host2/session1/target2/block/sda,,,REMOTE",
+    "pci0/host2/rport-2:0-1/target2/block/sda,,,REMOTE",
+    "pci0/host2/target2/block/sda,../../../srp_host/host2,x,REMOTE",
+    "vmbus/host2/target2/block/sda,../../../fc_host/host2,x,REMOTE",
+    "platform/vhci_hcd.0/usb3/host2/block/sda,,,REMOTE",
+    "virtual/block/scinia,,,REMOTE",
+    "pci0/nvme/nvme0/nvme0n1,device/transport,pcie,LOCAL",
+    "virtual/nvme-fabrics/ctl/nvme0/nvme0n1,device/transport,tcp,REMOTE",
+    "virtual/nvme-subsystem/nvme-subsys0/nvme0n1,device/nvme0/transport,pcie,LOCAL",
+    "virtual/nvme-subsystem/nvme-subsys0/nvme0n1,device/nvme3/transport,rdma,REMOTE",
+    "virtual/nvme-subsystem/nvme-subsys0/nvme0n1,device/nvme3/transport,fc,REMOTE",
+    "virtual/nvme-subsystem/nvme-subsys0/nvme0n1,device/serial,no controller is left,REMOTE"
+  })
+  void aDiskBehindANetworkIsRemote(String place, @Nullable String file, String text, Kind kind)
+      throws IOException {
+    Path folder = machine.resolve("devices/" + place);
+    String name = folder.getFileName().toString();
+    Files.createDirectories(machine.resolve("block"));
+    Files.createSymbolicLink(machine.resolve("block/" + name), Files.createDirectories(folder));
+    plug(name, "8:0");
+    if (file != null) {
+      write(folder.resolve(file).normalize().toString(), text);
+    }
+
+    assertThat(disks()).map(disk -> disk.names().kind()).containsExactly(kind);
   }
 
   @Test

@@ -46,10 +46,16 @@ public interface DiskAgent {
    * @param links its names in /dev/disk/by-id, sorted
    * @param loop it is a loop device
    */
-  record Names(String path, String serial, String wwn, List<String> links, boolean loop) {
+  record Names(
+      String path, String serial, String wwn, List<String> links, boolean loop, Kind kind) {
 
     public Names {
       links = List.copyOf(links);
+    }
+
+    /** Of a local disk. */
+    public Names(String path, String serial, String wwn, List<String> links, boolean loop) {
+      this(path, serial, wwn, links, loop, Kind.LOCAL);
     }
 
     /** Its serial, else its WWN, else its first link; empty when it has none of them. */
@@ -59,6 +65,18 @@ public interface DiskAgent {
           .findFirst()
           .orElse("");
     }
+  }
+
+  /** What a device is. Only a local disk that looks empty can be assumed to be nobody's. */
+  enum Kind {
+    /** A whole disk in the machine. */
+    LOCAL,
+    /** A whole disk that is reached over a network. */
+    REMOTE,
+    /** Made of other devices: a partition, a logical volume, a multipath map or an array. */
+    DERIVED,
+    /** The agent is of another release, and does not say. */
+    UNKNOWN
   }
 
   /** Why a disk can't be used as it is. */

@@ -13,14 +13,11 @@ import java.util.List;
 /** What a disk agent offers. */
 public record DiskAgentServices(DiskAgent agent) implements ControlServices {
   static final Rpc<DiskAgent, Nothing, List<FoundDisk>> DISKS =
-      Rpc.of(
+      Rpc.<DiskAgent, Nothing, FoundDiskList, List<FoundDisk>>of(
           DiskAgentGrpc.getDisksMethod(),
           (service, _) -> service.disks(),
-          disks ->
-              FoundDiskList.newBuilder()
-                  .addAllDisks(disks.stream().map(DiskMessages::disk).toList())
-                  .build(),
-          list -> list.getDisksList().stream().map(DiskMessages::disk).toList());
+          DiskMessages::disks,
+          DiskMessages::disks);
 
   static final Rpc<DiskAgent, DiskOrder, Void> FORMAT =
       Rpc.withoutResult(

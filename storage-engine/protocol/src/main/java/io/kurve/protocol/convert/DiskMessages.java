@@ -2,12 +2,16 @@ package io.kurve.protocol.convert;
 
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.DiskAgent.Kind;
 import io.kurve.core.metadata.DiskAgent.Names;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.protocol.v1.DiskOrder;
+import io.kurve.protocol.v1.FoundDiskList;
 import io.kurve.protocol.v1.FoundDiskRecord;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** What a disk agent finds, and its orders. */
 public final class DiskMessages {
@@ -26,6 +30,39 @@ public final class DiskMessages {
     return Ids.checked(() -> new StoreId(Ids.uuid(order.getStore())));
   }
 
+  public static FoundDiskList disks(List<FoundDisk> disks) {
+    FoundDiskList.Builder list = FoundDiskList.newBuilder().setTellsKinds(true);
+    for (FoundDisk disk : disks) {
+      if (isSafeWithoutKinds(disk)) {
+        list.addDisks(disk(disk));
+      } else {
+        list.addOtherDisks(disk(disk));
+      }
+    }
+    return list.build();
+  }
+
+  /** An older operator must not format what is not local, nor miss a disk that it already uses. */
+  private static boolean isSafeWithoutKinds(FoundDisk disk) {
+    return disk.names().kind() == Kind.LOCAL || disk.store().isPresent();
+  }
+
+  public static List<FoundDisk> disks(FoundDiskList list) {
+    return Stream.concat(list.getDisksList().stream(), list.getOtherDisksList().stream())
+        .map(record ->
+            disk(record, list.getTellsKinds() || record.getLoop() ? kind(record) : Kind.UNKNOWN))
+        .toList();
+  }
+
+  private static Kind kind(FoundDiskRecord record) {
+    return record.getKind().isEmpty()
+        ? Kind.LOCAL
+        : Stream.of(Kind.values())
+            .filter(kind -> kind.name().equals(record.getKind()))
+            .findFirst()
+            .orElse(Kind.UNKNOWN);
+  }
+
   public static FoundDiskRecord disk(FoundDisk disk) {
     FoundDiskRecord.Builder record =
         FoundDiskRecord.newBuilder()
@@ -34,6 +71,7 @@ public final class DiskMessages {
             .setWwn(disk.names().wwn())
             .addAllLinks(disk.names().links())
             .setLoop(disk.names().loop())
+            .setKind(disk.names().kind() == Kind.LOCAL ? "" : disk.names().kind().name())
             .setSizeBytes(disk.sizeBytes())
             .setModel(disk.model())
             .setRotational(disk.rotational());
@@ -43,7 +81,7 @@ public final class DiskMessages {
     return record.build();
   }
 
-  public static FoundDisk disk(FoundDiskRecord record) {
+  private static FoundDisk disk(FoundDiskRecord record, Kind kind) {
     return Ids.checked(() ->
         new FoundDisk(
             new Names(
@@ -51,7 +89,8 @@ public final class DiskMessages {
                 record.getSerial(),
                 record.getWwn(),
                 record.getLinksList(),
-                record.getLoop()),
+                record.getLoop(),
+                kind),
             record.getSizeBytes(),
             record.getModel(),
             record.getRotational(),
