@@ -18,6 +18,8 @@ final class EtcdContainerTest {
   @TempDir Path programs = Path.of("");
   @TempDir Path volume = Path.of("");
 
+  private String peers = "e-0=https://127.0.0.1:2380,e-1=https://127.0.0.2:2380";
+
   private record Ended(int exit, String output) {}
 
   @ParameterizedTest
@@ -38,6 +40,14 @@ final class EtcdContainerTest {
   }
 
   @Test
+  void aSingleMemberWithDataStartsSoThatItCanBeBackedUp() throws Exception {
+    Files.createFile(Files.createDirectory(volume.resolve("e-0")).resolve("0.wal"));
+    peers = "e-0=https://127.0.0.1:2380";
+
+    assertThat(startOn("overlay").output()).contains("spec.etcd.dataDir", "started");
+  }
+
+  @Test
   void aDiskIsAccepted() throws Exception {
     assertThat(startOn("xfs")).isEqualTo(new Ended(0, "started\n"));
   }
@@ -50,11 +60,16 @@ final class EtcdContainerTest {
         .environment()
         .putAll(
             Map.of(
-                "PATH", programs + ":" + System.getenv("PATH"),
-                "POD_NAME", "e-0",
-                "KURVE_NEW_ETCD", "true",
-                "KURVE_ETCD_PEERS", "e-0=https://127.0.0.1:2380",
-                "KURVE_ETCD_VOLUME", volume.toString()));
+                "PATH",
+                programs + ":" + System.getenv("PATH"),
+                "POD_NAME",
+                "e-0",
+                "KURVE_NEW_ETCD",
+                "true",
+                "KURVE_ETCD_PEERS",
+                peers,
+                "KURVE_ETCD_VOLUME",
+                volume.toString()));
     Process process = builder.start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     return new Ended(process.waitFor(), output);

@@ -47,8 +47,11 @@ final class EtcdVolumes {
    * @param unused no MDS has ever been started on this etcd
    */
   Optional<Finding> place(boolean unused) {
+    // Without a majority, a folder that looks empty may be an unmounted disk with the last copy.
+    long ready = owned.of(Pod.class, PodRole.ETCD).stream().filter(Pods::isReady).count();
+    boolean majority = ready > manifests.etcdPods().size() / 2;
     for (String pod : manifests.etcdPods()) {
-      if (unused || hasEnded(pod, EXIT_VOLATILE_AND_EMPTY)) {
+      if (unused || (majority && hasEnded(pod, EXIT_VOLATILE_AND_EMPTY))) {
         dropIfElsewhere(pod);
       }
       reconciliation.ensureLocalVolume(

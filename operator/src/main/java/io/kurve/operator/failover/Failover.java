@@ -58,7 +58,7 @@ public final class Failover {
     this.clusters = new StorageClusters(client, connect);
     this.events = new FailoverEvents(new Statuses(client, clock));
     this.planner = new Planner(client, clusters, events);
-    this.steps = new Steps(client, clock, marks, clusters, events);
+    this.steps = new Steps(client, clock, leases, marks, clusters, events);
   }
 
   /** Does what can be done now. A node that fails to advance does not hold up the others. */
@@ -84,14 +84,14 @@ public final class Failover {
     Heartbeats heartbeats = leases.heartbeats();
     Optional<Plan> recorded = marks.plan(node);
     if (recorded.isPresent()) {
-      run(node, recorded.get(), leases.hasRenewed(name, recorded.get().lease()));
+      run(node, recorded.get());
     } else if (heartbeats.isSilent(name, SUSPECT)) {
       planner
           .plan(node, heartbeats)
           .filter(plan -> !leases.hasRenewed(name, plan.lease()))
           .ifPresent(plan -> {
             marks.record(node, plan);
-            run(node, plan, false);
+            run(node, plan);
           });
     } else if (marked && heartbeats.isAlive(name)) {
       marks.clear(node);
@@ -103,9 +103,9 @@ public final class Failover {
     }
   }
 
-  private void run(Node node, Plan plan, boolean returned) {
+  private void run(Node node, Plan plan) {
     try {
-      steps.run(node, plan, returned);
+      steps.run(node, plan);
     } catch (KurveException e) {
       events.tell(node, plan.lease(), Reason.FailoverWaits, "the fence waits: " + e.oneLine());
     }

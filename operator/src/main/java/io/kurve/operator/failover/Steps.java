@@ -11,6 +11,7 @@ import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.failover.Plan.Move;
+import io.kurve.operator.failover.StorageClusters.View;
 import io.kurve.operator.kubernetes.Owned;
 import java.time.InstantSource;
 import java.util.List;
@@ -34,6 +35,7 @@ import java.util.stream.Collectors;
 record Steps(
     KubernetesClient client,
     InstantSource clock,
+    KubeletLeases leases,
     NodeMarks marks,
     StorageClusters clusters,
     FailoverEvents events) {
@@ -41,12 +43,12 @@ record Steps(
   /** The HTTP codes of admission: refused by a webhook or a policy, or the webhook is down. */
   private static final Set<Integer> REFUSALS = Set.of(400, 403, 422, 500);
 
-  /**
-   * @param returned whether the kubelet has renewed its Lease since the plan was made
-   */
-  void run(Node node, Plan plan, boolean returned) {
-    if (!plan.publications().keySet().stream()
-        .allMatch(one -> clusters.of(parse(one)).isPresent())) {
+  /** Keeps the plan on the node for as long as a step remains to be done. */
+  void run(Node node, Plan plan) {
+    String name = Owned.name(node);
+    Set<String> handles = plan.publications().keySet();
+    List<View> views = handles.stream().flatMap(one -> clusters.of(parse(one)).stream()).toList();
+    if (views.size() < handles.size()) {
       events.tell(
           node,
           plan.lease(),
@@ -54,15 +56,20 @@ record Steps(
           "failover waits for an MDS that does not answer — see the status of the KurveCluster");
       return;
     }
-    if (returned) {
-      restartFencedPods(node, plan);
-    } else {
-      evacuate(node, plan);
+    boolean obsolete =
+        handles.stream().noneMatch(one -> wasFenced(name, plan, one))
+            && views.stream()
+                .anyMatch(view -> !view.spec().enabled() || view.hasLiveAttachment(name));
+    if (obsolete
+        || (leases.hasRenewed(name, plan.lease())
+            ? restartFencedPods(node, plan)
+            : evacuate(node, plan))) {
+      marks.forgetPlan(node);
     }
-    marks.forgetPlan(node);
   }
 
-  private void evacuate(Node node, Plan plan) {
+  /** Returns whether the plan is complete. */
+  private boolean evacuate(Node node, Plan plan) {
     String name = Owned.name(node);
     List<CompletableFuture<Void>> fences =
         plan.publications().keySet().stream()
@@ -72,28 +79,36 @@ record Steps(
     String volumes = names(plan);
     events.tell(
         node, plan.lease(), Reason.NodeFenced, "the node is unresponsive; fenced " + volumes);
+    // A fence can take seconds.
+    if (leases.hasRenewed(name, plan.lease())) {
+      return false;
+    }
 
     marks.taint(node, clock.instant());
     events.tell(
         node, plan.lease(), Reason.NodeTainted, "no new pod is scheduled until the node responds");
 
+    boolean deleted = true;
     for (Move move : plan.pods()) {
-      delete(node, plan, move, true);
+      deleted &= delete(node, plan, move, true);
     }
 
     marks.release(node, plan.publications().keySet());
     events.tell(node, plan.lease(), Reason.VolumesReleased, "Kubernetes can now detach " + volumes);
+    return deleted;
   }
 
   /**
    * The kubelet is back and cleans up by itself, but a fenced volume never works again for a pod.
    */
-  private void restartFencedPods(Node node, Plan plan) {
+  private boolean restartFencedPods(Node node, Plan plan) {
+    boolean deleted = true;
     for (Move move : plan.pods()) {
       if (move.volumes().stream().anyMatch(one -> wasFenced(Owned.name(node), plan, one))) {
-        delete(node, plan, move, false);
+        deleted &= delete(node, plan, move, false);
       }
     }
+    return deleted;
   }
 
   private boolean wasFenced(String node, Plan plan, String handle) {
@@ -119,7 +134,8 @@ record Steps(
         .orElseGet(() -> CompletableFuture.completedFuture(null));
   }
 
-  private void delete(Node node, Plan plan, Move move, boolean force) {
+  /** Returns whether the deletion was accepted. */
+  private boolean delete(Node node, Plan plan, Move move, boolean force) {
     String pod = move.namespace() + "/" + move.name();
     Pod found = client.pods().inNamespace(move.namespace()).withName(move.name()).get();
     // A StatefulSet's new pod has the same name.
@@ -143,18 +159,18 @@ record Steps(
         if (!REFUSALS.contains(e.getCode())) {
           throw e;
         }
-        // One pod that an admission policy protects must not hold up the others. If the node stays
-        // unresponsive, the next plan includes the pod again.
+        // One pod that an admission policy protects must not hold up the others.
         events.tell(
             node,
             plan.lease(),
             Reason.FailoverWaits,
             "can't delete pod %s, whose volumes are fenced: %s — delete the pod"
                 .formatted(pod, e.getMessage()));
-        return;
+        return false;
       }
     }
     events.tell(node, plan.lease(), Reason.PodDeleted, "deleted pod " + pod);
+    return true;
   }
 
   private String names(Plan plan) {

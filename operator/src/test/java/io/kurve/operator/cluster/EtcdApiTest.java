@@ -34,6 +34,11 @@ class EtcdApiTest extends WorldFixture {
     assertThat(volumes()).noneMatch(PersistentVolume::isMarkedForDeletion);
 
     setDataDir("/data");
+    assertThat(volumes()).as("no majority").noneMatch(PersistentVolume::isMarkedForDeletion);
+
+    world.admin.resource(world.pods(PodRole.ETCD).get(1)).withGracePeriod(0).delete();
+    world.kubernetesActs();
+    world.reconciliation();
     assertThat(volumes())
         .extracting(PersistentVolume::isMarkedForDeletion)
         .containsExactly(true, false, false);

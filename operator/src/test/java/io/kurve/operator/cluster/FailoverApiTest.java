@@ -178,6 +178,23 @@ class FailoverApiTest extends WorldFixture {
     assertThat(taints()).isEmpty();
   }
 
+  @Test
+  void aPlanIsDroppedWhenTheVolumeHostReturnsBeforeTheFence() {
+    volume("a", Attachment.State.LEASE_EXPIRED);
+    pod("app", OWNED, "a");
+    world.engine.beforeFence =
+        () -> {
+          throw new KurveException(ErrorCode.UNAVAILABLE, "no MDS answers", "");
+        };
+    pass(25, 1, 2);
+    assertThat(node().getMetadata().getAnnotations()).containsKey("kurve.io/failover-plan");
+
+    world.engine.beforeFence = () -> {};
+    attach(volumeNamed("a"), Attachment.State.OPEN);
+    pass(10, 1, 2);
+    assertUntouched("only the kubelet is silent");
+  }
+
   private void assertUntouched(String situation) {
     assertThat(pods()).as(situation).containsExactly("app");
     assertThat(published()).as(situation).containsExactly("a");
