@@ -11,7 +11,7 @@ rules:
   - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, create, update, patch, delete]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list]}
   - {apiGroups: [storage.k8s.io], resources: [volumeattachments], verbs: [list]}
-  - {apiGroups: [""], resources: [events], verbs: [create]}
+  - {apiGroups: [""], resources: [events], verbs: [get, create]}
   # Failover taints a dead node, deletes its pods, and takes their volumes out of its status.
   - {apiGroups: [""], resources: [nodes, nodes/status], verbs: [get, list, watch, update, patch]}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, delete]}
