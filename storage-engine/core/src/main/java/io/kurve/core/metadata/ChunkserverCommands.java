@@ -7,6 +7,7 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
@@ -36,8 +37,55 @@ public interface ChunkserverCommands {
    * @param revision of the volume's attachments: a grant of a lower one than applied is refused
    * @param admitted every attachment that may use the volume; what was admitted before and is not
    *     in here is fenced for ever
+   * @param lineage always present in a cluster of format 2, and never before
    */
-  record Grant(VolumeId volume, long revision, Set<AttachmentId> admitted, boolean shared) {}
+  record Grant(
+      VolumeId volume,
+      long revision,
+      Set<AttachmentId> admitted,
+      boolean shared,
+      Optional<Lineage> lineage) {
+    public Grant(VolumeId volume, long revision, Set<AttachmentId> admitted, boolean shared) {
+      this(volume, revision, admitted, shared, Optional.empty());
+    }
+  }
+
+  /**
+   * Commits the lineage and the step; sent to the copyset's leader, and only in a cluster of format
+   * 2. REFUSED if the volume has been purged there.
+   *
+   * @return whether the step succeeded; see each step
+   */
+  default CompletionStage<Boolean> snapshotStep(
+      ReplicaId target,
+      Authority authority,
+      CopysetKey copyset,
+      Lineage lineage,
+      SnapshotStep step) {
+    throw new UnsupportedOperationException("TEMPORARY");
+  }
+
+  /**
+   * The parts of one segment that are stored in this copyset and may differ between two snapshots,
+   * ascending, as offsets in the volume; sent to the leader. NOT_FOUND if the copyset has dropped
+   * one of the snapshots.
+   *
+   * @param since the snapshot itself or an earlier one of its volume, or of a volume that its
+   *     volume descends from; empty: a volume of zeros
+   */
+  default CompletionStage<List<ByteRange>> changedBlocks(
+      ReplicaId target,
+      CopysetKey copyset,
+      Lineage.Origin snapshot,
+      Optional<Lineage.Origin> since,
+      long segmentIndex) {
+    throw new UnsupportedOperationException("TEMPORARY");
+  }
+
+  /** Of each volume that has chunks in the copyset; sent to the leader. */
+  default CompletionStage<List<VolumeUsage>> usage(ReplicaId target, CopysetKey copyset) {
+    throw new UnsupportedOperationException("TEMPORARY");
+  }
 
   /**
    * Frees all that a deleted volume has in a copyset; sent to its leader.

@@ -65,11 +65,26 @@ public interface ChunkserverRegistry {
    * @param placements of all copysets of this chunkserver, with the members' addresses
    * @param successors to whom it is to hand copysets over that it leads
    * @param caughtUp every replica of it answers its leader and lacks next to nothing
+   * @param format the cluster's {@link ClusterFormat}
+   * @param spareSlots for each copyset of this chunkserver, how many more slots its fullest member
+   *     can give to what is written after snapshots (rule 49); empty in format 1
    */
   record HeartbeatReply(
       ChunkserverCommands.Authority authority,
       Map<CopysetKey, Membership> founding,
       List<CopysetPlacement> placements,
       Map<CopysetKey, ReplicaId> successors,
-      boolean caughtUp) {}
+      boolean caughtUp,
+      int format,
+      Map<CopysetKey, Integer> spareSlots) {
+    /** Of a cluster of format 1. */
+    public HeartbeatReply(
+        ChunkserverCommands.Authority authority,
+        Map<CopysetKey, Membership> founding,
+        List<CopysetPlacement> placements,
+        Map<CopysetKey, ReplicaId> successors,
+        boolean caughtUp) {
+      this(authority, founding, placements, successors, caughtUp, ClusterFormat.FIRST, Map.of());
+    }
+  }
 }

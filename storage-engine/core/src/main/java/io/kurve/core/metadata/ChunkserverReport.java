@@ -41,7 +41,25 @@ public record ChunkserverReport(
   public record Seen(
       MdsTerm term, long metastoreRevision, long highestId, AttachmentId highestAttachment) {}
 
-  public record Capacity(int slots, int slotsUsed, long logBytes, long logBytesUsed) {}
+  /**
+   * @param format the newest {@link ClusterFormat} that the chunkserver's software can read
+   * @param extentSlots how many of the used slots hold what was written after snapshots; no segment
+   *     reserves these slots
+   * @param extentSlotsLeft how many more such slots the disk's control area can describe
+   */
+  public record Capacity(
+      int slots,
+      int slotsUsed,
+      long logBytes,
+      long logBytesUsed,
+      int format,
+      int extentSlots,
+      int extentSlotsLeft) {
+    /** As software without snapshots reports it. */
+    public Capacity(int slots, int slotsUsed, long logBytes, long logBytesUsed) {
+      this(slots, slotsUsed, logBytes, logBytesUsed, ClusterFormat.FIRST, 0, 0);
+    }
+  }
 
   /**
    * @param durableIndex the last entry that is durable in the replica's own log and known to be

@@ -12,16 +12,27 @@ import java.util.Set;
  * @param admissions of each volume that was ever granted there and is not deleted
  * @param deleted volumes that are gone for ever
  * @param forgotDeleted whether more are, that it does not remember one by one
+ * @param lineages of the volumes that have been told one, as the copyset knows them now
  */
 public record CopysetContents(
     List<Admission> admissions,
     List<ChunkAddress> chunks,
     Set<VolumeId> deleted,
-    boolean forgotDeleted) {
+    boolean forgotDeleted,
+    List<Lineage> lineages) {
   public CopysetContents {
     admissions = List.copyOf(admissions);
     chunks = List.copyOf(chunks);
     deleted = Set.copyOf(deleted);
+    lineages = List.copyOf(lineages);
+  }
+
+  public CopysetContents(
+      List<Admission> admissions,
+      List<ChunkAddress> chunks,
+      Set<VolumeId> deleted,
+      boolean forgotDeleted) {
+    this(admissions, chunks, deleted, forgotDeleted, List.of());
   }
 
   /** Who may use a volume there; maybe nobody. */
