@@ -178,7 +178,12 @@ final class LeaderServices {
             new MaintenanceService(permits, drains),
             new Publications(context, volumes),
             new FileSystemService(context, fileSystems),
-            new MetaserverService(context, fileSystems));
+            new MetaserverService(context, fileSystems),
+            // TEMPORARY: snapshots
+            Pending.snapshots(),
+            // TEMPORARY: format and usage
+            Pending.formatUpgrade(),
+            Pending.spaceUsage());
   }
 
   interface Listener {

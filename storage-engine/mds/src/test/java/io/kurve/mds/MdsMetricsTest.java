@@ -48,7 +48,10 @@ class MdsMetricsTest {
                 io.kurve.core.metadata.Maintenance.class,
                 io.kurve.core.metadata.Provisioning.class,
                 io.kurve.core.metadata.FileSystems.class,
-                io.kurve.core.metadata.MetaserverRegistry.class)
+                io.kurve.core.metadata.MetaserverRegistry.class,
+                io.kurve.core.metadata.Snapshots.class,
+                io.kurve.core.metadata.FormatUpgrade.class,
+                io.kurve.core.metadata.SpaceUsage.class)
             .flatMap(service -> Stream.of(service.getDeclaredMethods()))
             .map(Method::getName)
             .filter(name -> !name.startsWith("$"))

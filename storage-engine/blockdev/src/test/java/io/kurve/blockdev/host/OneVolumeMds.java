@@ -10,12 +10,15 @@ import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetaserverRegistry;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.SegmentMapping;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
@@ -62,7 +65,10 @@ final class OneVolumeMds implements MetadataService {
             absent(Maintenance.class),
             absent(Provisioning.class),
             absent(FileSystems.class),
-            absent(MetaserverRegistry.class)));
+            absent(MetaserverRegistry.class),
+            absent(Snapshots.class),
+            absent(FormatUpgrade.class),
+            absent(SpaceUsage.class)));
   }
 
   private static <T> T absent(Class<T> service) {

@@ -22,11 +22,14 @@ import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetaserverRegistry;
 import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
@@ -106,7 +109,10 @@ final class ChunkserverWorld implements AutoCloseable {
                 nobody(Maintenance.class),
                 nobody(Provisioning.class),
                 nobody(FileSystems.class),
-                nobody(MetaserverRegistry.class)));
+                nobody(MetaserverRegistry.class),
+                nobody(Snapshots.class),
+                nobody(FormatUpgrade.class),
+                nobody(SpaceUsage.class)));
     client =
         new DataClient(
             DataClientConfig.defaults(), identity, new WireMetrics(new CollectorRegistry()));

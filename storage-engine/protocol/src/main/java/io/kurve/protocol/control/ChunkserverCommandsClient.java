@@ -8,15 +8,21 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
+import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverCommands.Authority;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
 import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.metadata.Lineage;
+import io.kurve.core.metadata.SnapshotStep;
+import io.kurve.core.metadata.VolumeUsage;
 import io.kurve.protocol.convert.ChunkserverMessages;
+import io.kurve.protocol.convert.LineageMessages;
 import io.kurve.protocol.convert.PlaceMessages;
 import io.kurve.protocol.data.AddressBook;
 import io.kurve.protocol.handshake.Identity;
+import io.kurve.protocol.v1.ChangedBlocksRequest;
 import io.kurve.protocol.v1.ChunksOfRequest;
 import io.kurve.protocol.v1.ContentsRequest;
 import io.kurve.protocol.v1.CreateCopysetRequest;
@@ -147,12 +153,52 @@ public final class ChunkserverCommandsClient implements ChunkserverCommands, Aut
 
   @Override
   public CompletionStage<CopysetContents> contents(ReplicaId target, CopysetKey copyset) {
-    return ChunkserverServices.CONTENTS.call(
+    return ChunkserverServices.CONTENTS.call(channelTo(target), about(target, copyset));
+  }
+
+  @Override
+  public CompletionStage<List<VolumeUsage>> usage(ReplicaId target, CopysetKey copyset) {
+    return ChunkserverServices.USAGE.call(channelTo(target), about(target, copyset));
+  }
+
+  private static ContentsRequest about(ReplicaId target, CopysetKey copyset) {
+    return ContentsRequest.newBuilder()
+        .setTarget(PlaceMessages.replica(target))
+        .setCopyset(PlaceMessages.copyset(copyset))
+        .build();
+  }
+
+  @Override
+  public CompletionStage<Boolean> snapshotStep(
+      ReplicaId target,
+      Authority authority,
+      CopysetKey copyset,
+      Lineage lineage,
+      SnapshotStep step) {
+    return ChunkserverServices.SNAPSHOT_STEP.call(
         channelTo(target),
-        ContentsRequest.newBuilder()
+        LineageMessages.step(lineage, step)
             .setTarget(PlaceMessages.replica(target))
+            .setAuthority(ChunkserverMessages.authority(authority))
             .setCopyset(PlaceMessages.copyset(copyset))
             .build());
+  }
+
+  @Override
+  public CompletionStage<List<ByteRange>> changedBlocks(
+      ReplicaId target,
+      CopysetKey copyset,
+      Lineage.Origin snapshot,
+      Optional<Lineage.Origin> since,
+      long segmentIndex) {
+    ChangedBlocksRequest.Builder request =
+        ChangedBlocksRequest.newBuilder()
+            .setTarget(PlaceMessages.replica(target))
+            .setCopyset(PlaceMessages.copyset(copyset))
+            .setSnapshot(LineageMessages.origin(snapshot))
+            .setSegmentIndex(segmentIndex);
+    since.map(LineageMessages::origin).ifPresent(request::setSince);
+    return ChunkserverServices.CHANGED_BLOCKS.call(channelTo(target), request.build());
   }
 
   private Caller channelTo(ReplicaId target) {

@@ -1,11 +1,17 @@
 package io.kurve.protocol.control;
 
 import io.grpc.ServerServiceDefinition;
+import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.VolumeUsage;
 import io.kurve.protocol.convert.ChunkserverMessages;
 import io.kurve.protocol.convert.Ids;
+import io.kurve.protocol.convert.LineageMessages;
 import io.kurve.protocol.convert.PlaceMessages;
+import io.kurve.protocol.convert.RangeMessages;
+import io.kurve.protocol.convert.UsageMessages;
+import io.kurve.protocol.v1.ChangedBlocksRequest;
 import io.kurve.protocol.v1.ChunkIds;
 import io.kurve.protocol.v1.ChunksOfRequest;
 import io.kurve.protocol.v1.ChunkserverCommandsGrpc;
@@ -14,8 +20,11 @@ import io.kurve.protocol.v1.CreateCopysetRequest;
 import io.kurve.protocol.v1.GrantRequest;
 import io.kurve.protocol.v1.PurgeReplicaRequest;
 import io.kurve.protocol.v1.PurgeVolumeRequest;
+import io.kurve.protocol.v1.SnapshotStepReply;
+import io.kurve.protocol.v1.SnapshotStepRequest;
 import io.kurve.protocol.v1.SucceedRequest;
 import java.util.List;
+import java.util.Optional;
 
 /** What a chunkserver offers to the MDS. */
 public record ChunkserverServices(ChunkserverCommands commands) implements ControlServices {
@@ -101,6 +110,44 @@ public record ChunkserverServices(ChunkserverCommands commands) implements Contr
           ChunkserverMessages::contents,
           ChunkserverMessages::contents);
 
+  static final Rpc<ChunkserverCommands, SnapshotStepRequest, Boolean> SNAPSHOT_STEP =
+      Rpc.of(
+          ChunkserverCommandsGrpc.getSnapshotStepMethod(),
+          (service, request) ->
+              service.snapshotStep(
+                  PlaceMessages.replica(request.getTarget()),
+                  ChunkserverMessages.authority(request.getAuthority()),
+                  PlaceMessages.copyset(request.getCopyset()),
+                  LineageMessages.lineage(request.getLineage()),
+                  LineageMessages.step(request)),
+          succeeded -> SnapshotStepReply.newBuilder().setSucceeded(succeeded).build(),
+          SnapshotStepReply::getSucceeded);
+
+  static final Rpc<ChunkserverCommands, ChangedBlocksRequest, List<ByteRange>> CHANGED_BLOCKS =
+      Rpc.of(
+          ChunkserverCommandsGrpc.getChangedBlocksMethod(),
+          (service, request) ->
+              service.changedBlocks(
+                  PlaceMessages.replica(request.getTarget()),
+                  PlaceMessages.copyset(request.getCopyset()),
+                  LineageMessages.origin(request.getSnapshot()),
+                  request.hasSince()
+                      ? Optional.of(LineageMessages.origin(request.getSince()))
+                      : Optional.empty(),
+                  request.getSegmentIndex()),
+          RangeMessages::ranges,
+          RangeMessages::ranges);
+
+  static final Rpc<ChunkserverCommands, ContentsRequest, List<VolumeUsage>> USAGE =
+      Rpc.of(
+          ChunkserverCommandsGrpc.getUsageMethod(),
+          (service, request) ->
+              service.usage(
+                  PlaceMessages.replica(request.getTarget()),
+                  PlaceMessages.copyset(request.getCopyset())),
+          UsageMessages::copyset,
+          UsageMessages::copyset);
+
   @Override
   public String name() {
     return "chunkserver";
@@ -118,6 +165,9 @@ public record ChunkserverServices(ChunkserverCommands commands) implements Contr
             PURGE_VOLUME,
             CHUNKS_OF,
             SUCCEED,
-            CONTENTS));
+            CONTENTS,
+            SNAPSHOT_STEP,
+            CHANGED_BLOCKS,
+            USAGE));
   }
 }

@@ -8,11 +8,14 @@ import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetaserverRegistry;
 import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.protocol.handshake.Identity;
 import java.time.Duration;
@@ -89,6 +92,18 @@ public final class MdsClient implements AutoCloseable {
 
   public MetaserverRegistry metaservers() {
     return new MetaserverMethods(this::call);
+  }
+
+  public Snapshots snapshots() {
+    return new SnapshotMethods(this::call);
+  }
+
+  public FormatUpgrade formatUpgrade() {
+    return new FormatUpgradeMethods(this::call);
+  }
+
+  public SpaceUsage spaceUsage() {
+    return new SpaceUsageMethods(this::call);
   }
 
   private <A, B> CompletableFuture<B> call(MethodDescriptor<A, B> method, A request) {

@@ -32,7 +32,10 @@ public final class MdsMethods {
           MaintenanceMethods.TABLE,
           ProvisioningMethods.TABLE,
           FileSystemMethods.TABLE,
-          MetaserverMethods.TABLE);
+          MetaserverMethods.TABLE,
+          SnapshotMethods.TABLE,
+          FormatUpgradeMethods.TABLE,
+          SpaceUsageMethods.TABLE);
 
   private MdsMethods() {}
 
@@ -99,7 +102,10 @@ public final class MdsMethods {
         MaintenanceMethods.TABLE.guard(guard),
         ProvisioningMethods.TABLE.guard(guard),
         FileSystemMethods.TABLE.guard(guard),
-        MetaserverMethods.TABLE.guard(guard));
+        MetaserverMethods.TABLE.guard(guard),
+        SnapshotMethods.TABLE.guard(guard),
+        FormatUpgradeMethods.TABLE.guard(guard),
+        SpaceUsageMethods.TABLE.guard(guard));
   }
 
   static List<ServerServiceDefinition> bind(MdsServices services) {

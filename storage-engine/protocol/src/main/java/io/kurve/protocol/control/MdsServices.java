@@ -4,10 +4,13 @@ import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetaserverRegistry;
 import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
 
 /** What an MDS offers. */
@@ -20,7 +23,10 @@ public record MdsServices(
     Maintenance maintenance,
     Provisioning provisioning,
     FileSystems fileSystems,
-    MetaserverRegistry metaservers)
+    MetaserverRegistry metaservers,
+    Snapshots snapshots,
+    FormatUpgrade formatUpgrade,
+    SpaceUsage spaceUsage)
     implements ControlServices {
 
   @Override

@@ -26,6 +26,7 @@ import io.kurve.core.metadata.ChunkserverReport.Capacity;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.ChunkserverReport.OutOfService;
 import io.kurve.core.metadata.ChunkserverReport.Seen;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.CopysetContents;
 import io.kurve.protocol.v1.AuthorityRecord;
 import io.kurve.protocol.v1.CapacityRecord;
@@ -153,17 +154,29 @@ public final class ChunkserverMessages {
   }
 
   private static CapacityRecord capacity(Capacity capacity) {
-    return CapacityRecord.newBuilder()
-        .setSlots(capacity.slots())
-        .setSlotsUsed(capacity.slotsUsed())
-        .setLogBytes(capacity.logBytes())
-        .setLogBytesUsed(capacity.logBytesUsed())
-        .build();
+    CapacityRecord.Builder record =
+        CapacityRecord.newBuilder()
+            .setSlots(capacity.slots())
+            .setSlotsUsed(capacity.slotsUsed())
+            .setLogBytes(capacity.logBytes())
+            .setLogBytesUsed(capacity.logBytesUsed())
+            .setExtentSlots(capacity.extentSlots())
+            .setExtentSlotsLeft(capacity.extentSlotsLeft());
+    if (capacity.format() != ClusterFormat.FIRST) {
+      record.setFormat(capacity.format());
+    }
+    return record.build();
   }
 
   private static Capacity capacity(CapacityRecord record) {
     return new Capacity(
-        record.getSlots(), record.getSlotsUsed(), record.getLogBytes(), record.getLogBytesUsed());
+        record.getSlots(),
+        record.getSlotsUsed(),
+        record.getLogBytes(),
+        record.getLogBytesUsed(),
+        record.hasFormat() ? record.getFormat() : ClusterFormat.FIRST,
+        record.getExtentSlots(),
+        record.getExtentSlotsLeft());
   }
 
   public static HeartbeatRequest report(ChunkserverReport report) {
@@ -256,6 +269,15 @@ public final class ChunkserverMessages {
                 HeartbeatAnswer.Succession.newBuilder()
                     .setCopyset(PlaceMessages.copyset(copyset))
                     .setSuccessor(PlaceMessages.replica(successor))));
+    if (reply.format() != ClusterFormat.FIRST) {
+      answer.setFormat(reply.format());
+    }
+    new TreeMap<>(reply.spareSlots())
+        .forEach((copyset, slots) ->
+            answer.addSpareSlots(
+                HeartbeatAnswer.SpareSlots.newBuilder()
+                    .setCopyset(PlaceMessages.copyset(copyset))
+                    .setSlots(slots)));
     return answer.build();
   }
 
@@ -272,12 +294,19 @@ public final class ChunkserverMessages {
         .forEach(s ->
             successors.put(
                 PlaceMessages.copyset(s.getCopyset()), PlaceMessages.replica(s.getSuccessor())));
+    Map<CopysetKey, Integer> spareSlots = new TreeMap<>();
+    answer
+        .getSpareSlotsList()
+        .forEach(
+            spare -> spareSlots.put(PlaceMessages.copyset(spare.getCopyset()), spare.getSlots()));
     return new HeartbeatReply(
         authority(answer.getAuthority()),
         founding,
         answer.getPlacementsList().stream().map(PlaceMessages::placement).toList(),
         successors,
-        answer.getCaughtUp());
+        answer.getCaughtUp(),
+        answer.hasFormat() ? answer.getFormat() : ClusterFormat.FIRST,
+        spareSlots);
   }
 
   public static AuthorityRecord authority(Authority authority) {
@@ -297,11 +326,14 @@ public final class ChunkserverMessages {
   }
 
   public static GrantRequest.Builder grant(Grant grant) {
-    return GrantRequest.newBuilder()
-        .setVolumeId(grant.volume().value())
-        .setRevision(grant.revision())
-        .addAllAdmitted(grant.admitted().stream().sorted().map(AttachmentId::value).toList())
-        .setShared(grant.shared());
+    GrantRequest.Builder request =
+        GrantRequest.newBuilder()
+            .setVolumeId(grant.volume().value())
+            .setRevision(grant.revision())
+            .addAllAdmitted(grant.admitted().stream().sorted().map(AttachmentId::value).toList())
+            .setShared(grant.shared());
+    grant.lineage().map(LineageMessages::lineage).ifPresent(request::setLineage);
+    return request;
   }
 
   public static Grant grant(GrantRequest request) {
@@ -312,7 +344,10 @@ public final class ChunkserverMessages {
           new VolumeId(request.getVolumeId()),
           request.getRevision(),
           admitted,
-          request.getShared());
+          request.getShared(),
+          request.hasLineage()
+              ? Optional.of(LineageMessages.lineage(request.getLineage()))
+              : Optional.empty());
     });
   }
 
@@ -327,14 +362,9 @@ public final class ChunkserverMessages {
               .addAllAdmitted(
                   admission.admitted().stream().map(AttachmentId::value).sorted().toList()));
     }
-    for (ChunkAddress chunk : contents.chunks()) {
-      record.addChunks(
-          ContentsRecord.Chunk.newBuilder()
-              .setVolumeId(chunk.volume().value())
-              .setIndex(chunk.index())
-              .setChunkId(chunk.chunk().value()));
-    }
     return record
+        .addAllChunks(contents.chunks().stream().map(ChunkserverMessages::chunk).toList())
+        .addAllLineages(contents.lineages().stream().map(LineageMessages::lineage).toList())
         .addAllDeletedVolumeIds(contents.deleted().stream().map(VolumeId::value).sorted().toList())
         .build();
   }
@@ -351,16 +381,24 @@ public final class ChunkserverMessages {
                             .map(AttachmentId::new)
                             .collect(Collectors.toSet())))
                 .toList(),
-            record.getChunksList().stream()
-                .map(chunk ->
-                    new ChunkAddress(
-                        new VolumeId(chunk.getVolumeId()),
-                        chunk.getIndex(),
-                        new ChunkId(chunk.getChunkId())))
-                .toList(),
+            record.getChunksList().stream().map(ChunkserverMessages::chunk).toList(),
             record.getDeletedVolumeIdsList().stream()
                 .map(VolumeId::new)
                 .collect(Collectors.toSet()),
-            record.getForgotDeleted()));
+            record.getForgotDeleted(),
+            record.getLineagesList().stream().map(LineageMessages::lineage).toList()));
+  }
+
+  static ContentsRecord.Chunk chunk(ChunkAddress chunk) {
+    return ContentsRecord.Chunk.newBuilder()
+        .setVolumeId(chunk.volume().value())
+        .setIndex(chunk.index())
+        .setChunkId(chunk.chunk().value())
+        .build();
+  }
+
+  static ChunkAddress chunk(ContentsRecord.Chunk chunk) {
+    return new ChunkAddress(
+        new VolumeId(chunk.getVolumeId()), chunk.getIndex(), new ChunkId(chunk.getChunkId()));
   }
 }

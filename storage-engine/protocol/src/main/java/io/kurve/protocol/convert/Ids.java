@@ -7,6 +7,7 @@ import io.kurve.core.id.CopysetGeneration;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
+import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.protocol.handshake.Role;
@@ -29,6 +30,10 @@ public final class Ids {
 
   public static VolumeId volume(long id) {
     return checked(() -> new VolumeId(id));
+  }
+
+  public static SnapshotId snapshot(long id) {
+    return checked(() -> new SnapshotId(id));
   }
 
   public static AttachmentId attachment(long id) {

@@ -58,13 +58,7 @@ public final class VolumeMessages {
                 })
             .setCreated(PlaceMessages.moment(volume.created()))
             .setMappedBytes(volume.mappedBytes());
-    volume
-        .formatted()
-        .ifPresent(formatted ->
-            record.setFormatted(
-                FormattedRecord.newBuilder()
-                    .setFileSystem(formatted.fileSystem())
-                    .setUuid(formatted.uuid())));
+    volume.formatted().map(VolumeMessages::formatted).ifPresent(record::setFormatted);
     return record.build();
   }
 
@@ -86,11 +80,20 @@ public final class VolumeMessages {
             },
             PlaceMessages.moment(record.getCreated()),
             record.hasFormatted()
-                ? Optional.of(
-                    new Volume.Formatted(
-                        record.getFormatted().getFileSystem(), record.getFormatted().getUuid()))
+                ? Optional.of(formatted(record.getFormatted()))
                 : Optional.empty(),
             record.getMappedBytes()));
+  }
+
+  static FormattedRecord formatted(Volume.Formatted formatted) {
+    return FormattedRecord.newBuilder()
+        .setFileSystem(formatted.fileSystem())
+        .setUuid(formatted.uuid())
+        .build();
+  }
+
+  static Volume.Formatted formatted(FormattedRecord record) {
+    return new Volume.Formatted(record.getFileSystem(), record.getUuid());
   }
 
   public static AttachmentRecord attachment(Attachment attachment) {

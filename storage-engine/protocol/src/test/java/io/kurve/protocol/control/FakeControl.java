@@ -30,6 +30,7 @@ import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.MetadataService;
@@ -40,6 +41,8 @@ import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.SegmentMapping;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
@@ -61,6 +64,7 @@ import java.util.concurrent.CompletionStage;
 /** Writes down what it was asked and answers with the samples. */
 final class FakeControl {
   final RecordedCalls fileSystems = new RecordedCalls();
+  final RecordedCalls snapshots = new RecordedCalls();
 
   final List<List<Object>> asked = new ArrayList<>();
 
@@ -324,7 +328,10 @@ final class FakeControl {
         new Servers(),
         new Orchestrated(),
         fileSystems.service(FileSystems.class),
-        fileSystems.service(MetaserverRegistry.class));
+        fileSystems.service(MetaserverRegistry.class),
+        snapshots.service(Snapshots.class),
+        snapshots.service(FormatUpgrade.class),
+        snapshots.service(SpaceUsage.class));
   }
 
   final class Recovery implements ClusterRecovery {

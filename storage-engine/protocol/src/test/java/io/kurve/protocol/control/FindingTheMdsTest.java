@@ -209,7 +209,10 @@ class FindingTheMdsTest extends ControlFixture {
             fake.new Servers(),
             fake.new Orchestrated(),
             fake.mds().fileSystems(),
-            fake.mds().metaservers());
+            fake.mds().metaservers(),
+            fake.mds().snapshots(),
+            fake.mds().formatUpgrade(),
+            fake.mds().spaceUsage());
     return opened(ControlServer.start(ANY_PORT, identity(Role.MDS), services)).address();
   }
 

@@ -58,6 +58,8 @@ class MdsMethodsTest {
                 Precondition.LEADER,
                 "leader",
                 Precondition.LEADER,
+                "format",
+                Precondition.LEADER,
                 "recover",
                 Precondition.LEADER,
                 "register",
