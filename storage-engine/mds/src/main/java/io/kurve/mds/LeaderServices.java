@@ -5,6 +5,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.MdsTerm;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
+import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.EventLoop;
@@ -34,6 +35,7 @@ import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.Drains;
 import io.kurve.mds.topology.FailureDetector;
+import io.kurve.mds.topology.FormatService;
 import io.kurve.mds.topology.Heartbeats;
 import io.kurve.mds.topology.MetastoreBehind;
 import io.kurve.mds.topology.PoolBootstrap;
@@ -83,6 +85,7 @@ final class LeaderServices {
   private final LostMajorities lostMajorities;
   private final StopPermits permits;
   private final Assignments assignments;
+  private final FormatUpgrade formatUpgrade;
   private final MdsServices services;
   private boolean loaded;
   private boolean lookingForOlderCopy;
@@ -115,6 +118,7 @@ final class LeaderServices {
             new Ids(image.table(ClusterTable.class)),
             timings);
     this.detector = new FailureDetector(context);
+    this.formatUpgrade = new FormatService(context, detector);
     this.behind = new MetastoreBehind(context);
     this.leases = new AttachmentLeases(context);
     Grants grants = new Grants(context, detector, ports.commands());
@@ -210,6 +214,10 @@ final class LeaderServices {
 
   MdsServices services() {
     return services;
+  }
+
+  FormatUpgrade formatUpgrade() {
+    return formatUpgrade;
   }
 
   /** Why nothing is answered but the cluster's status. */

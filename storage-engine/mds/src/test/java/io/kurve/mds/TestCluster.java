@@ -18,12 +18,15 @@ import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
 import io.kurve.core.metadata.ChunkserverRegistry.Registration;
 import io.kurve.core.metadata.ChunkserverReport;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.metastore.Transaction;
 import io.kurve.mds.cluster.ClusterRecord;
+import io.kurve.mds.cluster.FormatRecord;
 import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.Timings;
 import io.kurve.mds.repair.RepairPolicy;
@@ -75,6 +78,12 @@ final class TestCluster {
     String server;
     int slots = 512;
     int slotsUsed;
+    int extentSlots;
+    int extentSlotsLeft = Integer.MAX_VALUE;
+
+    /** The newest format that the chunkserver's software reads. */
+    int format = ClusterFormat.NEWEST;
+
     long generation = 1;
     long startId = 1;
     int port = 9000;
@@ -134,13 +143,26 @@ final class TestCluster {
     TestCluster cluster = new TestCluster();
     cluster.policy = policy;
     cluster.bootstrap(diskCount, copysets);
-    cluster.mds.start();
+    return cluster.start(diskCount, copysets);
+  }
+
+  /** A cluster that older software bootstrapped, and that now runs the current software. */
+  static TestCluster startedInFormatOne(int diskCount, int copysets) {
+    TestCluster cluster = new TestCluster();
+    cluster.bootstrap(diskCount, copysets);
+    Transaction.Write delete = new Transaction.Delete(new FormatRecord(ClusterFormat.NEWEST).key());
+    cluster.await(cluster.session.commit(new Transaction(List.of(), List.of(delete))));
+    return cluster.start(diskCount, copysets);
+  }
+
+  private TestCluster start(int diskCount, int copysets) {
+    mds.start();
     for (int i = 1; i <= diskCount; i++) {
-      cluster.addDisk(i, "server-" + i);
+      addDisk(i, "server-" + i);
     }
-    cluster.until(() -> cluster.chunkservers.copysets.size() == copysets);
-    cluster.run(Duration.ofSeconds(4));
-    return cluster;
+    until(() -> chunkservers.copysets.size() == copysets);
+    run(Duration.ofSeconds(4));
+    return this;
   }
 
   /** No two of its four copysets have the same disks, so that a segment lies on all of them. */
@@ -345,7 +367,14 @@ final class TestCluster {
   }
 
   private static ChunkserverReport.Capacity capacity(Disk disk) {
-    return new ChunkserverReport.Capacity(disk.slots, disk.slotsUsed, 1 << 30, 0);
+    return new ChunkserverReport.Capacity(
+        disk.slots,
+        disk.slotsUsed,
+        1 << 30,
+        0,
+        disk.format,
+        disk.extentSlots,
+        disk.extentSlotsLeft);
   }
 
   void run(Duration time) {

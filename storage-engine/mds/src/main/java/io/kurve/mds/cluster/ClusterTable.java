@@ -1,5 +1,6 @@
 package io.kurve.mds.cluster;
 
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.mds.record.RecordCodec;
 import io.kurve.mds.state.Table;
 import java.util.EnumMap;
@@ -8,9 +9,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster's identity, the state of its metadata store and its id counters. */
+/** The cluster's identity and format, the state of its metadata store and its id counters. */
 public final class ClusterTable implements Table {
   private @Nullable ClusterRecord cluster;
+  private int format = ClusterFormat.FIRST;
   private RevisionsRecord revisions = RevisionsRecord.START;
   private @Nullable RecoveryRecord recovery;
   private final Map<IdKind, Long> reservedIds = new EnumMap<>(IdKind.class);
@@ -26,6 +28,10 @@ public final class ClusterTable implements Table {
     return List.of(
         new Handler<>(ClusterRecord.KIND, (record, _) -> cluster = record, _ -> cluster = null),
         new Handler<>(
+            FormatRecord.KIND,
+            (record, _) -> format = record.version(),
+            _ -> format = ClusterFormat.FIRST),
+        new Handler<>(
             RevisionsRecord.KIND,
             (record, _) -> revisions = record,
             _ -> revisions = RevisionsRecord.START),
@@ -39,6 +45,7 @@ public final class ClusterTable implements Table {
   @Override
   public void clear() {
     cluster = null;
+    format = ClusterFormat.FIRST;
     revisions = RevisionsRecord.START;
     recovery = null;
     reservedIds.clear();
@@ -47,6 +54,11 @@ public final class ClusterTable implements Table {
 
   public Optional<ClusterRecord> cluster() {
     return Optional.ofNullable(cluster);
+  }
+
+  /** The {@link ClusterFormat} that the cluster writes. */
+  public int format() {
+    return format;
   }
 
   public RevisionsRecord revisions() {

@@ -20,6 +20,7 @@ import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.Names;
+import io.kurve.mds.topology.OutdatedChunkservers;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentLeases.SilentHost;
 import io.kurve.mds.volume.AttachmentTable;
@@ -76,8 +77,18 @@ final class Diagnosis {
             "pool",
             "no volume can be written yet: " + waits,
             "start the missing chunkservers"));
+    detector
+        .outdated()
+        .recent()
+        .forEach(refusal ->
+            add(
+                ReasonCode.SOFTWARE_OUTDATED,
+                refusal.disk(),
+                refusal.why(),
+                OutdatedChunkservers.REMEDY));
     topologyTable.chunkservers().values().stream()
         .filter(disk -> !detector.isForgotten(disk))
+        .filter(disk -> !detector.outdated().contains(disk.replica().store()))
         .forEach(this::disk);
     pool();
     copysets();

@@ -24,6 +24,8 @@ public enum ReasonCode {
   DISK_FAILED(Health.DEGRADED),
   /** A store that is older than what it had reported, or of another cluster's past. */
   STORE_UNCONFIRMED(Health.DEGRADED),
+  /** A chunkserver whose software cannot read the cluster's format. */
+  SOFTWARE_OUTDATED(Health.DEGRADED),
   /** Replicas that can't run, on disks that work otherwise. */
   REPLICA_FAILED(Health.DEGRADED),
   /** Replicas whose disk has no room for what is committed: they do nothing until it has. */

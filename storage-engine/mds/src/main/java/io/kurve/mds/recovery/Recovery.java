@@ -9,11 +9,13 @@ import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.ChunkserverReport.Seen;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.ClusterRecovery.Progress;
 import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.cluster.FormatRecord;
 import io.kurve.mds.cluster.IdCounterRecord;
 import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.cluster.RecoveryRecord;
@@ -63,6 +65,7 @@ import org.slf4j.LoggerFactory;
  *              not whole; a new term, above all others, begins
  *   members    each copyset has the members that its leader says; all copysets that there are have
  *              to be known before it goes on
+ *   format     a copy from before the upgrade gets the format that the copysets already use
  *   fence      nobody has a volume: who was given room after the copy was made writes where this
  *              store does not know of, and can't be told from others
  *   compare    what copysets hold and the store lacks gets its records ({@link Comparison})
@@ -255,7 +258,7 @@ public final class Recovery {
             return done();
           }
           requireAllCopysets();
-          return survey().thenCompose(this::fenceOrCompare);
+          return survey().thenCompose(this::restoreFormat).thenCompose(this::fenceOrCompare);
         });
   }
 
@@ -366,6 +369,20 @@ public final class Recovery {
           found.put(id, contents);
           return survey(left, found);
         });
+  }
+
+  /** Copysets learn lineages only in a cluster that has been upgraded. */
+  private CompletionStage<Map<CopysetId, CopysetContents>> restoreFormat(
+      Map<CopysetId, CopysetContents> contents) {
+    boolean upgraded = contents.values().stream().anyMatch(held -> !held.lineages().isEmpty());
+    return context
+        .gate()
+        .write(() ->
+            upgraded && clusterTable.format() < ClusterFormat.WITH_SNAPSHOTS
+                ? new Decision<>(
+                    List.of(new Change.Put(new FormatRecord(ClusterFormat.WITH_SNAPSHOTS))),
+                    () -> contents)
+                : Decision.reply(contents));
   }
 
   private CompletionStage<Void> fenceOrCompare(Map<CopysetId, CopysetContents> contents) {

@@ -31,6 +31,7 @@ public final class FailureDetector {
   private final LeaderContext context;
   private final ClusterTable clusterTable;
   private final TopologyTable topologyTable;
+  private final OutdatedChunkservers outdated;
   private final long sinceNanos;
   private final Map<ChunkserverId, Heard> heard = new TreeMap<>();
   private final Map<ReplicaId, String> suspects = new LinkedHashMap<>();
@@ -41,12 +42,17 @@ public final class FailureDetector {
     this.context = context;
     this.clusterTable = context.table(ClusterTable.class);
     this.topologyTable = context.table(TopologyTable.class);
+    this.outdated = new OutdatedChunkservers(context);
     this.sinceNanos = context.loop().nanoTime();
   }
 
   private record Heard(long nanos, Instant at, ChunkserverReport report) {}
 
   private record Copy(long nanos, String why) {}
+
+  public OutdatedChunkservers outdated() {
+    return outdated;
+  }
 
   void hear(ChunkserverReport report) {
     heard.put(
@@ -129,7 +135,9 @@ public final class FailureDetector {
   }
 
   public DiskState state(ChunkserverRecord disk) {
-    if (disk.suspended().isPresent() || suspects.containsKey(disk.replica())) {
+    if (disk.suspended().isPresent()
+        || suspects.containsKey(disk.replica())
+        || outdated.contains(disk.replica().store())) {
       return DiskState.UNCONFIRMED;
     }
     // Also when it is silent: a chunkserver whose disk fails says so and ends.
@@ -145,12 +153,15 @@ public final class FailureDetector {
         : DiskState.ONLINE;
   }
 
+  /** Whether the disk was removed permanently and is down. Its replicas may still have to move. */
+  boolean isRemoved(ChunkserverRecord disk) {
+    DrainRecord drain = topologyTable.drains().get(disk.id());
+    return drain != null && drain.forGood() && !beats(disk.replica());
+  }
+
   /** It was removed for good, holds nothing that counts, and is away: nobody is to hear of it. */
   public boolean isForgotten(ChunkserverRecord disk) {
-    DrainRecord drain = topologyTable.drains().get(disk.id());
-    return drain != null
-        && drain.forGood()
-        && !beats(disk.replica())
+    return isRemoved(disk)
         && topologyTable.copysets().values().stream()
             .noneMatch(copyset -> copyset.hasMember(disk.replica()));
   }

@@ -164,6 +164,12 @@ public final class Heartbeats {
           "one of the two chunkservers is an old process or runs on a copy of the disk; stop that"
               + " one");
     }
+    detector
+        .outdated()
+        .check(replica.store(), Names.of(record), report.capacity())
+        .ifPresent(why -> {
+          throw new KurveException(ErrorCode.REFUSED, why, OutdatedChunkservers.REMEDY);
+        });
     boolean mustWriteFirst =
         topologyTable
             .durable(replica.chunkserver())
@@ -289,6 +295,12 @@ public final class Heartbeats {
       }
     }
     return new HeartbeatReply(
-        context.authority(), founding, placements, leaderTransfers.apply(report), caughtUp);
+        context.authority(),
+        founding,
+        placements,
+        leaderTransfers.apply(report),
+        caughtUp,
+        clusterTable.format(),
+        Map.of());
   }
 }

@@ -34,6 +34,7 @@ import org.slf4j.LoggerFactory;
  *   known store, newer generation, -> Confirmed
  *     nothing durable lost
  *   the same start again           -> Confirmed again (the answer was lost)
+ *   software of an older format    -> Unconfirmed until the software is upgraded
  *   another start, same generation -> Unconfirmed: a copy of the disk that runs beside it
  *   older generation               -> Unconfirmed: a message of that start which is late, or a copy
  *                                       of the disk. The store itself goes on
@@ -93,6 +94,7 @@ public final class Registry implements ChunkserverRegistry {
               newcomer
                   .id()
                   .map(id -> new ReplicaId(id, newcomer.store()))
+                  .filter(replica -> !detector.outdated().contains(replica.store()))
                   .ifPresent(replica -> name(newcomer, replica, unconfirmed.why()));
             }
           }
@@ -118,6 +120,19 @@ public final class Registry implements ChunkserverRegistry {
         });
     behind.compare(newcomer.id().map(ChunkserverId::toString).orElse(who), newcomer.seen());
     Optional<ChunkserverRecord> known = topologyTable.chunkserverOf(newcomer.store());
+    Optional<String> outdated =
+        detector
+            .outdated()
+            .check(
+                newcomer.store(),
+                known
+                    .map(Names::of)
+                    .orElse(newcomer.diskName() + " on " + newcomer.failureDomain()),
+                newcomer.capacity());
+    if (outdated.isPresent()) {
+      return Decision.reply(
+          new Registration.Unconfirmed(outdated.get() + "; " + OutdatedChunkservers.REMEDY));
+    }
     if (known.isPresent()) {
       return again(newcomer, known.get());
     }

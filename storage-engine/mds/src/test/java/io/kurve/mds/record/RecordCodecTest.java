@@ -31,6 +31,7 @@ import io.kurve.core.metastore.Bytes;
 import io.kurve.core.object.Bucket;
 import io.kurve.mds.Tables;
 import io.kurve.mds.cluster.ClusterRecord;
+import io.kurve.mds.cluster.FormatRecord;
 import io.kurve.mds.cluster.IdCounterRecord;
 import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.cluster.RecoveryRecord;
@@ -109,7 +110,11 @@ public class RecordCodecTest {
   }
 
   public static Stream<Arguments> records() {
-    return Stream.concat(fixedLayouts(), fileSystems());
+    return Stream.of(
+            fixedLayouts(),
+            fileSystems(),
+            Stream.of(Arguments.of("format-v1.hex", new FormatRecord(2))))
+        .flatMap(records -> records);
   }
 
   private static Stream<Arguments> fileSystems() {
