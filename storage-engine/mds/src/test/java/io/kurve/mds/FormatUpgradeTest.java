@@ -38,7 +38,6 @@ class FormatUpgradeTest {
 
   @Test
   void theFormatRisesOnlyOnRequestAndReachesTheChunkservers() {
-    cluster.bootstrap(3, 4);
     assertThat(cluster.await(formats().format())).isEqualTo(new ClusterFormat(1, 2));
     assertThat(cluster.await(cluster.heartbeat(cluster.disk(1))).format()).isEqualTo(1);
 
