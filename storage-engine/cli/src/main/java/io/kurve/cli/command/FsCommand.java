@@ -242,8 +242,17 @@ public final class FsCommand {
         call(
             fileSystems(cluster)
                 .restoreFileSystem(
-                    deleted(cluster, name).getLast().id(), Objects.requireNonNullElse(as, name))),
+                    newestRestorable(deleted(cluster, name)).id(),
+                    Objects.requireNonNullElse(as, name))),
         "is restored");
+  }
+
+  /** If all are being purged, returns the newest, for which the MDS gives the error. */
+  static SharedFileSystem newestRestorable(List<SharedFileSystem> namesakes) {
+    return namesakes.reversed().stream()
+        .filter(one -> one.state() == State.DELETED)
+        .findFirst()
+        .orElseGet(namesakes::getLast);
   }
 
   @Command(
