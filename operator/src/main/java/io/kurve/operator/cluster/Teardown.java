@@ -46,6 +46,13 @@ final class Teardown {
   private static final List<String> LAST_TO_GO =
       List.of(PodRole.DISK_AGENT.label(), PodRole.CACHE_CLEANER.label());
 
+  /** Only the driver detaches and deletes volumes, and the driver needs a cluster that works. */
+  private static final String WITHOUT_THE_DRIVER =
+      "if the cluster is broken, skip the wait: set each volume's reclaim policy to Retain, find"
+          + " its attachments with `kubectl get volumeattachments`, and for each run `kubectl"
+          + " delete volumeattachment/NAME --wait=false` and `kubectl patch volumeattachment/NAME"
+          + " --type merge --patch '{\"metadata\":{\"finalizers\":null}}'`";
+
   private final Reconciliation reconciliation;
   private final Owned owned;
 
@@ -93,8 +100,8 @@ final class Teardown {
             new Finding(
                 true,
                 Reason.VolumesBound,
-                "the cluster is still serving %d PersistentVolumes — delete their claims, and wait until they are detached: %s"
-                    .formatted(bound.size(), String.join(", ", bound))));
+                "the cluster is still serving %d PersistentVolumes — delete their claims, and wait until they are detached; %s. The volumes: %s"
+                    .formatted(bound.size(), WITHOUT_THE_DRIVER, String.join(", ", bound))));
   }
 
   /**

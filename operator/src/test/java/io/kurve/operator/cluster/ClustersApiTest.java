@@ -12,6 +12,7 @@ import io.fabric8.kubernetes.api.model.Toleration;
 import io.fabric8.kubernetes.api.model.apps.DaemonSet;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.fabric8.kubernetes.api.model.storage.VolumeAttachment;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
@@ -391,14 +392,22 @@ class ClustersApiTest extends WorldFixture {
 
     phase.accept("Available");
     world.create(
-        "{apiVersion: storage.k8s.io/v1, kind: VolumeAttachment, metadata: {name: %1$s}, spec: {attacher: csi.kurve.io, nodeName: %2$s, source: {persistentVolumeName: %1$s}}}"
+        "{apiVersion: storage.k8s.io/v1, kind: VolumeAttachment, metadata: {name: %1$s, finalizers: [external-attacher/csi-kurve-io]}, spec: {attacher: csi.kurve.io, nodeName: %2$s, source: {persistentVolumeName: %1$s}}}"
             .formatted(world.name, world.node(1)));
     assertThat(world.reconciliation()).as("released while a volume is attached").isFalse();
     assertThat(sets()).hasSize(3);
 
+    world.engine.mdsRuns = () -> false;
     world.admin.storage().v1().volumeAttachments().withName(world.name).delete();
+    assertThat(world.reconciliation()).as("released before the detach has ended").isFalse();
+    String patch = "{\"metadata\":{\"finalizers\":null}}";
+    assertThat(world.cluster().getStatus().message())
+        .contains("if the cluster is broken", "kubectl patch volumeattachment/NAME", patch);
+
+    world.patch(VolumeAttachment.class, world.name, patch);
     world.settle();
     assertThat(sets()).isEmpty();
+    world.engine.mdsRuns = () -> true;
     world.apply();
     world.settle();
     assertThat(world.cluster().getStatus().clusterId()).isEqualTo(id);
