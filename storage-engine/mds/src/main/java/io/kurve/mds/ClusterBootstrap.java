@@ -3,12 +3,14 @@ package io.kurve.mds;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.metastore.Outcome;
 import io.kurve.core.metastore.Transaction;
 import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.cluster.FormatRecord;
 import io.kurve.mds.cluster.IdCounterRecord;
 import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.leadership.LeaderContext;
@@ -51,6 +53,7 @@ public final class ClusterBootstrap {
     List<StoredRecord> records =
         List.of(
             wanted,
+            new FormatRecord(ClusterFormat.NEWEST),
             new PolicyRecord(policy),
             new IdCounterRecord(IdKind.GENERAL, 0),
             new IdCounterRecord(IdKind.ATTACHMENT, FIRST_RESERVED_ATTACHMENT));

@@ -5,7 +5,6 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.MdsTerm;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
-import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.EventLoop;
@@ -85,7 +84,6 @@ final class LeaderServices {
   private final LostMajorities lostMajorities;
   private final StopPermits permits;
   private final Assignments assignments;
-  private final FormatUpgrade formatUpgrade;
   private final MdsServices services;
   private boolean loaded;
   private boolean lookingForOlderCopy;
@@ -118,7 +116,6 @@ final class LeaderServices {
             new Ids(image.table(ClusterTable.class)),
             timings);
     this.detector = new FailureDetector(context);
-    this.formatUpgrade = new FormatService(context, detector);
     this.behind = new MetastoreBehind(context);
     this.leases = new AttachmentLeases(context);
     Grants grants = new Grants(context, detector, ports.commands());
@@ -185,8 +182,7 @@ final class LeaderServices {
             new MetaserverService(context, fileSystems),
             // TEMPORARY: snapshots
             Pending.snapshots(),
-            // TEMPORARY: format and usage
-            Pending.formatUpgrade(),
+            new FormatService(context, detector),
             Pending.spaceUsage());
   }
 
@@ -214,10 +210,6 @@ final class LeaderServices {
 
   MdsServices services() {
     return services;
-  }
-
-  FormatUpgrade formatUpgrade() {
-    return formatUpgrade;
   }
 
   /** Why nothing is answered but the cluster's status. */

@@ -2,8 +2,6 @@ package io.kurve.mds;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.metadata.ClusterFormat;
-import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.core.metastore.MetaStore;
@@ -19,7 +17,6 @@ import io.kurve.protocol.control.MdsMethods;
 import io.kurve.protocol.control.MdsServices;
 import io.kurve.protocol.control.Precondition;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -141,28 +138,6 @@ public final class Mds implements AutoCloseable {
   /** Any thread may call the services; every call passes the leader check. */
   public MdsServices services() {
     return services;
-  }
-
-  /** TEMPORARY: until {@link MdsServices} has this service. */
-  public FormatUpgrade formatUpgrade() {
-    return new FormatUpgrade() {
-      @Override
-      public CompletionStage<ClusterFormat> format() {
-        return serve("format", Precondition.READY, _ -> leading().formatUpgrade().format());
-      }
-
-      @Override
-      public CompletionStage<ClusterFormat> upgradeFormat(int version) {
-        return serve(
-            "upgradeFormat",
-            Precondition.READY,
-            _ -> leading().formatUpgrade().upgradeFormat(version));
-      }
-    };
-  }
-
-  private LeaderServices leading() {
-    return Objects.requireNonNull(leaderServices);
   }
 
   /** Ends when for the first time it serves, or stands by for another that leads. */

@@ -2,7 +2,6 @@ package io.kurve.mds;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import java.lang.reflect.Proxy;
@@ -14,10 +13,6 @@ final class Pending {
 
   static Snapshots snapshots() {
     return service(Snapshots.class);
-  }
-
-  static FormatUpgrade formatUpgrade() {
-    return service(FormatUpgrade.class);
   }
 
   static SpaceUsage spaceUsage() {

@@ -16,7 +16,7 @@ class FormatUpgradeTest {
   private TestCluster cluster = TestCluster.startedInFormatOne(3, 4);
 
   private FormatUpgrade formats() {
-    return cluster.mds.formatUpgrade();
+    return cluster.mds.services().formatUpgrade();
   }
 
   private List<Reason> reasons() {
@@ -38,6 +38,7 @@ class FormatUpgradeTest {
 
   @Test
   void theFormatRisesOnlyOnRequestAndReachesTheChunkservers() {
+    cluster.bootstrap(3, 4); // As an MDS does that is always started with --bootstrap.
     assertThat(cluster.await(formats().format())).isEqualTo(new ClusterFormat(1, 2));
     assertThat(cluster.await(cluster.heartbeat(cluster.disk(1))).format()).isEqualTo(1);
 

@@ -29,7 +29,6 @@ import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.cluster.FormatRecord;
 import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.Timings;
-import io.kurve.mds.record.RecordCodec;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
@@ -175,10 +174,6 @@ final class TestCluster {
     await(
         ClusterBootstrap.bootstrap(
             session, new ClusterRecord(CLUSTER, 3, diskCount, copysets, BIRTH), policy));
-    // TEMPORARY: the bootstrap writes this record once real chunkservers report their format.
-    FormatRecord format = new FormatRecord(ClusterFormat.NEWEST);
-    Transaction.Write put = new Transaction.Put(format.key(), RecordCodec.encode(format));
-    await(session.commit(new Transaction(List.of(), List.of(put))));
   }
 
   private Mds newMds() {

@@ -10,6 +10,7 @@ import io.kurve.core.log.ReplicatedLogs.LogSpace;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.Capacity;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
+import io.kurve.core.metadata.ClusterFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -59,7 +60,13 @@ public final class Reporter {
 
   public static Capacity capacity(SlotStore store, LogSpace space) {
     return new Capacity(
-        store.slotCount(), store.slotsUsed(), space.totalBytes(), space.usedBytes());
+        store.slotCount(),
+        store.slotsUsed(),
+        space.totalBytes(),
+        space.usedBytes(),
+        ClusterFormat.NEWEST,
+        0,
+        0);
   }
 
   private CopysetReport report(CopysetReplica replica) {
