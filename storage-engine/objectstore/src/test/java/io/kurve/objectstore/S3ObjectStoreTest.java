@@ -98,6 +98,20 @@ final class S3ObjectStoreTest {
   }
 
   @Test
+  void aSecondTestServerSharesNothingWithTheFirst(@TempDir Path folder) throws Exception {
+    await(s3.put("first/a", ByteBuffer.allocate(1)));
+    try (S3TestServer second = S3TestServer.start(folder);
+        S3ObjectStore other =
+            new S3ObjectStore(Bucket.parse(second.createBucket("data")), S3TestServer.KEYS)) {
+      await(other.put("second/a", ByteBuffer.allocate(1)));
+
+      assertThat(await(other.list("", "", 9))).containsExactly("second/a");
+      assertThat(await(s3.list("second/", "", 9))).isEmpty();
+    }
+    assertThat(await(s3.list("first/", "", 9))).containsExactly("first/a");
+  }
+
+  @Test
   void f16ABusyServerAndACutTransferAreRetried() throws IOException {
     AtomicInteger requests = new AtomicInteger();
     byte[] content = "0123456789".getBytes(StandardCharsets.US_ASCII);
