@@ -7,8 +7,11 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MountService;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeHostService;
 import io.kurve.fsprotocol.FileMetadata;
@@ -29,6 +32,12 @@ public interface Connections extends AutoCloseable {
   /** One cluster's servers. */
   interface Cluster {
     VolumeAdmin volumes();
+
+    Snapshots snapshots();
+
+    FormatUpgrade formatUpgrade();
+
+    SpaceUsage spaceUsage();
 
     FileSystems fileSystems();
 

@@ -8,9 +8,12 @@ import io.kurve.client.cluster.KurveClient;
 import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MountService;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.fsprotocol.net.MetaserverClient;
@@ -81,6 +84,21 @@ final class GrpcConnections implements Connections {
     @Override
     public VolumeAdmin volumes() {
       return mds.volumes();
+    }
+
+    @Override
+    public Snapshots snapshots() {
+      return mds.snapshots();
+    }
+
+    @Override
+    public FormatUpgrade formatUpgrade() {
+      return mds.formatUpgrade();
+    }
+
+    @Override
+    public SpaceUsage spaceUsage() {
+      return mds.spaceUsage();
     }
 
     @Override

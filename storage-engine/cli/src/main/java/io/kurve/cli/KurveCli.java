@@ -11,6 +11,7 @@ import io.kurve.cli.command.PathConverter;
 import io.kurve.cli.command.PlaygroundCommand;
 import io.kurve.cli.command.RecoverCommand;
 import io.kurve.cli.command.Session;
+import io.kurve.cli.command.SnapshotCommand;
 import io.kurve.cli.command.StoreCommand;
 import io.kurve.cli.command.VolumeCommand;
 import io.kurve.cli.config.ClusterFile;
@@ -104,6 +105,7 @@ public final class KurveCli {
         List.of(
             new PlaygroundCommand(session),
             new VolumeCommand(session),
+            new SnapshotCommand(session),
             new FsCommand(session),
             new DiskCommand(session),
             new ClusterCommand(session),

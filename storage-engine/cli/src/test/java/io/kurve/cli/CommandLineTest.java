@@ -3,9 +3,6 @@ package io.kurve.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import io.kurve.cli.command.Session;
-import io.kurve.cli.output.Console;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
@@ -25,69 +22,22 @@ import io.kurve.mds.ClusterBootstrap;
 import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.metastore.embedded.EmbeddedMetaStore;
 import io.kurve.protocol.handshake.ClusterKey;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a person or a script gets for what it types: exit code, one line, and nothing changed. */
-class CommandLineTest {
+class CommandLineTest extends CommandLineFixture {
   private static final long MIB = 1 << 20;
-
-  @TempDir Path folder = Path.of("/");
-  private final FakeConnections fake = new FakeConnections();
-  private final ByteArrayOutputStream out = new ByteArrayOutputStream();
-  private final ByteArrayOutputStream err = new ByteArrayOutputStream();
-  private Path clusterFile = Path.of("/");
-
-  @BeforeEach
-  void writeClusterFile() throws IOException {
-    clusterFile =
-        Files.writeString(
-            folder.resolve("kurve.yaml"),
-            """
-            mds: ["127.0.0.1:1"]
-            cluster: 00000000-0000-0000-0000-000000000001
-            key: cluster.key
-            """);
-  }
-
-  private int run(String... words) {
-    out.reset();
-    err.reset();
-    Console console =
-        new Console(
-            new PrintStream(out, false, StandardCharsets.UTF_8),
-            new PrintStream(err, false, StandardCharsets.UTF_8));
-    return KurveCli.commandLine(new Session(console, fake), words).execute(words);
-  }
-
-  private int cluster(String... words) {
-    List<String> all = new ArrayList<>(List.of(words));
-    all.addAll(List.of("--cluster", clusterFile.toString()));
-    return run(all.toArray(String[]::new));
-  }
-
-  private String said() {
-    return err.toString(StandardCharsets.UTF_8);
-  }
-
-  private JsonNode json() throws IOException {
-    return new ObjectMapper().readTree(out.toString(StandardCharsets.UTF_8));
-  }
 
   @ParameterizedTest
   @CsvSource({

@@ -15,9 +15,12 @@ import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.ClusterRecovery;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MountService;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.InBin;
@@ -25,6 +28,7 @@ import io.kurve.core.metadata.VolumeHostService;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.testkit.volume.VolumeFixture;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -53,6 +57,7 @@ final class FakeConnections implements Connections, Connections.Cluster {
   VolumePolicy policy = VolumePolicy.STANDARD;
   final List<Attachment> attachments = new ArrayList<>();
   final List<String> changes = new ArrayList<>();
+  final FakeSnapshots snapshots = new FakeSnapshots(this);
   List<ClusterInspection.DiskInfo> disks = List.of();
   Maintenance.StopAnswer stopAnswer = new Maintenance.StopAnswer.Permitted(Duration.ZERO);
 
@@ -141,7 +146,31 @@ final class FakeConnections implements Connections, Connections.Cluster {
 
   @Override
   public FileSystems fileSystems() {
-    throw new UnsupportedOperationException("file systems are tested on a real MDS");
+    return (FileSystems)
+        Proxy.newProxyInstance(
+            FileSystems.class.getClassLoader(),
+            new Class<?>[] {FileSystems.class},
+            (_, method, _) -> {
+              if (!method.getName().equals("listFileSystems")) {
+                throw new UnsupportedOperationException("file systems are tested on a real MDS");
+              }
+              return CompletableFuture.completedFuture(List.of());
+            });
+  }
+
+  @Override
+  public Snapshots snapshots() {
+    return snapshots;
+  }
+
+  @Override
+  public FormatUpgrade formatUpgrade() {
+    return snapshots;
+  }
+
+  @Override
+  public SpaceUsage spaceUsage() {
+    return snapshots;
   }
 
   @Override
@@ -403,7 +432,7 @@ final class FakeConnections implements Connections, Connections.Cluster {
     }
   }
 
-  private static <T> CompletableFuture<T> failed(ErrorCode code, String text, String cure) {
+  static <T> CompletableFuture<T> failed(ErrorCode code, String text, String cure) {
     return CompletableFuture.failedFuture(new KurveException(code, text, cure));
   }
 }

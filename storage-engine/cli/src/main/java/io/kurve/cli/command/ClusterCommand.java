@@ -6,9 +6,11 @@ import io.kurve.cli.output.Table;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.Health;
 import io.kurve.core.metadata.ClusterInspection.Reason;
+import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.VolumeAdmin;
@@ -43,7 +45,13 @@ public final class ClusterCommand {
   }
 
   record StatusView(
-      String health, List<Reason> reasons, String cluster, long capacityBytes, long usedBytes) {}
+      String health,
+      List<Reason> reasons,
+      String cluster,
+      long capacityBytes,
+      long usedBytes,
+      Optional<Integer> format,
+      Optional<Integer> supportedFormat) {}
 
   @Command(
       name = "status",
@@ -57,12 +65,9 @@ public final class ClusterCommand {
   int status(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
     ClusterFile file = cluster.cluster();
     try {
-      show(
-          Connections.await(
-              session.connections().cluster(file).inspection().status(),
-              Duration.ofSeconds(30),
-              "the MDS"),
-          output);
+      Connections.Cluster servers = session.connections().cluster(file);
+      ClusterStatus status = VolumeCommand.call(servers.inspection().status());
+      show(status, new Details(servers, session.console()).format(), output);
       return 0;
     } catch (KurveException e) {
       if (ExitCode.of(e.code()) != ExitCode.UNAVAILABLE) {
@@ -74,12 +79,15 @@ public final class ClusterCommand {
               "MDS",
               e.text() + "; without an MDS, the state of the disks is unknown",
               e.cure());
-      show(new ClusterStatus(file.cluster(), Health.STALLED, List.of(unreachable), 0, 0), output);
+      show(
+          new ClusterStatus(file.cluster(), Health.STALLED, List.of(unreachable), 0, 0),
+          Optional.empty(),
+          output);
       return ExitCode.UNAVAILABLE.number();
     }
   }
 
-  private void show(ClusterStatus status, OutputOption output) {
+  private void show(ClusterStatus status, Optional<ClusterFormat> format, OutputOption output) {
     String health = status.health().name().toLowerCase(Locale.ROOT);
     session
         .console()
@@ -90,8 +98,10 @@ public final class ClusterCommand {
                 status.reasons().stream().map(this::shown).toList(),
                 status.cluster().toString(),
                 status.capacityBytes(),
-                status.usedBytes()),
-            () -> text(health, status));
+                status.usedBytes(),
+                format.map(ClusterFormat::version),
+                format.map(ClusterFormat::supported)),
+            () -> text(health, status, format));
   }
 
   private Reason shown(Reason reason) {
@@ -100,6 +110,37 @@ public final class ClusterCommand {
         reason.object(),
         reason.text(),
         session.console().commands().in(reason.cure()));
+  }
+
+  record UpgradeView(int format, int previousFormat) {}
+
+  @Command(
+      name = "upgrade",
+      description = {
+        "Raises the cluster's format to the newest that this release knows. Snapshots and clones"
+            + " need format 2. I/O continues, and no data moves.",
+        "This can't be undone: afterwards, releases that don't know the format can't run an MDS or"
+            + " a chunkserver in this cluster. Refuses until every disk has reported that it"
+            + " supports the format."
+      },
+      mixinStandardHelpOptions = true)
+  int upgrade(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
+    FormatUpgrade formats = session.connections().cluster(cluster.cluster()).formatUpgrade();
+    int before = VolumeCommand.call(formats.format()).version();
+    int after =
+        before < ClusterFormat.NEWEST
+            ? VolumeCommand.call(formats.upgradeFormat(ClusterFormat.NEWEST)).version()
+            : before;
+    session
+        .console()
+        .result(
+            output.json(),
+            new UpgradeView(after, before),
+            () ->
+                before == after
+                    ? "the cluster has format " + after + " already"
+                    : "the cluster's format is raised from " + before + " to " + after);
+    return 0;
   }
 
   record PolicyView(double overcommit, long retentionS) {}
@@ -269,11 +310,21 @@ public final class ClusterCommand {
     return (view.okToStop() ? ExitCode.OK : ExitCode.NOT_NOW).number();
   }
 
-  private static String text(String health, ClusterStatus status) {
+  private static String formatText(ClusterFormat format) {
+    return format.version() < format.supported()
+        ? "%d (`kurve cluster upgrade` raises it to %d)"
+            .formatted(format.version(), format.supported())
+        : String.valueOf(format.version());
+  }
+
+  private static String text(String health, ClusterStatus status, Optional<ClusterFormat> format) {
     String head =
-        "health: %s%nused: %s of %s%n"
+        "health: %s%nused: %s of %s%nformat: %s%n"
             .formatted(
-                health, new ByteSize(status.usedBytes()), new ByteSize(status.capacityBytes()));
+                health,
+                new ByteSize(status.usedBytes()),
+                new ByteSize(status.capacityBytes()),
+                format.map(ClusterCommand::formatText).orElse("unknown"));
     if (status.reasons().isEmpty()) {
       return head;
     }

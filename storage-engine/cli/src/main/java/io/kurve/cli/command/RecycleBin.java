@@ -1,6 +1,7 @@
 package io.kurve.cli.command;
 
-import io.kurve.cli.Connections;
+import static io.kurve.cli.command.VolumeCommand.call;
+
 import io.kurve.cli.output.Console;
 import io.kurve.cli.output.Table;
 import io.kurve.core.failure.ErrorCode;
@@ -18,17 +19,20 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** What {@code kurve volume} does with deleted volumes. Several of them may have had one name. */
 final class RecycleBin {
+  private static final String RECLAIMED = "; its space is reclaimed in the background";
+
   private final VolumeAdmin volumes;
+  private final Details details;
   private final Console console;
 
-  RecycleBin(VolumeAdmin volumes, Console console) {
+  RecycleBin(VolumeAdmin volumes, Details details, Console console) {
     this.volumes = volumes;
+    this.details = details;
     this.console = console;
   }
 
@@ -45,6 +49,8 @@ final class RecycleBin {
           bin.left().toSeconds());
     }
   }
+
+  record DeletionView(String name, boolean deleted, long leftS, Optional<Integer> snapshots) {}
 
   void show(OutputOption output) {
     List<DeletedView> deleted = deleted();
@@ -67,33 +73,54 @@ final class RecycleBin {
 
   void delete(String name, Optional<Duration> retention, OutputOption output) {
     VolumeId id = call(volumes.info(name)).volume().id();
+    Optional<Integer> snapshots = details.snapshotCount(id);
     call(volumes.delete(id, retention));
-    Optional<DeletedView> kept =
-        deleted().stream().filter(one -> one.id() == id.value()).findFirst();
+    Optional<Long> leftS =
+        deleted().stream()
+            .filter(one -> one.id() == id.value())
+            .findFirst()
+            .map(DeletedView::leftS);
+    Optional<String> undo =
+        leftS.map(left ->
+            "; it can be restored within %s with `kurve volume undelete %s`"
+                .formatted(TimeSpan.toHuman(Duration.ofSeconds(left)), name));
+    String outcome =
+        undo.map(text -> text + remaining(name, snapshots).orElse(""))
+            .orElse(remaining(name, snapshots).orElse(RECLAIMED));
     console.result(
         output.json(),
-        Map.of("name", name, "deleted", true, "left_s", kept.map(DeletedView::leftS).orElse(0L)),
-        () ->
-            kept.map(one ->
-                    "volume %s deleted; it can be restored within %s with `kurve volume undelete %s`"
-                        .formatted(name, TimeSpan.toHuman(Duration.ofSeconds(one.leftS())), name))
-                .orElse("volume " + name + " deleted; its space is reclaimed in the background"));
+        new DeletionView(name, true, leftS.orElse(0L), snapshots),
+        () -> "volume " + name + " deleted" + outcome);
+  }
+
+  private static Optional<String> remaining(String volume, Optional<Integer> snapshots) {
+    return snapshots
+        .filter(count -> count > 0)
+        .map(count ->
+            "; %s: see `kurve snapshot list %s`"
+                .formatted(
+                    count == 1
+                        ? "1 snapshot remains and keeps its space"
+                        : count + " snapshots remain and keep their space",
+                    volume));
   }
 
   void undelete(String name, @Nullable Long id, String newName, OutputOption output) {
     Volume volume = call(volumes.undelete(find(name, id), newName));
     console.result(
         output.json(),
-        VolumeView.of(volume, List.of()),
+        details.view(volume, List.of()),
         () -> "volume " + volume.name() + " of " + human(volume.sizeBytes()) + " is restored");
   }
 
   void purge(String name, @Nullable Long id, OutputOption output) {
-    call(volumes.purge(find(name, id)));
+    VolumeId volume = find(name, id);
+    Optional<Integer> snapshots = details.snapshotCount(volume);
+    call(volumes.purge(volume));
     console.result(
         output.json(),
         Map.of("name", name, "purged", true),
-        () -> "volume " + name + " is destroyed; its space is reclaimed in the background");
+        () -> "volume " + name + " is destroyed" + remaining(name, snapshots).orElse(RECLAIMED));
   }
 
   private List<DeletedView> deleted() {
@@ -142,9 +169,5 @@ final class RecycleBin {
 
   private static String human(long bytes) {
     return new ByteSize(bytes).toHuman();
-  }
-
-  private static <T extends @Nullable Object> T call(CompletionStage<T> stage) {
-    return Connections.await(stage, VolumeCommand.LIMIT, "the MDS");
   }
 }

@@ -7,6 +7,7 @@ import io.kurve.cli.TakingOver;
 import io.kurve.cli.output.Table;
 import io.kurve.cli.playground.Settings;
 import io.kurve.core.id.AttachmentId;
+import io.kurve.core.metadata.Snapshots.NewClone;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kurve volume …}. */
 @Command(
     name = "volume",
-    description = "Creates, shows, grows, deletes, attaches and detaches volumes.",
+    description = "Creates, clones, shows, grows, deletes, attaches and detaches volumes.",
     synopsisSubcommandLabel = "COMMAND",
     mixinStandardHelpOptions = true)
 public final class VolumeCommand {
@@ -49,21 +50,37 @@ public final class VolumeCommand {
       description = {
         "Creates a volume; it takes space only where it is written.",
         "Its size is rounded up to a multiple of 16 MiB. The total size of all volumes is"
-            + " limited to the pool's capacity times the overcommit factor (1.0 by default)."
+            + " limited to the pool's capacity times the overcommit factor (1.0 by default).",
+        "With --from, creates a clone, which is usable at once and stays intact when its source is"
+            + " deleted. A clone has its source's size, unless --size is larger."
       },
       mixinStandardHelpOptions = true)
   int create(
       @Mixin VolumeView.CreateOptions options,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
-    NewVolume wanted = options.toRequest(session.console());
-    Volume volume = call(volumes(cluster).create(UUID.randomUUID().toString(), wanted));
+    String requestId = UUID.randomUUID().toString();
+    Optional<NewClone> clone =
+        options.toClone(() -> new SourceLookup(servers(cluster)), session.console());
+    Volume volume;
+    if (clone.isPresent()) {
+      volume = call(servers(cluster).snapshots().cloneVolume(requestId, clone.get()));
+    } else {
+      NewVolume wanted = options.toRequest(session.console());
+      volume = call(volumes(cluster).create(requestId, wanted));
+    }
+    VolumeView view = details(cluster).view(volume, List.of());
     session
         .console()
         .result(
             output.json(),
-            VolumeView.of(volume, List.of()),
-            () -> "volume " + volume.name() + " of " + human(volume.sizeBytes()) + " created");
+            view,
+            () ->
+                "volume %s of %s created%s"
+                    .formatted(
+                        volume.name(),
+                        human(volume.sizeBytes()),
+                        view.origin().map(origin -> " from " + origin).orElse("")));
     return 0;
   }
 
@@ -84,35 +101,42 @@ public final class VolumeCommand {
         call(volumes(cluster).list()).stream()
             .filter(use -> use.volume().state() != Volume.State.DELETED)
             .toList();
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("volumes", all.stream().map(VolumeView::of).toList()),
-            () -> {
-              Table table = new Table("NAME", "SIZE", "MAPPED", "STATE", "ATTACHED TO");
-              all.forEach(use ->
-                  table.row(
-                      use.volume().name(),
-                      human(use.volume().sizeBytes()),
-                      human(use.volume().mappedBytes()),
-                      use.purgeProgress().orElse(VolumeView.lower(use.volume().state())),
-                      VolumeView.hosts(use)));
-              return table.toString();
-            });
+    List<VolumeView> views = details(cluster).views(all);
+    session.console().result(output.json(), Map.of("volumes", views), () -> table(all, views));
     return 0;
+  }
+
+  private static String table(List<VolumeUse> all, List<VolumeView> views) {
+    Table table = new Table("NAME", "SIZE", "MAPPED", "USED", "STATE", "ORIGIN", "ATTACHED TO");
+    for (int i = 0; i < all.size(); i++) {
+      VolumeView view = views.get(i);
+      table.row(
+          view.name(),
+          human(view.sizeBytes()),
+          human(view.mappedBytes()),
+          Details.sizeText(view.usedBytes()),
+          all.get(i).purgeProgress().orElse(view.state()),
+          view.originText(),
+          VolumeView.hosts(all.get(i)));
+    }
+    return table.toString();
   }
 
   @Command(
       name = "info",
-      description = "Shows one volume and the hosts that it is attached to.",
+      description = {
+        "Shows one volume and the hosts that it is attached to.",
+        "used: the data of the volume and its snapshots, without what a clone shares with its"
+            + " origin. allocated: the space that this data occupies on each of its disks."
+      },
       mixinStandardHelpOptions = true)
   int info(
       @Parameters(paramLabel = "NAME") String name,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     VolumeUse use = call(volumes(cluster).info(name));
-    session.console().result(output.json(), VolumeView.of(use), () -> VolumeView.info(use));
+    VolumeView view = details(cluster).views(List.of(use)).getFirst();
+    session.console().result(output.json(), view, () -> view.info(use));
     return 0;
   }
 
@@ -157,7 +181,7 @@ public final class VolumeCommand {
         .console()
         .result(
             output.json(),
-            VolumeView.of(volume, before.attachments()),
+            details(cluster).view(volume, before.attachments()),
             () -> resized(before, volume, grown));
     return 0;
   }
@@ -175,12 +199,40 @@ public final class VolumeCommand {
   }
 
   @Command(
+      name = "flatten",
+      description = {
+        "Copies into a clone all the data that it shares with its origin, and waits until the"
+            + " copy is complete. The clone can be in use meanwhile.",
+        "If the command is interrupted, the copy continues in the background."
+      },
+      mixinStandardHelpOptions = true)
+  int flatten(
+      @Parameters(paramLabel = "NAME") String name,
+      @Mixin ClusterOptions cluster,
+      @Mixin OutputOption output)
+      throws InterruptedException {
+    Volume volume = call(volumes(cluster).info(name)).volume();
+    boolean hadOrigin = new Flattening(servers(cluster).snapshots(), session.console()).run(volume);
+    session
+        .console()
+        .result(
+            output.json(),
+            Map.of("name", name, "flattened", true),
+            () ->
+                "volume "
+                    + name
+                    + (hadOrigin ? " is flattened" : " has no origin: nothing to copy"));
+    return 0;
+  }
+
+  @Command(
       name = "delete",
       description = {
         "Deletes a volume that is not attached.",
         "The volume stays in the recycle bin for the cluster's retention time (24h by"
             + " default; 0 in a playground) and can be restored with undelete. Volumes in the"
-            + " recycle bin count against the capacity."
+            + " recycle bin count against the capacity.",
+        "The volume's snapshots and clones remain."
       },
       mixinStandardHelpOptions = true)
   int delete(
@@ -333,18 +385,23 @@ public final class VolumeCommand {
   }
 
   private VolumeHostService volumeHost(ClusterOptions options, Path socket) {
-    return session
-        .connections()
-        .cluster(options.cluster())
-        .volumeHost(ClusterOptions.requireSocket(socket));
+    return servers(options).volumeHost(ClusterOptions.requireSocket(socket));
   }
 
   private RecycleBin bin(ClusterOptions options) {
-    return new RecycleBin(volumes(options), session.console());
+    return new RecycleBin(volumes(options), details(options), session.console());
+  }
+
+  private Details details(ClusterOptions options) {
+    return new Details(servers(options), session.console());
+  }
+
+  private Connections.Cluster servers(ClusterOptions options) {
+    return session.connections().cluster(options.cluster());
   }
 
   private VolumeAdmin volumes(ClusterOptions options) {
-    return session.connections().cluster(options.cluster()).volumes();
+    return servers(options).volumes();
   }
 
   private static boolean isPlayground(ClusterOptions options) {
@@ -355,7 +412,7 @@ public final class VolumeCommand {
     return new ByteSize(bytes).toHuman();
   }
 
-  private static <T extends @Nullable Object> T call(CompletionStage<T> stage) {
+  static <T extends @Nullable Object> T call(CompletionStage<T> stage) {
     return Connections.await(stage, LIMIT, "the MDS");
   }
 }

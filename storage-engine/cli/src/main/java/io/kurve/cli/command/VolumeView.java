@@ -2,7 +2,13 @@ package io.kurve.cli.command;
 
 import io.kurve.cli.output.Console;
 import io.kurve.cli.output.Table;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Attachment;
+import io.kurve.core.metadata.Snapshots.CloneOrigin;
+import io.kurve.core.metadata.Snapshots.NewClone;
+import io.kurve.core.metadata.Snapshots.Source;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
@@ -11,6 +17,8 @@ import io.kurve.core.unit.Moment;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -28,7 +36,11 @@ record VolumeView(
     String state,
     Instant created,
     long mappedBytes,
-    List<AttachmentView> attachments) {
+    List<AttachmentView> attachments,
+    Optional<String> origin,
+    Optional<Integer> flattenedPercent,
+    Optional<Long> usedBytes,
+    Optional<Long> allocatedBytes) {
 
   /** The arguments of {@code kurve volume create}. */
   static final class CreateOptions {
@@ -40,11 +52,19 @@ record VolumeView(
 
     @Option(
         names = "--size",
-        required = true,
         paramLabel = "SIZE",
-        description = "such as 64MiB or 1GiB; without a unit: bytes",
+        description = "such as 64MiB or 1GiB; without a unit: bytes; required without --from",
         converter = SizeConverter.class)
-    private ByteSize size = new ByteSize(0);
+    private @Nullable ByteSize size;
+
+    @Option(
+        names = "--from",
+        paramLabel = "SOURCE",
+        description = "clone this snapshot (VOLUME@NAME) or volume (VOLUME)")
+    private @Nullable String from;
+
+    @Option(names = "--snapshot-id", paramLabel = "N", description = SnapshotCommand.ID_HELP)
+    private @Nullable Long snapshotId;
 
     @Option(
         names = "--block-size",
@@ -60,7 +80,37 @@ record VolumeView(
         description = "let several hosts attach the volume at once; sets the block size to 4096")
     private boolean shared;
 
+    /** Empty unless the options ask for a clone. */
+    Optional<NewClone> toClone(Supplier<SourceLookup> lookup, Console console) {
+      if (snapshotId != null && (from == null || !from.contains("@"))) {
+        throw invalid("--snapshot-id is given without a snapshot", "add --from VOLUME@NAME");
+      }
+      if (from == null) {
+        return Optional.empty();
+      }
+      if (blockSize != null) {
+        throw invalid("a clone has the block size of its source", "omit --block-size");
+      }
+      Optional<Long> bytes =
+          Optional.ofNullable(size).map(wanted -> VolumeSizes.rounded(name, wanted, console));
+      Source source =
+          from.contains("@")
+              ? new Source.OfSnapshot(
+                  lookup.get().snapshot(SnapshotName.parse(from), snapshotId).id())
+              : new Source.OfVolume(lookup.get().volume(from));
+      return Optional.of(
+          new NewClone(
+              name,
+              source,
+              bytes,
+              shared ? Optional.of(true) : Optional.empty(),
+              Optional.empty()));
+    }
+
     NewVolume toRequest(Console console) {
+      if (size == null) {
+        throw invalid("volume " + name + " has no size", "give --size, or clone with --from");
+      }
       long bytes = VolumeSizes.rounded(name, size, console);
       int wanted = blockSize == null ? 512 : Math.clamp(blockSize.bytes(), 0, Integer.MAX_VALUE);
       if (shared && blockSize != null && wanted != SHARED_BLOCK_BYTES) {
@@ -69,6 +119,10 @@ record VolumeView(
                 .formatted(name, SHARED_BLOCK_BYTES, wanted));
       }
       return new NewVolume(name, bytes, shared ? SHARED_BLOCK_BYTES : wanted, shared);
+    }
+
+    private static KurveException invalid(String text, String cure) {
+      return new KurveException(ErrorCode.INVALID_ARGUMENT, text, cure);
     }
   }
 
@@ -82,11 +136,11 @@ record VolumeView(
     }
   }
 
-  static VolumeView of(VolumeUse use) {
-    return of(use.volume(), use.attachments());
-  }
-
-  static VolumeView of(Volume volume, List<Attachment> attachments) {
+  static VolumeView of(
+      Volume volume,
+      List<Attachment> attachments,
+      Optional<CloneOrigin> origin,
+      Optional<SpaceUsage.OfVolume> usage) {
     return new VolumeView(
         volume.name(),
         volume.id().value(),
@@ -96,15 +150,27 @@ record VolumeView(
         lower(volume.state()),
         volume.created(),
         volume.mappedBytes(),
-        attachments.stream().map(AttachmentView::of).toList());
+        attachments.stream().map(AttachmentView::of).toList(),
+        origin.map(CloneOrigin::name),
+        origin.flatMap(CloneOrigin::flattenedPercent),
+        usage.map(SpaceUsage.OfVolume::heldBytes),
+        usage.map(SpaceUsage.OfVolume::allocatedBytes));
   }
 
-  static String info(VolumeUse use) {
+  String originText() {
+    return origin.orElse("-")
+        + flattenedPercent.map(percent -> " (" + percent + " % flattened)").orElse("");
+  }
+
+  String info(VolumeUse use) {
     Volume volume = use.volume();
     return new Table("VOLUME", volume.name())
         .row("id", volume.id().value())
         .row("size", new ByteSize(volume.sizeBytes()).toHuman())
         .row("mapped", new ByteSize(volume.mappedBytes()).toHuman())
+        .row("used", Details.sizeText(usedBytes))
+        .row("allocated", Details.sizeText(allocatedBytes))
+        .row("origin", originText())
         .row("block size", volume.logicalBlockBytes())
         .row("shared", volume.shared() ? "yes" : "no")
         .row("state", lower(volume.state()))

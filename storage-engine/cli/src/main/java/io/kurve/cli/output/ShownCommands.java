@@ -25,7 +25,16 @@ public record ShownCommands(String called, String choice) {
 
   /** Commands for a cluster; others are for a machine, a store or a server. */
   private static final Set<String> FOR_A_CLUSTER =
-      Set.of("playground", "volume", "fs", "disk", "copyset", "cluster", "recover", "bench");
+      Set.of(
+          "playground",
+          "volume",
+          "snapshot",
+          "fs",
+          "disk",
+          "copyset",
+          "cluster",
+          "recover",
+          "bench");
 
   private static final Set<String> CHOSEN = Set.of("--dir", "--cluster", "--help");
   private static final String FOLDER = "--dir ";

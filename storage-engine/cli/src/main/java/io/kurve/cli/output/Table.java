@@ -2,6 +2,7 @@ package io.kurve.cli.output;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** Columns as wide as their longest cell, with a head. */
 public final class Table {
@@ -18,12 +19,14 @@ public final class Table {
 
   @Override
   public String toString() {
+    int columns = rows.stream().mapToInt(List::size).max().orElse(0);
+    int[] widths = IntStream.range(0, columns).map(this::width).toArray();
     StringBuilder text = new StringBuilder();
     for (List<String> row : rows) {
       StringBuilder line = new StringBuilder();
       for (int column = 0; column < row.size(); column++) {
         line.append(row.get(column));
-        line.append(" ".repeat(width(column) - row.get(column).length() + 2));
+        line.append(" ".repeat(widths[column] - row.get(column).length() + 2));
       }
       text.append(line.toString().stripTrailing()).append('\n');
     }

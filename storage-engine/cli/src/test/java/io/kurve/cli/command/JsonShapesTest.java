@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.chunkserver.store.StoreFinding;
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
@@ -21,6 +22,11 @@ class JsonShapesTest {
           VolumeView.class,
           VolumeView.AttachmentView.class,
           Attached.class,
+          SnapshotView.class,
+          SnapshotDiff.class,
+          ByteRange.class,
+          RecycleBin.DeletionView.class,
+          ClusterCommand.UpgradeView.class,
           RecycleBin.DeletedView.class,
           ClusterCommand.PolicyView.class,
           DiskCommand.DiskView.class,
