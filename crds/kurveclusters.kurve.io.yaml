@@ -281,6 +281,17 @@ spec:
                     minimum: 1.0
                     type: "integer"
                 type: "object"
+              formatVersion:
+                description: "Raises the format of the stored data once all pods match\
+                  \ the spec. Older images can't be used afterwards. If unset, an\
+                  \ existing cluster keeps its format. A new cluster always starts\
+                  \ with the newest."
+                maximum: 2.0
+                minimum: 1.0
+                type: "integer"
+                x-kubernetes-validations:
+                - message: "the format can't be lowered"
+                  rule: "self >= oldSelf"
               image:
                 description: "The image for all pods of the cluster. Defaults to the\
                   \ operator's image."
@@ -920,6 +931,10 @@ spec:
                 x-kubernetes-list-type: "map"
                 x-kubernetes-list-map-keys:
                 - "type"
+              formatVersion:
+                description: "The format of the stored data. It is absent for format\
+                  \ 1."
+                type: "integer"
               free:
                 description: "The size of the largest volume that can be created."
                 type: "string"

@@ -12,6 +12,7 @@ import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.fabric8.kubernetes.api.model.ResourceRequirements;
 import io.fabric8.kubernetes.api.model.Toleration;
+import io.kurve.core.metadata.ClusterFormat;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,14 @@ public record ClusterSpec(
     @JsonPropertyDescription(
             "The image for all pods of the cluster. Defaults to the operator's image.")
         @Nullable String image,
+    @JsonPropertyDescription(
+            "Raises the format of the stored data once all pods match the spec. Older images can't"
+                + " be used afterwards. If unset, an existing cluster keeps its format. A new"
+                + " cluster always starts with the newest.")
+        @Min(ClusterFormat.FIRST)
+        @Max(ClusterFormat.NEWEST)
+        @ValidationRule(value = "self >= oldSelf", message = "the format can't be lowered")
+        @Nullable Integer formatVersion,
     @JsonPropertyDescription("The metadata store. The operator runs it, unless external is set.")
         @Default("{\"members\":3}")
         @ValidationRule(

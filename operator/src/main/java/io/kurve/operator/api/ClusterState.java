@@ -15,6 +15,8 @@ public record ClusterState(
             "The cluster's id. It is assigned once and is also recorded in the metadata store and"
                 + " on every disk.")
         @Nullable String clusterId,
+    @JsonPropertyDescription("The format of the stored data. It is absent for format 1.")
+        @Nullable Integer formatVersion,
     @JsonPropertyDescription("The usable capacity of the pool, after replication.")
         @Nullable String capacity,
     @Nullable String used,

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   Secret ─> id in the status ─> etcd ─> MDS ─> it answers: the order to make it is withdrawn
  *          ─> metaservers, disks ─> chunkservers ─> pool, volumes ─> one step of a roll
- *          ─> object stores ─> status
+ *          ─> format ─> object stores ─> status
  * </pre>
  *
  * A pass waits for nothing: it does what can be done, says what is missing, and is run again.
@@ -253,7 +253,10 @@ public final class Clusters {
     fileSystems
         .flatMap(Answer::orNoneIfUnsupported)
         .ifPresent(known -> Mirrors.reconcile(reconciliation, status.orElseThrow(), known));
-    report.find(Report.UP_TO_DATE, roll(reconciliation, report));
+    Finding rollout = roll(reconciliation, report);
+    report.find(
+        Report.UP_TO_DATE,
+        status.isPresent() ? Formats.follow(reconciliation, rollout, report) : rollout);
     // Last, so that a Secret that Kubernetes refuses for its size holds up nothing else.
     report.find(
         ObjectStores.CONDITION,

@@ -4,9 +4,11 @@ import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.FileSystemAccess;
 import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.VolumeAdmin;
 
 /** One cluster's servers, as a pass reaches them. */
@@ -23,6 +25,10 @@ public interface Engine extends AutoCloseable {
   FileSystemAccess fileSystemAccess();
 
   Maintenance maintenance();
+
+  FormatUpgrade formatUpgrade();
+
+  Snapshots snapshots();
 
   DiskAgent agent(HostAndPort address);
 

@@ -4,9 +4,11 @@ import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.FileSystemAccess;
 import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.fsprotocol.net.MetaserverAccess;
 import io.kurve.protocol.control.ClusterContact;
@@ -63,6 +65,16 @@ public final class RemoteEngine implements Engine {
   @Override
   public Maintenance maintenance() {
     return mds.maintenance();
+  }
+
+  @Override
+  public FormatUpgrade formatUpgrade() {
+    return mds.formatUpgrade();
+  }
+
+  @Override
+  public Snapshots snapshots() {
+    return mds.snapshots();
   }
 
   @Override

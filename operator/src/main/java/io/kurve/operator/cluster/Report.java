@@ -33,6 +33,7 @@ final class Report {
   private final Map<String, Finding> findings = new TreeMap<>();
 
   @Nullable String clusterId;
+  @Nullable Integer formatVersion;
   @Nullable String capacity;
   @Nullable String used;
   @Nullable String free;
@@ -47,8 +48,19 @@ final class Report {
         Objects.requireNonNullElse(
             cluster.getStatus(),
             new ClusterState(
-                Phase.Creating, "", null, null, null, null, Map.of(), List.of(), null, List.of()));
+                Phase.Creating,
+                "",
+                null,
+                null,
+                null,
+                null,
+                null,
+                Map.of(),
+                List.of(),
+                null,
+                List.of()));
     clusterId = before.clusterId();
+    formatVersion = before.formatVersion();
     capacity = before.capacity();
     used = before.used();
     free = before.free();
@@ -90,6 +102,7 @@ final class Report {
         phase,
         first.map(Condition::message).orElse(""),
         clusterId,
+        formatVersion,
         capacity,
         used,
         free,

@@ -8,6 +8,7 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
@@ -19,12 +20,14 @@ import io.kurve.core.metadata.DiskAgent.Names;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.FileSystemAccess;
 import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
@@ -78,6 +81,11 @@ final class FakeEngine implements Engine {
   /** Whether the MDS is of a release without file systems. */
   BooleanSupplier mdsIsOld = () -> false;
 
+  int format = ClusterFormat.NEWEST;
+
+  /** A disk that has not reported support for the newest format. */
+  Optional<String> outdatedDisk = Optional.empty();
+
   final Set<StoreId> registered = new TreeSet<>();
 
   /** Of disks that the MDS misses, the names. */
@@ -130,6 +138,16 @@ final class FakeEngine implements Engine {
   @Override
   public Maintenance maintenance() {
     return port(Maintenance.class, this::mds);
+  }
+
+  @Override
+  public FormatUpgrade formatUpgrade() {
+    return port(FormatUpgrade.class, this::mds);
+  }
+
+  @Override
+  public Snapshots snapshots() {
+    return port(Snapshots.class, this::mds);
   }
 
   @Override
@@ -203,11 +221,14 @@ final class FakeEngine implements Engine {
       }
       case "allProvisioned" -> List.copyOf(volumes.values());
       case "listFileSystems" -> {
-        if (mdsIsOld.getAsBoolean()) {
-          throw new KurveException(ErrorCode.UNSUPPORTED, "no such call", "");
-        }
+        requireNewMds();
         yield List.copyOf(fileSystems.values());
       }
+      case "format" -> {
+        requireNewMds();
+        yield new ClusterFormat(format, ClusterFormat.NEWEST);
+      }
+      case "upgradeFormat" -> upgradeFormat((Integer) arguments[0]);
       case "fileSystemById" -> Objects.requireNonNull(fileSystems.get((Long) arguments[0]));
       case "deleteFileSystem" -> fileSystems.remove((Long) arguments[0]) != null;
       case "provision" ->
@@ -235,6 +256,21 @@ final class FakeEngine implements Engine {
       case "endStop" -> orders.add("end " + arguments[0]);
       default -> throw new AssertionError(call + " is not expected");
     };
+  }
+
+  private void requireNewMds() {
+    if (mdsIsOld.getAsBoolean()) {
+      throw new KurveException(ErrorCode.UNSUPPORTED, "no such call", "");
+    }
+  }
+
+  private ClusterFormat upgradeFormat(int version) {
+    requireNewMds();
+    if (outdatedDisk.isPresent()) {
+      throw new KurveException(ErrorCode.REFUSED, outdatedDisk.get() + " is outdated", "start it");
+    }
+    format = version;
+    return new ClusterFormat(format, ClusterFormat.NEWEST);
   }
 
   private Object metaserver(String call, Object[] arguments) {

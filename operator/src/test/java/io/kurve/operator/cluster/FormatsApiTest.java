@@ -1,0 +1,77 @@
+package io.kurve.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kurve.operator.api.ClusterState.Phase;
+import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.api.Reason;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** When {@code spec.formatVersion} raises a cluster's format, and what the status says. */
+class FormatsApiTest extends WorldFixture {
+
+  @Test
+  void theFormatRisesOnlyOnRequestAndAfterTheRollout() {
+    world.engine.format = 1;
+    ready();
+    assertThat(world.engine.format).isOne();
+    assertThat(world.condition(Formats.CONDITION).message())
+        .contains("format 1", "spec.formatVersion");
+    assertThat(world.cluster().getStatus().formatVersion())
+        .as("a field that the previous operator can't read")
+        .isNull();
+
+    spec("{'image':'kurve:2','formatVersion':2}");
+    for (int pass = 0; pass < 3; pass++) {
+      world.reconciliation();
+      world.kubernetesActs();
+    }
+    assertThat(world.engine.format).isOne();
+    assertThat(world.condition(Formats.CONDITION).message()).contains("rollout is not complete");
+
+    world.settle();
+    assertThat(world.engine.format).isEqualTo(2);
+    assertThat(world.cluster().getStatus().formatVersion()).isEqualTo(2);
+    assertThat(world.condition(Formats.CONDITION).holds()).isTrue();
+  }
+
+  @Test
+  void theStatusSaysWhyAnUpgradeWaits() {
+    world.engine.format = 1;
+    ready();
+    spec("{'formatVersion':2}");
+
+    world.engine.outdatedDisk = Optional.of("cs-3");
+    assertThat(world.reconciliation()).isFalse();
+    assertThat(world.cluster().getStatus().phase()).isEqualTo(Phase.Updating);
+    assertThat(world.cluster().getStatus().message()).contains("format 1 to 2", "cs-3 is outdated");
+
+    world.engine.mdsIsOld = () -> true;
+    world.reconciliation();
+    assertThat(world.condition(Formats.CONDITION).reason()).isEqualTo(Reason.RollWaits);
+
+    world.engine.mdsIsOld = () -> false;
+    spec("{'formatVersion':null}");
+    world.settle();
+    assertThat(world.engine.format).isOne();
+  }
+
+  @Test
+  void theFormatCannotBeLowered() {
+    world.apply("formatVersion: 2,");
+    world.settle();
+    assertThatThrownBy(() -> spec("{'formatVersion':1}")).hasMessageContaining("can't be lowered");
+
+    spec("{'formatVersion':null}");
+    spec("{'formatVersion':1}");
+    world.reconciliation();
+    assertThat(world.engine.format).isEqualTo(2);
+    assertThat(world.cluster().getStatus().message()).contains("can't be lowered to 1");
+  }
+
+  private void spec(String json) {
+    world.patch(KurveCluster.class, world.name, "{'spec':" + json + "}");
+  }
+}
