@@ -33,6 +33,11 @@ class ForwardedSlots implements SlotStore {
   }
 
   @Override
+  public long controlCapacityBytes() {
+    return slots.controlCapacityBytes();
+  }
+
+  @Override
   public int slotCount() {
     return slots.slotCount();
   }

@@ -4,11 +4,16 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
+import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.Lineage;
+import io.kurve.core.metadata.SnapshotStep;
+import io.kurve.core.metadata.VolumeUsage;
 import io.kurve.testkit.world.SimNetwork;
 import io.kurve.testkit.world.SimProcess;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -28,6 +33,37 @@ record RemoteCommands(SimCluster cluster, SimProcess from) implements Chunkserve
       ReplicaId target, Authority authority, CopysetKey copyset, Grant grant) {
     return ask(
         target, "grant " + grant, endpoint -> endpoint.grant(target, authority, copyset, grant));
+  }
+
+  @Override
+  public CompletionStage<Boolean> snapshotStep(
+      ReplicaId target,
+      Authority authority,
+      CopysetKey copyset,
+      Lineage lineage,
+      SnapshotStep step) {
+    return ask(
+        target,
+        step + " of " + lineage,
+        endpoint -> endpoint.snapshotStep(target, authority, copyset, lineage, step));
+  }
+
+  @Override
+  public CompletionStage<List<ByteRange>> changedBlocks(
+      ReplicaId target,
+      CopysetKey copyset,
+      Lineage.Origin snapshot,
+      Optional<Lineage.Origin> since,
+      long segmentIndex) {
+    return ask(
+        target,
+        "changes in " + snapshot,
+        endpoint -> endpoint.changedBlocks(target, copyset, snapshot, since, segmentIndex));
+  }
+
+  @Override
+  public CompletionStage<List<VolumeUsage>> usage(ReplicaId target, CopysetKey copyset) {
+    return ask(target, "usage of " + copyset, endpoint -> endpoint.usage(target, copyset));
   }
 
   @Override

@@ -352,6 +352,7 @@ final class SimChunkserver {
 
     private void beat(Reporter reporter, Copysets opened) {
       var durable = memory.save();
+      opened.extents().foldSome();
       var _ =
           registry
               .heartbeat(reporter.report(durable))
@@ -366,6 +367,8 @@ final class SimChunkserver {
     private void obey(HeartbeatReply reply, Copysets opened) {
       if (memory.answered(reply.authority())) {
         memory.save();
+        memory.raiseFormat(reply.format());
+        opened.extents().allow(reply.spareSlots());
         reply.founding().forEach(opened::open);
       }
     }

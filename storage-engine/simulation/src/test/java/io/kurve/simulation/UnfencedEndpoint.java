@@ -6,12 +6,9 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.RequestId;
 import io.kurve.core.id.VolumeId;
-import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ChunkserverCommands;
-import io.kurve.core.metadata.CopysetContents;
 import io.kurve.protocol.data.DataHandler;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
@@ -50,13 +47,7 @@ final class UnfencedEndpoint {
   }
 
   ChunkserverCommands commands(ChunkserverCommands behind) {
-    return new ChunkserverCommands() {
-      @Override
-      public CompletionStage<Void> createCopyset(
-          ReplicaId target, Authority authority, CopysetKey copyset, Membership membership) {
-        return behind.createCopyset(target, authority, copyset, membership);
-      }
-
+    return new ForwardedCommands(behind) {
       @Override
       public CompletionStage<Void> grant(
           ReplicaId target, Authority authority, CopysetKey copyset, Grant grant) {
@@ -64,45 +55,6 @@ final class UnfencedEndpoint {
             .max(Comparator.naturalOrder())
             .ifPresent(admitted -> newest.put(grant.volume(), admitted));
         return behind.grant(target, authority, copyset, grant);
-      }
-
-      @Override
-      public CompletionStage<Void> purgeVolume(
-          ReplicaId target,
-          Authority authority,
-          CopysetKey copyset,
-          VolumeId volume,
-          long deletingTransaction) {
-        return behind.purgeVolume(target, authority, copyset, volume, deletingTransaction);
-      }
-
-      @Override
-      public CompletionStage<Void> changeMembership(
-          ReplicaId target, Authority authority, CopysetKey copyset, Membership wanted) {
-        return behind.changeMembership(target, authority, copyset, wanted);
-      }
-
-      @Override
-      public CompletionStage<Void> purgeReplica(
-          ReplicaId target, Authority authority, CopysetKey copyset, long removingTransaction) {
-        return behind.purgeReplica(target, authority, copyset, removingTransaction);
-      }
-
-      @Override
-      public CompletionStage<Void> succeed(
-          ReplicaId target, Authority authority, CopysetKey old, CopysetKey next) {
-        return behind.succeed(target, authority, old, next);
-      }
-
-      @Override
-      public CompletionStage<CopysetContents> contents(ReplicaId target, CopysetKey copyset) {
-        return behind.contents(target, copyset);
-      }
-
-      @Override
-      public CompletionStage<List<Long>> chunksOf(
-          ReplicaId target, CopysetKey copyset, VolumeId volume) {
-        return behind.chunksOf(target, copyset, volume);
       }
     };
   }

@@ -307,11 +307,15 @@ public final class ChunkBlocks {
 
   /** Under the chunk's guard. */
   private @Nullable Slot shown(ChunkId chunk) throws IOException {
+    requireServing();
+    return replica.slot(chunk);
+  }
+
+  void requireServing() throws IOException {
     if (replica.isInstalling()) {
       throw new IOException(replica.copyset() + " is being installed here and can't serve blocks");
     }
     replica.requireNotRetired();
-    return replica.slot(chunk);
   }
 
   @FunctionalInterface

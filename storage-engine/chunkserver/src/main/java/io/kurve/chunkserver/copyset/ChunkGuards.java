@@ -25,6 +25,15 @@ final class ChunkGuards {
     return stripe(chunk).writeLock();
   }
 
+  /** For a guard by chunk index, which a clone's chunk shares with the chunks of its origins. */
+  Lock readingIndex(long index) {
+    return stripes.get(Math.floorMod(index, STRIPES)).readLock();
+  }
+
+  Lock changingIndex(long index) {
+    return stripes.get(Math.floorMod(index, STRIPES)).writeLock();
+  }
+
   /** Returns when all who had a guard when this was called have given it back. */
   void awaitAll() {
     for (ReadWriteLock stripe : stripes) {

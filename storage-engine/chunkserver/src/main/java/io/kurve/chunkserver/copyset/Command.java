@@ -1,10 +1,13 @@
 package io.kurve.chunkserver.copyset;
 
+import io.kurve.chunkserver.layer.FoldTarget;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.MdsTerm;
 import io.kurve.core.id.RequestId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
+import io.kurve.core.metadata.Lineage;
+import io.kurve.core.metadata.SnapshotStep;
 import java.nio.ByteBuffer;
 
 /**
@@ -59,6 +62,50 @@ public sealed interface Command {
    * @param sentAtRevision of the metadata store, that the MDS had reached when it sent the command
    */
   record SetGrant(MdsTerm term, long sentAtRevision, Grant grant) implements MdsCommand {}
+
+  /**
+   * @param sentAtRevision as of {@link SetGrant}
+   */
+  record ChangeSnapshots(MdsTerm term, long sentAtRevision, Lineage lineage, SnapshotStep step)
+      implements MdsCommand {}
+
+  /** The leader ends a hold that the MDS has not released in time (rule 42). */
+  record EndHold(VolumeId volume, long snapshot) implements Command {}
+
+  /**
+   * Blocks that the leader has read from one layer, for a lower one. The command carries the blocks
+   * because applying an entry never reads a block (rule 36).
+   */
+  sealed interface Copy extends Command {
+    ChunkAddress address();
+
+    int piece();
+
+    ByteBuffer blocks();
+
+    int[] checksums();
+  }
+
+  /** Merges an extent with what lies below, after the snapshot between the two was deleted. */
+  record Fold(FoldTarget target, ByteBuffer blocks, int[] checksums) implements Copy {
+    @Override
+    public ChunkAddress address() {
+      return target.chunk();
+    }
+
+    @Override
+    public int piece() {
+      return target.piece();
+    }
+  }
+
+  /**
+   * Copies blocks of the origin into a clone.
+   *
+   * @param mask the blocks of the piece that the command carries
+   */
+  record Fill(ChunkAddress address, int piece, long mask, ByteBuffer blocks, int[] checksums)
+      implements Copy {}
 
   /** Changes nothing. */
   record Barrier() implements Command {}

@@ -8,6 +8,7 @@ import io.kurve.chunkserver.copyset.Command.PurgeVolume;
 import io.kurve.chunkserver.copyset.Command.SetGrant;
 import io.kurve.chunkserver.copyset.Command.Write;
 import io.kurve.chunkserver.copyset.Command.WriteZeroes;
+import io.kurve.chunkserver.layer.LayerCodec;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkId;
@@ -15,6 +16,7 @@ import io.kurve.core.id.MdsTerm;
 import io.kurve.core.id.RequestId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
+import io.kurve.core.metadata.Lineage;
 import io.kurve.core.unit.Geometry;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -34,17 +36,20 @@ import java.util.zip.CRC32C;
  *       Write only: CRC32C of each block i32
  *     SetGrant (version 2):
  *       MDS term i64, sent at revision i64, volume i64, revision i64, shared u8, count i32,
- *       attachment i64 ...; version 1 is without the second
+ *       attachment i64 ...; version 1 is without the second; version 3 ends with a lineage
  *     PurgeVolume: MDS term i64, volume i64, deleting transaction i64
  *     Barrier: nothing
+ *     ChangeSnapshots, EndHold, Fold, Fill: see {@link SnapshotCommandCodec}
  *   header bytes - 4: CRC32C of all before it
- *   header bytes:     payload (Write only): whole 4 KiB blocks, vouched for by their own CRC32Cs
+ *   header bytes:     payload (Write, Fold, Fill): whole 4 KiB blocks, vouched for by their own CRC32Cs
  * </pre>
  */
 public final class CommandCodec {
   private static final int MAGIC = 0x4b434d44;
   private static final byte VERSION = 1;
   private static final byte GRANT_VERSION = 2;
+  private static final byte LINEAGE_VERSION = 3;
+  private static final int VERSION_OFFSET = 4;
   private static final int PREFIX_BYTES = 16;
   private static final int CHECKSUM_BYTES = 4;
   private static final int BLOCK_CHANGE_BYTES = 7 * Long.BYTES + 3 * Integer.BYTES;
@@ -57,6 +62,10 @@ public final class CommandCodec {
   private static final byte SET_GRANT = 4;
   private static final byte PURGE_VOLUME = 5;
   private static final byte BARRIER = 6;
+  private static final byte CHANGE_SNAPSHOTS = 7;
+  private static final byte END_HOLD = 8;
+  private static final byte FOLD = 9;
+  private static final byte FILL = 10;
 
   private CommandCodec() {}
 
@@ -88,7 +97,13 @@ public final class CommandCodec {
       }
       case SetGrant(MdsTerm term, long sentAtRevision, Grant grant) -> {
         ByteBuffer out =
-            begin(SET_GRANT, GRANT_BYTES + grant.admitted().size() * Long.BYTES, 0)
+            begin(
+                    SET_GRANT,
+                    GRANT_BYTES
+                        + grant.admitted().size() * Long.BYTES
+                        + grant.lineage().map(LayerCodec::bytes).orElse(0),
+                    0)
+                .put(VERSION_OFFSET, grant.lineage().isPresent() ? LINEAGE_VERSION : GRANT_VERSION)
                 .putLong(term.value())
                 .putLong(sentAtRevision)
                 .putLong(grant.volume().value())
@@ -98,6 +113,7 @@ public final class CommandCodec {
         for (AttachmentId id : new TreeSet<>(grant.admitted())) {
           out.putLong(id.value());
         }
+        grant.lineage().ifPresent(lineage -> LayerCodec.write(out, lineage));
         yield seal(out).flip();
       }
       case PurgeVolume(MdsTerm term, VolumeId volume, long transaction) ->
@@ -107,7 +123,19 @@ public final class CommandCodec {
                   .putLong(transaction))
               .flip();
       case Barrier _ -> seal(begin(BARRIER, 0, 0)).flip();
+      case Command.ChangeSnapshots change ->
+          frame(CHANGE_SNAPSHOTS, SnapshotCommandCodec.body(change), ByteBuffer.allocate(0));
+      case Command.EndHold end ->
+          frame(END_HOLD, SnapshotCommandCodec.body(end), ByteBuffer.allocate(0));
+      case Command.Fold fold -> frame(FOLD, SnapshotCommandCodec.body(fold), fold.blocks());
+      case Command.Fill fill -> frame(FILL, SnapshotCommandCodec.body(fill), fill.blocks());
     };
+  }
+
+  private static ByteBuffer frame(byte type, ByteBuffer body, ByteBuffer payload) {
+    return seal(begin(type, body.remaining(), payload.remaining()).put(body))
+        .put(payload.duplicate())
+        .flip();
   }
 
   /**
@@ -123,7 +151,7 @@ public final class CommandCodec {
     ByteBuffer payload = in.slice(headerBytes, in.capacity() - headerBytes);
     in.limit(headerBytes - CHECKSUM_BYTES);
     byte type = in.get(5);
-    if (type != WRITE && payload.hasRemaining()) {
+    if (type != WRITE && type != FOLD && type != FILL && payload.hasRemaining()) {
       throw new BadCommand("type " + type + " with " + payload.remaining() + " bytes of payload");
     }
     try {
@@ -135,6 +163,10 @@ public final class CommandCodec {
                 new PurgeVolume(
                     new MdsTerm(in.getLong()), new VolumeId(in.getLong()), in.getLong());
             case BARRIER -> new Barrier();
+            case CHANGE_SNAPSHOTS -> SnapshotCommandCodec.changeSnapshots(in);
+            case END_HOLD -> SnapshotCommandCodec.endHold(in);
+            case FOLD -> SnapshotCommandCodec.fold(in, payload);
+            case FILL -> SnapshotCommandCodec.fill(in, payload);
             default -> throw new BadCommand("type " + type + " is unknown");
           };
       if (in.hasRemaining()) {
@@ -148,27 +180,29 @@ public final class CommandCodec {
 
   /** The request that an encoded command belongs to, if it is a client's. */
   public static Optional<RequestId> requestOf(ByteBuffer bytes) {
-    return changeOf(bytes).map(change -> change.origin().id());
+    return read(bytes)
+        .filter(BlockChange.class::isInstance)
+        .map(command -> ((BlockChange) command).origin().id());
   }
 
-  /** What an encoded command does to blocks, if it is a client's. */
-  public static Optional<BlockChange> changeOf(ByteBuffer bytes) {
+  /** Empty for bytes that are no command; applying them reports that. */
+  public static Optional<Command> read(ByteBuffer bytes) {
     try {
-      return decode(bytes) instanceof BlockChange change ? Optional.of(change) : Optional.empty();
+      return Optional.of(decode(bytes));
     } catch (BadCommand e) {
       return Optional.empty();
     }
   }
 
   private static byte newestVersion(byte type) {
-    return type == SET_GRANT ? GRANT_VERSION : VERSION;
+    return type == SET_GRANT ? LINEAGE_VERSION : VERSION;
   }
 
   private static ByteBuffer begin(byte type, int bodyBytes, int payloadBytes) {
     int headerBytes = PREFIX_BYTES + bodyBytes + CHECKSUM_BYTES;
     return ByteBuffer.allocate(headerBytes + payloadBytes)
         .putInt(MAGIC)
-        .put(newestVersion(type))
+        .put(VERSION)
         .put(type)
         .putShort((short) 0)
         .putInt(headerBytes)
@@ -255,9 +289,15 @@ public final class CommandCodec {
     for (int i = 0; i < count; i++) {
       admitted.add(new AttachmentId(in.getLong()));
     }
+    Optional<Lineage> lineage =
+        in.get(VERSION_OFFSET) < LINEAGE_VERSION
+            ? Optional.empty()
+            : Optional.of(LayerCodec.readLineage(in));
     // The MDS had reached the grant's revision at least.
     return new SetGrant(
-        term, Math.max(sentAtRevision, revision), new Grant(volume, revision, admitted, shared));
+        term,
+        Math.max(sentAtRevision, revision),
+        new Grant(volume, revision, admitted, shared, lineage));
   }
 
   private static int checksum(ByteBuffer bytes, int length) {

@@ -1,6 +1,7 @@
 package io.kurve.chunkserver.copyset;
 
 import io.kurve.core.id.MdsTerm;
+import io.kurve.core.metadata.Lineage;
 
 /** What the state machine says to a command; the same on every replica. */
 public sealed interface CommandReply {
@@ -15,6 +16,15 @@ public sealed interface CommandReply {
 
   /** Too many requests of the attachment are applied and not yet below its mark. */
   record WindowFull() implements CommandReply {}
+
+  /** The volume's writes wait while this snapshot is being taken: to be sent again. */
+  record Held(long snapshot) implements CommandReply {}
+
+  /** A snapshot step was applied, but did not succeed. */
+  record Declined() implements CommandReply {}
+
+  /** The chunk needs an origin that this copyset has deleted. */
+  record OriginLost(Lineage.Origin origin) implements CommandReply {}
 
   /** A block does not match the checksum that the client sent: to be sent again. */
   record DamagedPayload(int block) implements CommandReply {}

@@ -1,5 +1,7 @@
 package io.kurve.chunkserver.copyset;
 
+import io.kurve.chunkserver.layer.LayerCodec;
+import io.kurve.chunkserver.layer.Layers;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -9,6 +11,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metastore.Bytes;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
@@ -19,22 +22,25 @@ import java.util.zip.CRC32C;
  * numbers are big-endian.
  *
  * <pre>
- *  0 magic "KCTL"  4 version u8: 2  5 zero u8 x 3  8 MDS term i64
+ *  0 magic "KCTL"  4 version u8  5 zero u8 x 3  8 MDS term i64
  * 16 chunks: count i32, digest of their addresses in order of chunk id 2 x i64
  *    volumes: count i32, each
  *      volume i64, revision i64, shared u8, sequence i64, highest admitted i64
  *      admitted: count i32, each: attachment i64, answered below i64, known: count i32, key i64 ...
  *    deleted: count i32, each: volume i64, transaction i64
  *    forgotten up to i64
+ *    version 3 only: the layers, see {@link LayerCodec}
  *    CRC32C of all before it
  * </pre>
  *
- * Version 1 had a list of fenced attachments before the admitted ones (count i32, attachment i64
- * ...), and did not have the last number.
+ * Version 3 is written only once the copyset has layers, so that older software can read the state
+ * of a cluster of format 1. Version 1 had a list of fenced attachments before the admitted ones
+ * (count i32, attachment i64 ...), and did not have the last number.
  */
 final class ControlCodec {
   private static final int MAGIC = 0x4b43544c;
-  private static final byte VERSION = 2;
+  private static final byte VERSION = 3;
+  private static final byte WITHOUT_LAYERS = 2;
   private static final byte WITH_FENCED_LISTS = 1;
   private static final int FIXED_BYTES = 16 + 4 + 16 + 4 + 4 + 8 + 4;
   private static final int LEAST_BYTES = 16 + 4 + 16 + 4 + 4 + 4;
@@ -61,10 +67,11 @@ final class ControlCodec {
   record Decoded(ControlState control, ChunkListSeal chunks) {}
 
   static Bytes encode(ControlState control, ChunkListSeal chunks) {
+    Layers layers = control.layers();
     ByteBuffer out =
-        ByteBuffer.allocate(sizeOf(control))
+        ByteBuffer.allocate(Math.toIntExact(sizeOf(control) + LayerCodec.mostBytes(layers)))
             .putInt(MAGIC)
-            .putInt(VERSION << 24)
+            .putInt((layers.isUnused() ? WITHOUT_LAYERS : VERSION) << 24)
             .putLong(control.term().value())
             .putInt(chunks.count())
             .putLong(chunks.digest().high())
@@ -74,8 +81,11 @@ final class ControlCodec {
     out.putInt(control.deleted().size());
     control.deleted().forEach((id, transaction) -> out.putLong(id.value()).putLong(transaction));
     out.putLong(control.forgottenUpTo());
+    if (!layers.isUnused()) {
+      LayerCodec.write(out, layers);
+    }
     out.putInt(checksum(out.array(), out.position()));
-    return Bytes.copyOf(out.array());
+    return Bytes.copyOf(Arrays.copyOf(out.array(), out.position()));
   }
 
   /**
@@ -111,7 +121,8 @@ final class ControlCodec {
         deleted.put(new VolumeId(in.getLong()), in.getLong());
       }
       long forgottenUpTo = version == WITH_FENCED_LISTS ? 0 : in.getLong();
-      return new Decoded(new ControlState(term, volumes, deleted, forgottenUpTo), chunks);
+      Layers layers = version <= WITHOUT_LAYERS ? new Layers() : LayerCodec.readLayers(in);
+      return new Decoded(new ControlState(term, volumes, deleted, forgottenUpTo, layers), chunks);
     } catch (BufferUnderflowException | IllegalArgumentException e) {
       throw bad("it is malformed: " + e, KurveException.GO_ON_WITHOUT_IT);
     }

@@ -5,17 +5,22 @@ import io.kurve.chunkserver.copyset.Command.MdsCommand;
 import io.kurve.chunkserver.copyset.Command.Origin;
 import io.kurve.chunkserver.copyset.Command.PurgeVolume;
 import io.kurve.chunkserver.copyset.Command.SetGrant;
+import io.kurve.chunkserver.layer.Layers;
+import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.MdsTerm;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.SnapshotStep;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,18 +42,21 @@ final class ControlState {
 
   private final TreeMap<VolumeId, VolumeControl> volumes;
   private final TreeMap<VolumeId, Long> deleted;
+  private final Layers layers;
   private long forgottenUpTo;
   private MdsTerm term;
 
   ControlState() {
-    this(new MdsTerm(0), new TreeMap<>(), new TreeMap<>(), 0);
+    this(new MdsTerm(0), new TreeMap<>(), new TreeMap<>(), 0, new Layers());
   }
 
   ControlState(
       MdsTerm term,
       NavigableMap<VolumeId, VolumeControl> volumes,
       NavigableMap<VolumeId, Long> deleted,
-      long forgottenUpTo) {
+      long forgottenUpTo,
+      Layers layers) {
+    this.layers = layers;
     this.term = term;
     this.volumes = new TreeMap<>(volumes);
     this.deleted = new TreeMap<>(deleted);
@@ -66,11 +74,23 @@ final class ControlState {
       return Optional.of(new CommandReply.Refused("request number " + origin.id().number()));
     }
     return switch (window.standing(origin.id(), origin.answeredBelow())) {
-      case NEW -> Optional.empty();
+      case NEW -> held(change.address().volume());
       case APPLIED -> Optional.of(new CommandReply.Done());
       case ANSWERED -> Optional.of(new CommandReply.AlreadyAnswered());
       case FULL -> Optional.of(new CommandReply.WindowFull());
     };
+  }
+
+  /** Asked after duplicate detection: what was applied before the cut must still hear "done". */
+  private Optional<CommandReply> held(VolumeId volume) {
+    OptionalLong snapshot = layers.hold(volume);
+    return snapshot.isPresent()
+        ? Optional.of(new CommandReply.Held(snapshot.getAsLong()))
+        : Optional.empty();
+  }
+
+  Optional<CommandReply> originLost(ChunkAddress address) {
+    return layers.missingOrigin(address, deleted::containsKey).map(CommandReply.OriginLost::new);
   }
 
   boolean admits(VolumeId volume, AttachmentId attachment) {
@@ -109,21 +129,29 @@ final class ControlState {
     return switch (command) {
       case PurgeVolume purge -> Optional.empty();
       case SetGrant set -> objection(set);
+      case Command.ChangeSnapshots change ->
+          tombstone(change.lineage().volume(), change.sentAtRevision())
+              .or(() ->
+                  change.step() instanceof SnapshotStep.Flatten(ChunkAddress chunk)
+                      ? originLost(chunk)
+                      : Optional.empty());
     };
+  }
+
+  /** Refuses what was sent before the volume's deletion. */
+  private Optional<CommandReply> tombstone(VolumeId volume, long sentAtRevision) {
+    if (deleted.containsKey(volume)) {
+      return Optional.of(new CommandReply.Refused(volume + " is deleted for ever"));
+    }
+    return sentAtRevision < forgottenUpTo && !volumes.containsKey(volume) && !layers.knows(volume)
+        ? Optional.of(new CommandReply.StaleGrant(forgottenUpTo))
+        : Optional.empty();
   }
 
   private Optional<CommandReply> objection(SetGrant command) {
     Grant grant = command.grant();
-    if (deleted.containsKey(grant.volume())) {
-      return Optional.of(new CommandReply.Refused(grant.volume() + " is deleted for ever"));
-    }
-    VolumeControl known = volumes.get(grant.volume());
-    if (known == null) {
-      return command.sentAtRevision() < forgottenUpTo
-          ? Optional.of(new CommandReply.StaleGrant(forgottenUpTo))
-          : new VolumeControl().objection(grant);
-    }
-    return known.objection(grant);
+    return tombstone(grant.volume(), command.sentAtRevision())
+        .or(() -> volumes.getOrDefault(grant.volume(), new VolumeControl()).objection(grant));
   }
 
   void applied(SetGrant command) {
@@ -136,6 +164,7 @@ final class ControlState {
   void applied(PurgeVolume command) {
     term = command.term();
     volumes.remove(command.volume());
+    layers.purge(command.volume());
     deleted.merge(command.volume(), command.deletingTransaction(), Math::min);
     while (deleted.size() > MAX_TOMBSTONES) {
       Map.Entry<VolumeId, Long> oldest =
@@ -143,6 +172,20 @@ final class ControlState {
       deleted.remove(oldest.getKey());
       forgottenUpTo = Math.max(forgottenUpTo, oldest.getValue());
     }
+  }
+
+  /**
+   * @param chunks the volume's chunks in this copyset
+   */
+  CommandReply applied(Command.ChangeSnapshots command, Supplier<List<ChunkAddress>> chunks) {
+    term = command.term();
+    return layers.step(command.lineage(), command.step(), chunks)
+        ? new CommandReply.Done()
+        : new CommandReply.Declined();
+  }
+
+  Layers layers() {
+    return layers;
   }
 
   MdsTerm term() {

@@ -2,17 +2,18 @@ package io.kurve.chunkserver.copyset;
 
 import io.kurve.chunkserver.copyset.Command.Barrier;
 import io.kurve.chunkserver.copyset.Command.BlockChange;
-import io.kurve.chunkserver.copyset.Command.Discard;
 import io.kurve.chunkserver.copyset.Command.MdsCommand;
 import io.kurve.chunkserver.copyset.Command.PurgeVolume;
 import io.kurve.chunkserver.copyset.Command.SetGrant;
-import io.kurve.chunkserver.copyset.Command.Write;
-import io.kurve.chunkserver.copyset.Command.WriteZeroes;
+import io.kurve.chunkserver.layer.Demand;
+import io.kurve.chunkserver.layer.ExtentSlots;
+import io.kurve.chunkserver.layer.LayerUsage;
+import io.kurve.chunkserver.layer.Layers;
+import io.kurve.chunkserver.layer.SlotEdit;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.chunkserver.store.SlotStore.CopysetControl;
 import io.kurve.chunkserver.store.SlotStore.NoFreeSlot;
 import io.kurve.chunkserver.store.SlotStore.Slot;
-import io.kurve.core.checksum.BlockChecksum;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.FaultHandler;
@@ -26,18 +27,22 @@ import io.kurve.core.log.LogPosition;
 import io.kurve.core.log.Membership;
 import io.kurve.core.log.ReplicatedStateMachine;
 import io.kurve.core.metadata.CopysetContents;
-import io.kurve.core.unit.Geometry;
+import io.kurve.core.metadata.Lineage;
+import io.kurve.core.metadata.VolumeUsage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -57,8 +62,9 @@ import org.jspecify.annotations.Nullable;
  * names it; only then the store gets it back, so that a replay from the checkpoint before finds it.
  *
  * <p>Locks, always taken in this order: {@code applying} (one entry, or the switches of an
- * install), {@code checkpointing} (what is on disk), a chunk's guard (its blocks), {@code
- * controlLock} (maps and lists; never held over disk access).
+ * install), {@code checkpointing} (what is on disk), the guard of a chunk index (where its blocks
+ * are), a chunk's guard (its slot), {@code controlLock} (maps and lists; never held over disk
+ * access).
  */
 public final class CopysetStateMachine implements ReplicatedStateMachine<CommandReply> {
   private final CopysetKey copyset;
@@ -70,6 +76,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
 
   private final ReentrantLock applying = new ReentrantLock();
   private final ReentrantLock checkpointing = new ReentrantLock();
+  private final ChunkGuards indexGuards = new ChunkGuards();
   private final ChunkGuards guards;
   private final ReentrantLock controlLock = new ReentrantLock();
 
@@ -150,6 +157,11 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
           switch (decode(at, bytes)) {
             case BlockChange change -> applyBlockChange(at, change);
             case MdsCommand command -> applyMdsCommand(command);
+            case Command.Copy copy -> applyCopy(at, copy);
+            case Command.EndHold(VolumeId volume, long snapshot) -> {
+              lock(controlLock, () -> control.layers().endHold(volume, snapshot));
+              yield new CommandReply.Done();
+            }
             case Barrier _ -> new CommandReply.Done();
           };
       position = at;
@@ -173,51 +185,73 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
         lock(
             controlLock,
             () -> {
-              Optional<CommandReply> objection =
-                  control.verdict(change).or(() -> chunks.objection(change.address()));
+              Optional<CommandReply> objection = verdict(change);
               control.heard(change);
               return objection;
             });
-    if (verdict.isPresent()) {
-      return verdict.get();
+    CommandReply reply = verdict.orElseGet(() -> edit(at, BlockEdit.of(change)));
+    if (verdict.isEmpty() && reply instanceof CommandReply.Done) {
+      lock(controlLock, () -> control.applied(change));
     }
-    switch (change) {
-      case Write write -> {
-        int damaged = firstDamaged(write);
-        if (damaged >= 0) {
-          return new CommandReply.DamagedPayload(damaged);
-        }
-        write(at, write);
-      }
-      case WriteZeroes zeroes -> erase(zeroes, false);
-      case Discard discard -> erase(discard, true);
+    return reply;
+  }
+
+  private CommandReply applyCopy(LogPosition at, Command.Copy copy) {
+    return lock(controlLock, () -> objection(copy.address()))
+        .orElseGet(() -> edit(at, BlockEdit.of(copy)));
+  }
+
+  private CommandReply edit(LogPosition at, BlockEdit edit) {
+    int damaged = edit.firstDamaged();
+    if (damaged >= 0) {
+      return new CommandReply.DamagedPayload(damaged);
     }
-    lock(controlLock, () -> control.applied(change));
+    List<Slot> fresh = allocate(at, demand(edit).slots());
+    lock(
+        indexGuards.changingIndex(edit.address().index()),
+        () -> {
+          List<SlotEdit> edits =
+              lock(
+                  controlLock,
+                  () -> {
+                    fresh.forEach(chunks::add);
+                    return edit.applyTo(control.layers(), at.index());
+                  });
+          for (SlotEdit next : edits) {
+            lock(guards.changing(next.slot().chunk()), () -> perform(next, edit));
+          }
+        });
     return new CommandReply.Done();
   }
 
-  private static int firstDamaged(Write write) {
-    int[] actual = BlockChecksum.ofBlocks(write.blocks());
-    for (int i = 0; i < actual.length; i++) {
-      if (actual[i] != write.checksums()[i]) {
-        return i;
+  /** Under the slot's guard. In format 1, a chunk that is erased or dropped may not exist. */
+  private void perform(SlotEdit edit, BlockEdit source) {
+    Slot slot = slot(edit.slot().chunk());
+    switch (edit) {
+      case SlotEdit.Put put -> source.put(store, Objects.requireNonNull(slot), put);
+      case SlotEdit.Erase erase -> {
+        if (slot != null) {
+          store.erase(slot, erase.firstBlock(), erase.count());
+        }
+      }
+      case SlotEdit.Drop _ -> {
+        if (slot != null) {
+          lock(controlLock, () -> drop(slot));
+        }
       }
     }
-    return -1;
   }
 
-  private void write(LogPosition at, Write write) {
-    Slot slot = lock(controlLock, () -> chunks.slot(write.address().chunk()));
-    if (slot == null) {
-      Slot fresh = allocate(at, write.address());
-      lock(controlLock, () -> chunks.add(fresh));
-      slot = fresh;
+  /** All or none. The caller lists them afterwards: an allocation may take a checkpoint. */
+  private List<Slot> allocate(LogPosition at, List<ChunkAddress> addresses) {
+    List<Slot> fresh = new ArrayList<>();
+    try {
+      addresses.forEach(address -> fresh.add(allocate(at, address)));
+      return fresh;
+    } catch (KurveException e) {
+      fresh.forEach(store::free);
+      throw e;
     }
-    Slot target = slot;
-    lock(
-        guards.changing(write.address().chunk()),
-        () ->
-            store.write(target, write.firstBlock(), write.blocks().duplicate(), write.checksums()));
   }
 
   private Slot allocate(LogPosition at, ChunkAddress address) {
@@ -280,24 +314,6 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     return lock(controlLock, () -> !dropped.isEmpty());
   }
 
-  private void erase(BlockChange change, boolean giveBack) {
-    ChunkAddress address = change.address();
-    boolean whole = change.blockCount() == Geometry.BLOCKS_PER_CHUNK;
-    lock(
-        guards.changing(address.chunk()),
-        () -> {
-          Slot slot = lock(controlLock, () -> chunks.slot(address.chunk()));
-          if (slot == null) {
-            return;
-          }
-          if (whole && giveBack) {
-            lock(controlLock, () -> drop(slot));
-          } else {
-            store.erase(slot, change.firstBlock(), change.blockCount());
-          }
-        });
-  }
-
   private void drop(Slot slot) {
     chunks.remove(slot);
     dropped.add(slot);
@@ -309,7 +325,19 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
       return objection.get();
     }
     switch (command) {
-      case SetGrant grant -> lock(controlLock, () -> control.applied(grant));
+      case SetGrant grant ->
+          lock(
+              controlLock,
+              () -> {
+                control.applied(grant);
+                grant
+                    .grant()
+                    .lineage()
+                    .ifPresent(lineage -> control.layers().learn(lineage, chunksOf(lineage)));
+              });
+      case Command.ChangeSnapshots change -> {
+        return lock(controlLock, () -> control.applied(change, chunksOf(change.lineage())));
+      }
       case PurgeVolume purge -> {
         for (Slot slot : lock(controlLock, () -> chunks.ofVolume(purge.volume()))) {
           lock(guards.changing(slot.address().chunk()), () -> lock(controlLock, () -> drop(slot)));
@@ -318,6 +346,10 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
       }
     }
     return new CommandReply.Done();
+  }
+
+  private Supplier<List<ChunkAddress>> chunksOf(Lineage lineage) {
+    return () -> chunksAmong(chunks.ofVolume(lineage.volume()));
   }
 
   @Override
@@ -463,6 +495,8 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
       controlLock.unlock();
       applying.unlock();
     }
+    // A reader must not take the places that it has found across the install.
+    indexGuards.awaitAll();
     boolean marked = false;
     try {
       persistMark(own);
@@ -570,8 +604,13 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
 
   /** What applying the change now would say; empty when it would take effect. */
   public Optional<CommandReply> verdict(BlockChange change) {
-    return lock(
-        controlLock, () -> control.verdict(change).or(() -> chunks.objection(change.address())));
+    return lock(controlLock, () -> control.verdict(change).or(() -> objection(change.address())));
+  }
+
+  private Optional<CommandReply> objection(ChunkAddress address) {
+    return chunks
+        .objection(address)
+        .or(() -> control.layers().objection(address).map(CommandReply.Refused::new));
   }
 
   public Optional<CommandReply> verdict(MdsCommand command) {
@@ -584,19 +623,43 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
         controlLock,
         () ->
             control.admits(address.volume(), attachment)
-                ? chunks.objection(address)
+                ? objection(address).or(() -> control.originLost(address))
                 : Optional.of(control.fenced(address.volume(), attachment)));
   }
 
-  /** Whether a write to the chunk needs a new slot. */
+  /** What applying the change now would need; the slots are those that do not exist yet. */
+  public Demand demand(BlockChange change) {
+    return demand(BlockEdit.of(change));
+  }
+
+  private Demand demand(BlockEdit edit) {
+    return withLayers(layers -> edit.demand(layers).without(slot -> !isAbsent(slot)));
+  }
+
+  /** Whether the chunk has no slot. */
   public boolean isAbsent(ChunkAddress address) {
-    return lock(controlLock, () -> chunks.slot(address.chunk()) == null);
+    return slot(address.chunk()) == null;
   }
 
   public List<ChunkId> chunksOf(VolumeId volume) {
     return lock(
         controlLock,
-        () -> chunks.ofVolume(volume).stream().map(slot -> slot.address().chunk()).toList());
+        () -> chunksAmong(chunks.ofVolume(volume)).stream().map(ChunkAddress::chunk).toList());
+  }
+
+  private static List<ChunkAddress> chunksAmong(List<Slot> slots) {
+    return slots.stream().map(Slot::address).filter(slot -> !ExtentSlots.isOne(slot)).toList();
+  }
+
+  public List<VolumeUsage> usage() {
+    return withLayers(layers -> LayerUsage.of(layers, ControlImages.addresses(chunks.slots())));
+  }
+
+  /**
+   * Asks the layers as of the last entry applied. The question must be short and change nothing.
+   */
+  public <T> T withLayers(Function<Layers, T> question) {
+    return lock(controlLock, () -> question.apply(control.layers()));
   }
 
   /** As of the last entry applied. */
@@ -606,12 +669,18 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
         () ->
             new CopysetContents(
                 control.admissions(),
-                ControlImages.addresses(chunks.slots()),
+                chunksAmong(chunks.slots()),
                 control.deleted().keySet(),
-                control.forgottenUpTo() > 0));
+                control.forgottenUpTo() > 0,
+                control.layers().lineages()));
   }
 
-  /** Blocks by chunk, for reads, repairs and other replicas. */
+  /** Blocks as volumes show them, for reads. */
+  public VolumeBlocks volumeBlocks() {
+    return new VolumeBlocks(this, blocks(), indexGuards);
+  }
+
+  /** Blocks by slot, for repairs and other replicas. */
   public ChunkBlocks blocks() {
     return new ChunkBlocks(this, store, guards);
   }

@@ -20,8 +20,12 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
+import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.Lineage;
+import io.kurve.core.metadata.SnapshotStep;
+import io.kurve.core.metadata.VolumeUsage;
 import io.kurve.protocol.data.DataHandler;
 import io.kurve.protocol.data.DataResponder;
 import java.util.List;
@@ -110,6 +114,32 @@ final class Endpoints implements DataHandler, ReplicaService, ChunkserverCommand
   public CompletionStage<Void> grant(
       ReplicaId target, Authority authority, CopysetKey copyset, Grant grant) {
     return call(open -> open.commands().grant(target, authority, copyset, grant));
+  }
+
+  @Override
+  public CompletionStage<Boolean> snapshotStep(
+      ReplicaId target,
+      Authority authority,
+      CopysetKey copyset,
+      Lineage lineage,
+      SnapshotStep step) {
+    return call(open -> open.commands().snapshotStep(target, authority, copyset, lineage, step));
+  }
+
+  @Override
+  public CompletionStage<List<ByteRange>> changedBlocks(
+      ReplicaId target,
+      CopysetKey copyset,
+      Lineage.Origin snapshot,
+      Optional<Lineage.Origin> since,
+      long segmentIndex) {
+    return call(
+        open -> open.commands().changedBlocks(target, copyset, snapshot, since, segmentIndex));
+  }
+
+  @Override
+  public CompletionStage<List<VolumeUsage>> usage(ReplicaId target, CopysetKey copyset) {
+    return call(open -> open.commands().usage(target, copyset));
   }
 
   @Override

@@ -139,6 +139,8 @@ final class Heartbeat {
       return;
     }
     memory.save();
+    memory.raiseFormat(reply.format());
+    copysets.extents().allow(reply.spareSlots());
     addresses.learn(reply.placements()).forEach(introduction);
     reply.founding().forEach(this::bootstrap);
     reply.successors().forEach(this::handOver);

@@ -2,6 +2,7 @@ package io.kurve.chunkserver.server;
 
 import io.kurve.chunkserver.service.CopysetReplica;
 import io.kurve.chunkserver.service.Copysets;
+import io.kurve.chunkserver.service.ExtentUpkeep;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.StoreStart;
@@ -52,21 +53,26 @@ public final class Reporter {
         self,
         start,
         seen,
-        capacity(store, logSpace.get()),
+        capacity(store, logSpace.get(), copysets.extents().measure()),
         diskFailure.get(),
         copysets.all().stream().map(this::report).toList(),
         copysets.outOfService());
   }
 
+  /** Before the replicas run: the first heartbeat tells of the extents. */
   public static Capacity capacity(SlotStore store, LogSpace space) {
+    return capacity(store, space, new ExtentUpkeep.Space(0, 0));
+  }
+
+  private static Capacity capacity(SlotStore store, LogSpace space, ExtentUpkeep.Space extents) {
     return new Capacity(
         store.slotCount(),
         store.slotsUsed(),
         space.totalBytes(),
         space.usedBytes(),
         ClusterFormat.NEWEST,
-        0,
-        0);
+        extents.slots(),
+        extents.slotsLeft());
   }
 
   private CopysetReport report(CopysetReplica replica) {

@@ -207,6 +207,7 @@ final class RunningChunkserver {
   void checkpoint(CountDownLatch stop) throws InterruptedException {
     while (!stop.await(CHECKPOINT_LOOK.toMillis(), TimeUnit.MILLISECONDS)) {
       checkpointer.run();
+      copysets.extents().foldSome();
       chunks.writeSomeBack(WRITTEN_BACK_BLOCKS);
     }
   }

@@ -8,6 +8,7 @@ import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.MdsTerm;
 import io.kurve.core.metadata.ChunkserverCommands.Authority;
 import io.kurve.core.metadata.ChunkserverReport.Seen;
+import io.kurve.core.metadata.ClusterFormat;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.locks.ReentrantLock;
@@ -110,6 +111,11 @@ public final class StoreMemory implements SeenNumbers {
     } finally {
       lock.unlock();
     }
+  }
+
+  /** Durable on return. A format that this software could not read again is not recorded. */
+  public void raiseFormat(int format) {
+    store.raiseFormat(Math.min(format, ClusterFormat.NEWEST));
   }
 
   /** Makes all of it durable, and tells what that is: {@link #seen} may be further by then. */

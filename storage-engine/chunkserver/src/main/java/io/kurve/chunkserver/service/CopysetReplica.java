@@ -2,8 +2,8 @@ package io.kurve.chunkserver.service;
 
 import io.kurve.chunkserver.copyset.CommandReply;
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
+import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.ReplicaMessages.SlowWrite;
-import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.log.ReplicaStatus;
 import io.kurve.core.log.ReplicatedLog;
@@ -20,6 +20,7 @@ public final class CopysetReplica {
   private final LeaderChanges changes;
   private final LeaderReads reads;
 
+  private final LeaderCopies copies;
   private final UnappliedChanges unapplied;
 
   /** What the own log held at the start: up to there it may write blocks again that are torn. */
@@ -31,13 +32,15 @@ public final class CopysetReplica {
       ReplicatedLog<CommandReply> log,
       LeaderProof proof,
       LeaderChanges changes,
-      LeaderReads reads) {
+      LeaderReads reads,
+      LeaderCopies copies) {
     this.machine = machine;
     this.observed = observed;
     this.log = log;
     this.proof = proof;
     this.changes = changes;
     this.reads = reads;
+    this.copies = copies;
     this.unapplied = new UnappliedChanges(log, () -> machine.applied().index());
     this.replayedAt = log.status().indexes().durable().index();
   }
@@ -89,7 +92,7 @@ public final class CopysetReplica {
    * Whether its log changes the block again, once that is committed. Not while it applies what is:
    * then the block is whole soon.
    */
-  boolean waitsToRepeat(ChunkId chunk, int block) {
+  boolean waitsToRepeat(ChunkAddress chunk, int block) {
     return machine.applied().index() >= log.status().indexes().committed()
         && unapplied.include(chunk, block);
   }
@@ -106,6 +109,10 @@ public final class CopysetReplica {
 
   LeaderChanges changes() {
     return changes;
+  }
+
+  LeaderCopies copies() {
+    return copies;
   }
 
   LeaderReads reads() {

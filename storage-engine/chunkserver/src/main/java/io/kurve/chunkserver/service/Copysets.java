@@ -47,6 +47,7 @@ public final class Copysets {
   private final ServicePools pools;
   private final ServiceMetrics metrics;
   private final AdmissionContext shared;
+  private final ExtentUpkeep extents;
   private final Map<CopysetKey, CopysetReplica> running = new ConcurrentSkipListMap<>();
 
   /** Replicas that could not be started, and why. */
@@ -93,6 +94,11 @@ public final class Copysets {
             new SlowLog(limits.slowRequest(), metrics),
             pools.nanoTime(),
             pools.io());
+    this.extents = new ExtentUpkeep(this::all, storage.store(), shared.space());
+  }
+
+  public ExtentUpkeep extents() {
+    return extents;
   }
 
   public Optional<CopysetReplica> find(CopysetKey copyset) {
@@ -170,7 +176,8 @@ public final class Copysets {
                 reads,
                 shared,
                 slow -> others(replicated).forEach(other -> tell(other, copyset, slow))),
-            reads);
+            reads,
+            new LeaderCopies(machine, replicated, reads, shared));
     running.put(copyset, replica);
     return replica;
   }

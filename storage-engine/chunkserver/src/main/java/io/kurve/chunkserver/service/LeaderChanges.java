@@ -1,10 +1,11 @@
 package io.kurve.chunkserver.service;
 
 import io.kurve.chunkserver.copyset.Command.BlockChange;
-import io.kurve.chunkserver.copyset.Command.Write;
 import io.kurve.chunkserver.copyset.CommandCodec;
 import io.kurve.chunkserver.copyset.CommandReply;
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
+import io.kurve.chunkserver.copyset.DamagedBlockException;
+import io.kurve.chunkserver.layer.Demand;
 import io.kurve.chunkserver.service.ServiceMetrics.Stage;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.DataReply;
@@ -21,7 +22,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.ReentrantLock;
@@ -46,6 +46,7 @@ final class LeaderChanges {
   private final LeaderReads reads;
   private final AdmissionContext shared;
   private final Consumer<SlowWrite> followers;
+  private final HoldExpiry holds;
 
   /** Guards the lines and what is in them. */
   private final ReentrantLock lock = new ReentrantLock();
@@ -68,6 +69,7 @@ final class LeaderChanges {
     this.reads = reads;
     this.shared = shared;
     this.followers = followers;
+    this.holds = new HoldExpiry(machine, log, shared.nanoTime());
   }
 
   /**
@@ -86,18 +88,13 @@ final class LeaderChanges {
   }
 
   private void admit(PendingChange.Asked asked, long term) {
-    BlockChange change = asked.change();
-    boolean creates = change instanceof Write && machine.isAbsent(change.address());
-    if (creates && !shared.space().reserveSlot(change.address().chunk())) {
-      asked
-          .answer()
-          .accept(
-              Replies.failed(
-                  ErrorCode.NO_SPACE,
-                  machine.copyset() + " can't take another chunk: all free slots are reserved"));
-      return;
+    ChunkAddress address = asked.change().address();
+    Demand demand = machine.demand(asked.change());
+    switch (shared.space().reserve(machine, address, demand)) {
+      case SpaceGate.Reserved reserved -> enter(new PendingChange(asked, reserved), term);
+      case SpaceGate.Full(String why) ->
+          asked.answer().accept(Replies.failed(ErrorCode.NO_SPACE, machine.copyset() + " " + why));
     }
-    enter(new PendingChange(asked, creates), term);
   }
 
   private DataReply notLeader() {
@@ -118,6 +115,11 @@ final class LeaderChanges {
     }
     if (verdict.get() instanceof CommandReply.Done) {
       refuse.accept(new DataReply.Done());
+      return;
+    }
+    if (verdict.get() instanceof CommandReply.Held held) {
+      holds.delayedWrite(change.address().volume(), held.snapshot());
+      refuse.accept(Replies.of(held));
       return;
     }
     // A leader that was deposed and does not know it must not tell the new attachment "fenced".
@@ -202,30 +204,32 @@ final class LeaderChanges {
   }
 
   private void compareWithPresent(PendingChange change, Term term) {
-    OptionalInt present;
+    int present;
     try {
-      present = machine.blocks().checksum(change.change().address(), change.change().firstBlock());
+      present =
+          machine.volumeBlocks().checksum(change.change().address(), change.change().firstBlock());
+    } catch (DamagedBlockException e) {
+      repairFirst(change, term, e);
+      return;
     } catch (IOException e) {
       leave(change, term, Replies.failed(ErrorCode.UNAVAILABLE, String.valueOf(e.getMessage())));
       return;
     }
-    if (present.isEmpty()) {
-      repairFirst(change, term);
-    } else if (change.expects(present.getAsInt())) {
+    if (change.expects(present)) {
       propose(change, term);
     } else {
-      proof.ask(permission -> leave(change, term, mismatch(term, present.getAsInt(), permission)));
+      proof.ask(permission -> leave(change, term, mismatch(term, present, permission)));
     }
   }
 
   /** The client has read it elsewhere, and only sends this again: no read would bring a repair. */
-  private void repairFirst(PendingChange change, Term term) {
+  private void repairFirst(PendingChange change, Term term, DamagedBlockException damage) {
     ChunkAddress address = change.change().address();
     int block = change.change().firstBlock();
     try {
       reads.repair(
-          address,
-          block,
+          damage.address(),
+          damage.block(),
           outcome ->
               leave(
                   change,
@@ -295,9 +299,7 @@ final class LeaderChanges {
   }
 
   private void finish(PendingChange change, DataReply reply) {
-    if (change.creates()) {
-      shared.space().created(change.change().address().chunk());
-    }
+    shared.space().release(change.reserved());
     change.answer(reply);
     long now = shared.nanoTime().getAsLong();
     long tookNanos = change.arrival().tookNanos(now);

@@ -1,6 +1,7 @@
 package io.kurve.chunkserver.service;
 
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
+import io.kurve.chunkserver.copyset.VolumeBlocks;
 import io.kurve.chunkserver.service.ServiceMetrics.Stage;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.DataReply;
@@ -12,7 +13,7 @@ import io.kurve.core.unit.Geometry;
 import io.kurve.protocol.data.DataResponder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.BitSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -103,8 +104,8 @@ final class LeaderReads {
     int[] checksums = new int[read.blockCount()];
     try {
       if (!machine
-          .blocks()
-          .readIfCached(read.address(), read.firstBlock(), read.blockCount(), target, checksums)) {
+          .volumeBlocks()
+          .readIfCached(read.address(), read.firstBlock(), target, checksums)) {
         return false;
       }
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
@@ -187,12 +188,9 @@ final class LeaderReads {
     }
     ByteBuffer target = read.target();
     int[] checksums = new int[read.blockCount()];
-    BitSet damaged;
+    Map<Integer, VolumeBlocks.Stored> damaged;
     try {
-      damaged =
-          machine
-              .blocks()
-              .read(read.address(), read.firstBlock(), read.blockCount(), target, checksums);
+      damaged = machine.volumeBlocks().read(read.address(), read.firstBlock(), target, checksums);
     } catch (IOException e) {
       finish(read, Replies.failed(ErrorCode.UNAVAILABLE, String.valueOf(e.getMessage())));
       return;
@@ -207,7 +205,7 @@ final class LeaderReads {
     }
   }
 
-  private void repairLater(ReadRequest read, BitSet damaged) {
+  private void repairLater(ReadRequest read, Map<Integer, VolumeBlocks.Stored> damaged) {
     try {
       repairs.execute(() -> repairAndServe(read, damaged));
     } catch (RejectedExecutionException e) {
@@ -217,15 +215,16 @@ final class LeaderReads {
     }
   }
 
-  private void repairAndServe(ReadRequest read, BitSet damaged) {
+  private void repairAndServe(ReadRequest read, Map<Integer, VolumeBlocks.Stored> damaged) {
     try {
-      for (int i : damaged.stream().toArray()) {
+      for (Map.Entry<Integer, VolumeBlocks.Stored> block : damaged.entrySet()) {
+        int i = block.getKey();
         Optional<DataReply> tooLate = read.arrival().tooLate(shared.nanoTime().getAsLong());
         if (tooLate.isPresent()) {
           finish(read, tooLate.get());
           return;
         }
-        switch (repair.repair(read.address(), read.firstBlock() + i)) {
+        switch (repair.repair(block.getValue().slot(), block.getValue().block())) {
           case REPAIRED -> {}
           case LOST -> {
             finish(read, Replies.lost(read.address(), read.firstBlock() + i));

@@ -1,11 +1,14 @@
 package io.kurve.chunkserver.service;
 
+import static io.kurve.chunkserver.service.Proposals.notLeader;
+
 import io.kurve.chunkserver.copyset.Command;
 import io.kurve.chunkserver.copyset.Command.PurgeVolume;
 import io.kurve.chunkserver.copyset.Command.SetGrant;
-import io.kurve.chunkserver.copyset.CommandCodec;
 import io.kurve.chunkserver.copyset.CommandReply;
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
+import io.kurve.chunkserver.layer.ChangedBlocks;
+import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ChunkId;
@@ -13,12 +16,15 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
-import io.kurve.core.log.Proposal;
 import io.kurve.core.log.ReadPermission;
 import io.kurve.core.log.ReplicaStatus;
 import io.kurve.core.log.ReplicatedLog;
+import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.Lineage;
+import io.kurve.core.metadata.SnapshotStep;
+import io.kurve.core.metadata.VolumeUsage;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -85,6 +91,49 @@ public final class MdsCommands implements ChunkserverCommands {
         authority,
         copyset,
         new SetGrant(authority.term(), authority.metastoreRevision(), grant));
+  }
+
+  @Override
+  public CompletionStage<Boolean> snapshotStep(
+      ReplicaId target,
+      Authority authority,
+      CopysetKey copyset,
+      Lineage lineage,
+      SnapshotStep step) {
+    Command command =
+        new Command.ChangeSnapshots(authority.term(), authority.metastoreRevision(), lineage, step);
+    return propose(target, authority, copyset, command)
+        .thenCompose(succeeded -> {
+          if (succeeded || !(step instanceof SnapshotStep.Flatten(ChunkAddress chunk))) {
+            return CompletableFuture.completedStage(succeeded);
+          }
+          return copysets
+              .find(copyset)
+              .orElseThrow(() -> notHere(target, copyset))
+              .copies()
+              .flatten(chunk)
+              .thenCompose(_ -> propose(target, authority, copyset, command));
+        });
+  }
+
+  @Override
+  public CompletionStage<List<ByteRange>> changedBlocks(
+      ReplicaId target,
+      CopysetKey copyset,
+      Lineage.Origin snapshot,
+      Optional<Lineage.Origin> since,
+      long segmentIndex) {
+    return asLeader(
+        target,
+        copyset,
+        machine ->
+            machine.withLayers(
+                layers -> ChangedBlocks.inSegment(layers, snapshot, since, segmentIndex)));
+  }
+
+  @Override
+  public CompletionStage<List<VolumeUsage>> usage(ReplicaId target, CopysetKey copyset) {
+    return asLeader(target, copyset, CopysetStateMachine::usage);
   }
 
   @Override
@@ -198,13 +247,24 @@ public final class MdsCommands implements ChunkserverCommands {
           switch (permission) {
             case ReadPermission.Refused refused ->
                 answer.completeExceptionally(notLeader(copyset, refused.leader(), refused.why()));
-            case ReadPermission.Granted _ -> answer.complete(read.apply(replica.get().machine()));
+            case ReadPermission.Granted _ -> {
+              try {
+                answer.complete(read.apply(replica.get().machine()));
+              } catch (KurveException e) {
+                answer.completeExceptionally(e);
+              }
+            }
           }
         });
     return answer;
   }
 
   private CompletionStage<Void> commit(
+      ReplicaId target, Authority authority, CopysetKey copyset, Command command) {
+    return propose(target, authority, copyset, command).thenApply(_ -> null);
+  }
+
+  private CompletionStage<Boolean> propose(
       ReplicaId target, Authority authority, CopysetKey copyset, Command command) {
     Optional<KurveException> refusal = refusal(target, authority);
     if (refusal.isPresent()) {
@@ -219,42 +279,7 @@ public final class MdsCommands implements ChunkserverCommands {
       return CompletableFuture.failedStage(
           notLeader(copyset, replica.get().log().status().leader(), "another replica leads"));
     }
-    CompletableFuture<Void> answer = new CompletableFuture<>();
-    replica
-        .get()
-        .log()
-        .propose(
-            CommandCodec.encode(command), term.getAsLong(), end -> ended(copyset, end, answer));
-    return answer;
-  }
-
-  private static void ended(
-      CopysetKey copyset, Proposal<CommandReply> end, CompletableFuture<Void> answer) {
-    switch (end) {
-      case Proposal.Applied<CommandReply> applied -> {
-        if (applied.reply() instanceof CommandReply.Done) {
-          answer.complete(null);
-        } else {
-          answer.completeExceptionally(
-              new KurveException(
-                  ErrorCode.REFUSED,
-                  copyset + " refuses the command: " + applied.reply(),
-                  "look the volume up again: a newer command has superseded this one"));
-        }
-      }
-      case Proposal.Rejected<CommandReply> rejected ->
-          answer.completeExceptionally(
-              switch (rejected.reason()) {
-                case NOT_LEADER -> notLeader(copyset, rejected.leader(), rejected.why());
-                case OVERLOAD ->
-                    new KurveException(
-                        ErrorCode.OVERLOAD, copyset + ": " + rejected.why(), "try again later");
-              });
-      case Proposal.Unknown<CommandReply> unknown ->
-          answer.completeExceptionally(
-              new KurveException(
-                  ErrorCode.UNKNOWN_OUTCOME, copyset + ": " + unknown.why(), "send it again"));
-    }
+    return Proposals.commit(replica.get().log(), command, term.getAsLong());
   }
 
   /** Of a command that makes, changes or removes a replica. */
@@ -297,13 +322,5 @@ public final class MdsCommands implements ChunkserverCommands {
   private static KurveException notHere(ReplicaId target, CopysetKey copyset) {
     return new KurveException(
         ErrorCode.NOT_FOUND, target + " has no replica of " + copyset, "create it first");
-  }
-
-  private static KurveException notLeader(
-      CopysetKey copyset, Optional<ReplicaId> leader, String why) {
-    return new KurveException(
-        ErrorCode.NOT_LEADER,
-        copyset + " has no leader on this chunkserver: " + why,
-        leader.map(known -> "ask " + known).orElse("ask another member"));
   }
 }

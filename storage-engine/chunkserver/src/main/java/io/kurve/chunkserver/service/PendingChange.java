@@ -20,15 +20,12 @@ final class PendingChange {
       Consumer<DataReply> answer) {}
 
   private final Asked asked;
-  private final boolean creates;
+  private final SpaceGate.Reserved reserved;
   private volatile long proposedNanos;
 
-  /**
-   * @param creates whether a slot was promised for its chunk
-   */
-  PendingChange(Asked asked, boolean creates) {
+  PendingChange(Asked asked, SpaceGate.Reserved reserved) {
     this.asked = asked;
-    this.creates = creates;
+    this.reserved = reserved;
     this.proposedNanos = asked.arrival().atNanos();
   }
 
@@ -36,8 +33,8 @@ final class PendingChange {
     return asked.change();
   }
 
-  boolean creates() {
-    return creates;
+  SpaceGate.Reserved reserved() {
+    return reserved;
   }
 
   boolean comparesFirst() {

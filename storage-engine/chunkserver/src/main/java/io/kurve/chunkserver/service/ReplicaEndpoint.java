@@ -226,7 +226,7 @@ public final class ReplicaEndpoint implements ReplicaService {
 
     private boolean isRepeated(DamagedBlockException damage) {
       try {
-        return replica.waitsToRepeat(damage.address().chunk(), damage.block());
+        return replica.waitsToRepeat(damage.address(), damage.block());
       } catch (KurveException unreadable) {
         // The entry ends this process when it is needed, and not before.
         log.warn("{}: its log can't be read: {}", replica.copyset(), unreadable.oneLine());

@@ -6,6 +6,7 @@ import io.kurve.core.data.DataReply;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.log.Proposal;
+import io.kurve.core.metadata.Lineage;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -38,6 +39,14 @@ final class Replies {
       case CommandReply.WindowFull full ->
           failed(
               ErrorCode.OVERLOAD, "too many unacknowledged requests: the request window is full");
+      case CommandReply.Held _ ->
+          failed(ErrorCode.OVERLOAD, "the volume's writes are paused for a snapshot");
+      case CommandReply.Declined _ -> failed(ErrorCode.REFUSED, "the snapshot step had no effect");
+      case CommandReply.OriginLost(Lineage.Origin origin) ->
+          failed(
+              ErrorCode.DATA_LOST,
+              "the clone's origin, epoch %d of %s, is missing from its copyset"
+                  .formatted(origin.epoch(), origin.volume()));
       case CommandReply.DamagedPayload damaged ->
           failed(
               ErrorCode.UNAVAILABLE,

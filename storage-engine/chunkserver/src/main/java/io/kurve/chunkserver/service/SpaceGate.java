@@ -1,20 +1,37 @@
 package io.kurve.chunkserver.service;
 
+import io.kurve.chunkserver.copyset.CopysetStateMachine;
+import io.kurve.chunkserver.layer.Demand;
+import io.kurve.chunkserver.layer.LayerCodec;
+import io.kurve.chunkserver.layer.Pieces;
 import io.kurve.chunkserver.store.SlotStore;
+import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.ChunkId;
+import io.kurve.core.id.CopysetKey;
 import io.kurve.core.log.ReplicatedLogs.LogSpace;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Whether there is room on the disk for one more entry, and for one more chunk. */
+/** Whether there is room on the disk for one more entry, chunk or extent. */
 final class SpaceGate {
+  /** An install sends a copyset's control state in one message of at most 8 MiB. */
+  private static final long MOST_LAYER_BYTES = 6 << 20;
+
+  private static final Reserved NOTHING = new Reserved(Optional.empty(), 0);
+
   private final SlotStore store;
   private final Supplier<LogSpace> logSpace;
   private final ServiceLimits limits;
 
   /** Chunks whose slot is promised, each with how many first writes of it are under way. */
   private final Map<ChunkId, Integer> creating = new HashMap<>();
+
+  private int placesUnderWay;
+  private Map<CopysetKey, Integer> spareSlots = Map.of();
+  private int usedWhenTold;
+  private volatile boolean controlIsFull;
 
   SpaceGate(SlotStore store, Supplier<LogSpace> logSpace, ServiceLimits limits) {
     this.store = store;
@@ -27,22 +44,85 @@ final class SpaceGate {
     return space.usedBytes() > space.totalBytes() / 100 * limits.logFullPercent();
   }
 
+  sealed interface Admission {}
+
   /**
-   * A slot for a chunk that has none; its first writes share it.
+   * To be given back with {@link #release} when the change has ended.
    *
-   * @return false: no slot to promise; else {@link #created} must follow
+   * @param chunk whose slot is reserved
+   * @param places for extents
    */
-  synchronized boolean reserveSlot(ChunkId chunk) {
-    int others = creating.getOrDefault(chunk, 0);
-    int reserved = creating.size() + (others == 0 ? 1 : 0);
-    if (others == 0 && store.slotCount() - store.slotsUsed() - reserved < limits.slotReserve()) {
-      return false;
+  record Reserved(Optional<ChunkId> chunk, int places) implements Admission {}
+
+  /**
+   * @param why continues a sentence that starts with the copyset
+   */
+  record Full(String why) implements Admission {}
+
+  /**
+   * @param demand with the slots that do not exist yet
+   */
+  Admission reserve(CopysetStateMachine machine, ChunkAddress chunk, Demand demand) {
+    boolean creates = demand.slots().contains(chunk);
+    if (!creates && !demand.grows()) {
+      return NOTHING;
     }
-    creating.put(chunk, others + 1);
-    return true;
+    if (demand.grows()
+        && (controlIsFull || machine.withLayers(LayerCodec::mostBytes) > MOST_LAYER_BYTES)) {
+      return new Full(
+          "can't record more changes to snapshots or clones: its control state is full");
+    }
+    return reserve(
+        machine.copyset(),
+        new Reserved(creates ? Optional.of(chunk.chunk()) : Optional.empty(), demand.places()),
+        demand.freePlaces());
   }
 
-  synchronized void created(ChunkId chunk) {
-    creating.computeIfPresent(chunk, (same, writes) -> writes == 1 ? null : writes - 1);
+  private synchronized Admission reserve(CopysetKey copyset, Reserved wanted, int freePlaces) {
+    int used = store.slotsUsed();
+    boolean isFirst = wanted.chunk().filter(chunk -> !creating.containsKey(chunk)).isPresent();
+    int free =
+        store.slotCount() - used - creating.size() - (isFirst ? 1 : 0) - limits.slotReserve();
+    if (isFirst && free < 0) {
+      return new Full("can't take another chunk: all free slots are reserved");
+    }
+    long spare =
+        Math.min(
+            free,
+            spareSlots.getOrDefault(copyset, Integer.MAX_VALUE) - Math.max(0, used - usedWhenTold));
+    if (wanted.places() > 0
+        && placesUnderWay + wanted.places() > Math.max(0, spare) * Pieces.PER_CHUNK + freePlaces) {
+      return new Full("has no unreserved space for what is written after a snapshot");
+    }
+    wanted.chunk().ifPresent(chunk -> creating.merge(chunk, 1, Integer::sum));
+    placesUnderWay += wanted.places();
+    return wanted;
+  }
+
+  void release(Reserved reserved) {
+    if (reserved.equals(NOTHING)) {
+      return;
+    }
+    synchronized (this) {
+      reserved
+          .chunk()
+          .ifPresent(chunk ->
+              creating.computeIfPresent(chunk, (_, writes) -> writes == 1 ? null : writes - 1));
+      placesUnderWay -= reserved.places();
+    }
+  }
+
+  /**
+   * Takes the MDS's word on how many slots each copyset can still use for extents (rule 49). Until
+   * the next call, every slot that this disk allocates counts against all of these numbers.
+   */
+  synchronized void allow(Map<CopysetKey, Integer> spare) {
+    spareSlots = spare;
+    usedWhenTold = store.slotsUsed();
+  }
+
+  /** Whether this disk's control area has space for more extents and masks. */
+  void controlIsFull(boolean full) {
+    controlIsFull = full;
   }
 }

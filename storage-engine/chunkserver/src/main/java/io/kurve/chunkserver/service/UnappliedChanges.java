@@ -1,15 +1,22 @@
 package io.kurve.chunkserver.service;
 
+import io.kurve.chunkserver.copyset.Command;
 import io.kurve.chunkserver.copyset.Command.BlockChange;
 import io.kurve.chunkserver.copyset.CommandCodec;
 import io.kurve.chunkserver.copyset.CommandReply;
+import io.kurve.chunkserver.layer.ExtentSlots;
+import io.kurve.chunkserver.layer.Pieces;
+import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.ChunkId;
+import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.LogPosition;
 import io.kurve.core.log.ReplicatedLog;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
@@ -32,6 +39,10 @@ final class UnappliedChanges {
   private final ReentrantLock lock = new ReentrantLock();
 
   private final Map<ChunkId, BitSet> blocks = new HashMap<>();
+
+  /** Only applying shows which extent a change goes to, so all extents of these volumes count. */
+  private final Set<VolumeId> volumes = new HashSet<>();
+
   private LogPosition readAt = LogPosition.BEFORE_ALL;
 
   /**
@@ -46,7 +57,7 @@ final class UnappliedChanges {
    * Reads the log when something was applied, or another term began, since the last question: not
    * to be asked often. While somebody else reads it the answer is no.
    */
-  boolean include(ChunkId chunk, int block) {
+  boolean include(ChunkAddress chunk, int block) {
     if (!lock.tryLock()) {
       return false;
     }
@@ -55,23 +66,31 @@ final class UnappliedChanges {
       LogPosition now = new LogPosition(term, applied.getAsLong());
       if (!now.equals(readAt)) {
         blocks.clear();
+        volumes.clear();
         log.unapplied(this::add);
         readAt = now;
       }
-      BitSet changed = blocks.get(chunk);
+      if (ExtentSlots.isOne(chunk)) {
+        return volumes.contains(chunk.volume());
+      }
+      BitSet changed = blocks.get(chunk.chunk());
       return changed != null && changed.get(block);
     } finally {
       lock.unlock();
     }
   }
 
-  private void add(ByteBuffer command) {
-    CommandCodec.changeOf(command).ifPresent(this::add);
+  private void add(ByteBuffer bytes) {
+    Command command = CommandCodec.read(bytes).orElse(null);
+    if (command instanceof BlockChange change) {
+      add(change.address(), change.firstBlock(), change.blockCount());
+    } else if (command instanceof Command.Copy copy) {
+      add(copy.address(), copy.piece() * Pieces.BLOCKS, Pieces.BLOCKS);
+    }
   }
 
-  private void add(BlockChange change) {
-    blocks
-        .computeIfAbsent(change.address().chunk(), absent -> new BitSet())
-        .set(change.firstBlock(), change.firstBlock() + change.blockCount());
+  private void add(ChunkAddress address, int firstBlock, int count) {
+    volumes.add(address.volume());
+    blocks.computeIfAbsent(address.chunk(), _ -> new BitSet()).set(firstBlock, firstBlock + count);
   }
 }

@@ -233,6 +233,24 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     }
   }
 
+  /**
+   * Makes software that does not know this format refuse the store. Durable on return; a lower
+   * format changes nothing.
+   */
+  public void raiseFormat(int format) {
+    checkpointLock.lock();
+    try {
+      requireAlive();
+      Superblock now = superblocks.current();
+      if (format > now.format()) {
+        writeSuperblock(now.inFormat(format));
+        log.info("{}: the store now has format {}", disk.name(), format);
+      }
+    } finally {
+      checkpointLock.unlock();
+    }
+  }
+
   @Override
   public Map<CopysetKey, CopysetControl> controls() {
     return Collections.unmodifiableNavigableMap(controls);
@@ -270,6 +288,11 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
   @Override
   public int slotCount() {
     return layout.slotCount();
+  }
+
+  @Override
+  public long controlCapacityBytes() {
+    return areas.capacityBytes();
   }
 
   @Override

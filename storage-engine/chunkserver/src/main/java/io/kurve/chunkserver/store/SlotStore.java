@@ -59,6 +59,9 @@ public interface SlotStore {
 
   int slotCount();
 
+  /** How many bytes the control states of all copysets may take together. */
+  long controlCapacityBytes();
+
   /** In use, or freed and waiting for a checkpoint. */
   int slotsUsed();
 

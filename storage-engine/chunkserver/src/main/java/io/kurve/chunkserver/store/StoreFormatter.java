@@ -5,6 +5,7 @@ import io.kurve.core.disk.Disk;
 import io.kurve.core.disk.Region;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.unit.ByteSize;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -50,7 +51,14 @@ public final class StoreFormatter {
     new ControlAreas(disk, layout, request.identity().store()).write(0, empty);
     Superblock first =
         new Superblock(
-            request.identity(), layout, ClusterMemory.EMPTY, 0, 1, empty.sequence(), true);
+            ClusterFormat.FIRST,
+            request.identity(),
+            layout,
+            ClusterMemory.EMPTY,
+            0,
+            1,
+            empty.sequence(),
+            true);
     Superblocks.of(disk, first).write(first);
     return layout;
   }

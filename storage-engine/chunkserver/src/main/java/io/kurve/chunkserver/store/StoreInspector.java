@@ -42,7 +42,7 @@ public final class StoreInspector {
     return new StoreInspection(
         disk.name(),
         new Identification(
-            StoreLayout.FORMAT_VERSION,
+            superblock.format(),
             superblock.identity(),
             superblock.memory(),
             superblock.generation()),

@@ -42,7 +42,9 @@ import java.util.OptionalLong;
  */
 public record StoreLayout(
     long totalBytes, Region wal, Region controls, Region headers, Region checksums, Region slots) {
+  /** Of control images and slot headers. The superblock has the format of the cluster. */
   public static final int FORMAT_VERSION = 1;
+
   public static final int PAGE_BYTES = 4096;
 
   static final int CHECKSUM_ENTRY_BYTES = 8;
@@ -57,7 +59,7 @@ public record StoreLayout(
   private static final long SMALL_DISK_BYTES = 1536L << 20;
 
   private static final long CONTROL_BASE_BYTES = 8L << 20;
-  private static final long CONTROL_BYTES_A_SLOT = 256;
+  private static final long CONTROL_BYTES_A_SLOT = 2048;
   private static final long MAX_CONTROL_AREA_BYTES = 1L << 30;
   private static final long MAX_SLOTS = 1 << 26;
 
@@ -86,7 +88,7 @@ public record StoreLayout(
    * As many slots as fit.
    *
    * @param walBytes when absent a quarter of what the disk has beyond 1.5 GiB, but 64 MiB to 1 GiB
-   * @param controlAreaBytes of each of the two; 8 MiB and 256 bytes a slot when absent
+   * @param controlAreaBytes of each of the two; 8 MiB and 2 KiB a slot when absent
    * @throws KurveException {@link ErrorCode#NO_SPACE} when not one slot fits
    */
   public static StoreLayout of(

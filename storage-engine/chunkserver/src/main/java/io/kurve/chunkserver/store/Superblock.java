@@ -3,6 +3,7 @@ package io.kurve.chunkserver.store;
 import io.kurve.core.disk.Region;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.unit.Geometry;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -29,6 +30,8 @@ import java.util.UUID;
  * <p>Magic, version and CRC keep their places in every version, so that any one can tell a newer
  * store from a damaged one.
  *
+ * @param format the cluster's format as the store last heard it. The store's own structures are the
+ *     same in formats 1 and 2; control states and log entries differ
  * @param generation +1 at each start
  * @param sequence +1 at each change; the newest valid copy is the superblock
  * @param controlSequence of the newest checkpoint that is known to be durable: an older one must
@@ -36,6 +39,7 @@ import java.util.UUID;
  * @param closedCleanly no process has it open, and the last one wrote all it had
  */
 record Superblock(
+    int format,
     StoreIdentity identity,
     StoreLayout layout,
     ClusterMemory memory,
@@ -66,7 +70,7 @@ record Superblock(
   /** Into a page of zeros, from its position 0. */
   void encode(ByteBuffer page) {
     page.putLong(0, MAGIC);
-    page.putInt(8, StoreLayout.FORMAT_VERSION);
+    page.putInt(8, format);
     page.putInt(12, Geometry.BLOCK_BYTES);
     putUuid(page, 16, identity.cluster().value());
     putUuid(page, 32, identity.store().value());
@@ -102,10 +106,10 @@ record Superblock(
       return new Copy.Bad(offset, true, "its checksum does not match");
     }
     int version = page.getInt(8);
-    if (version > StoreLayout.FORMAT_VERSION) {
+    if (version > ClusterFormat.NEWEST) {
       return new Copy.Newer(offset, version);
     }
-    if (version != StoreLayout.FORMAT_VERSION
+    if (version < ClusterFormat.FIRST
         || page.getInt(12) != Geometry.BLOCK_BYTES
         || page.getInt(104) != Geometry.CHUNK_BYTES) {
       return new Copy.Bad(offset, true, "its version, block or slot size is invalid");
@@ -139,6 +143,7 @@ record Superblock(
             page.getLong(48), page.getLong(), page.getLong(), page.getLong(), page.getLong());
     page.clear();
     return new Superblock(
+        page.getInt(8),
         identity,
         layout,
         memory,
@@ -150,14 +155,27 @@ record Superblock(
 
   Superblock with(StoreLayout changed) {
     return new Superblock(
-        identity, changed, memory, generation, sequence, controlSequence, closedCleanly);
+        format, identity, changed, memory, generation, sequence, controlSequence, closedCleanly);
   }
 
   /** The same store, one change later. */
   Superblock next(
       ClusterMemory newMemory, long newGeneration, long newControlSequence, boolean closed) {
     return new Superblock(
-        identity, layout, newMemory, newGeneration, sequence + 1, newControlSequence, closed);
+        format,
+        identity,
+        layout,
+        newMemory,
+        newGeneration,
+        sequence + 1,
+        newControlSequence,
+        closed);
+  }
+
+  /** The same store, one change later. */
+  Superblock inFormat(int newFormat) {
+    return new Superblock(
+        newFormat, identity, layout, memory, generation, sequence + 1, controlSequence, false);
   }
 
   boolean isSameStart(Superblock other) {

@@ -4,6 +4,7 @@ import io.kurve.chunkserver.store.Superblock.Copy;
 import io.kurve.core.disk.Disk;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.ClusterFormat;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -132,7 +133,7 @@ final class Superblocks {
                 + " has format version "
                 + version
                 + " and this software knows versions up to "
-                + StoreLayout.FORMAT_VERSION,
+                + ClusterFormat.NEWEST,
             "start it with the newer software that wrote it");
       }
     }

@@ -48,9 +48,9 @@ class ControlCodecTest {
   @Test
   void aNewerVersionIsRefusedByName() {
     byte[] newer = ControlCodec.encode(sample(), CHUNKS).toArray();
-    newer[4]++;
+    newer[4] = 4;
     assertThatThrownBy(() -> ControlCodec.decode(Bytes.copyOf(newer)))
-        .hasMessageContaining("its version is 3, not 2")
+        .hasMessageContaining("its version is 4, not 3")
         .extracting(failure -> ((KurveException) failure).cure())
         .asString()
         .contains("newer version of Kurve");

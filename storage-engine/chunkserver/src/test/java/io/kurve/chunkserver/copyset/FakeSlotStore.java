@@ -166,6 +166,11 @@ public final class FakeSlotStore implements SlotStore {
   }
 
   @Override
+  public long controlCapacityBytes() {
+    return 8 << 20;
+  }
+
+  @Override
   public int slotCount() {
     return slotCount;
   }

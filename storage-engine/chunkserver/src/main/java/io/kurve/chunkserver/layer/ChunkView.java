@@ -1,0 +1,111 @@
+package io.kurve.chunkserver.layer;
+
+import io.kurve.core.data.ChunkAddress;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Lineage;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One chunk as a volume or snapshot shows it: the volume's own layers up to an epoch, then those of
+ * each origin. Valid until the layers change.
+ *
+ * @param chunk null if the volume has nothing of its own in this chunk
+ * @param origin null if there is none, or if this copyset knows nothing of the origin
+ */
+record ChunkView(
+    VolumeLayers volume, long epoch, @Nullable ChunkLayers chunk, @Nullable ChunkView origin) {
+  /** The volume as it is now. */
+  static final long NOW = Long.MAX_VALUE;
+
+  static ChunkView of(
+      Map<VolumeId, VolumeLayers> all, VolumeLayers volume, long epoch, long index) {
+    ChunkLayers chunk = volume.chunks.get(index);
+    Lineage.Origin origin = volume.origin;
+    VolumeLayers parent = origin == null ? null : all.get(origin.volume());
+    return new ChunkView(
+        volume,
+        epoch,
+        chunk != null && chunk.birth <= epoch ? chunk : null,
+        origin == null || parent == null ? null : of(all, parent, origin.epoch(), index));
+  }
+
+  @FunctionalInterface
+  interface DataVisitor {
+    /**
+     * @param offset the block of the slot that bit 0 of the mask stands for
+     */
+    void visit(ChunkAddress slot, int offset, long mask);
+  }
+
+  /** Finds the wanted blocks of a piece. Blocks that are not visited read as zeros. */
+  void find(int piece, long wanted, DataVisitor visitor) {
+    long left = wanted;
+    if (chunk != null) {
+      for (Extent extent = chunk.top(piece); extent != null && left != 0; extent = extent.lower) {
+        if (extent.birth <= epoch) {
+          if ((left & extent.data) != 0) {
+            visitor.visit(
+                volume.slots.slotOf(extent.place),
+                ExtentSlots.firstBlockOf(extent.place),
+                left & extent.data);
+          }
+          left &= ~extent.mask;
+        }
+      }
+      long inBase = left & chunk.base.get(piece);
+      if (inBase != 0) {
+        visitor.visit(chunk.address, piece * Pieces.BLOCKS, inBase);
+      }
+      left &= ~inBase;
+    }
+    if (left != 0 && origin != null) {
+      origin.find(piece, left, visitor);
+    }
+  }
+
+  /** The blocks of a piece that may be other than zeros. */
+  long data(int piece) {
+    long[] found = {0};
+    find(piece, Pieces.ALL, (_, _, mask) -> found[0] |= mask);
+    return found[0];
+  }
+
+  /** As {@link #data}, of the origins alone. */
+  long inherited(int piece) {
+    return origin == null ? 0 : origin.data(piece);
+  }
+
+  /** As {@link #data}, of what lies below one of the volume's own extents. */
+  long below(int piece, Extent extent) {
+    return new ChunkView(volume, extent.birth - 1, chunk, origin).data(piece);
+  }
+
+  /** The inherited blocks of a piece that the base does not answer for. */
+  long unfilled(int piece) {
+    return inherited(piece) & ~(chunk == null ? 0 : chunk.base.get(piece));
+  }
+
+  boolean needsOrigin() {
+    return inheritsChunk() && IntStream.range(0, Pieces.PER_CHUNK).anyMatch(p -> unfilled(p) != 0);
+  }
+
+  boolean inheritsChunk() {
+    return origin != null && (origin.chunk != null || origin.inheritsChunk());
+  }
+
+  /** The blocks of a piece that a layer above the earlier snapshot answers for. */
+  long changedSince(Lineage.Origin since, int piece) {
+    boolean reached = volume.id.equals(since.volume());
+    long after = reached ? since.epoch() : -1;
+    long changed = reached || origin == null ? 0 : origin.changedSince(since, piece);
+    if (chunk != null) {
+      for (Extent extent = chunk.top(piece); extent != null; extent = extent.lower) {
+        changed |= extent.birth > after && extent.birth <= epoch ? extent.mask : 0;
+      }
+      changed |= chunk.birth > after ? chunk.base.get(piece) : 0;
+    }
+    return changed;
+  }
+}
