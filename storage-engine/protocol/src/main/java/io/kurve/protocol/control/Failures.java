@@ -120,7 +120,7 @@ final class Failures {
           new KurveException(
               ErrorCode.UNSUPPORTED,
               server + " does not support this call" + description,
-              "run the same release of Kurve on both sides; correct the address");
+              "upgrade the server to this release of Kurve, or correct the address");
       case OK,
           INVALID_ARGUMENT,
           NOT_FOUND,
