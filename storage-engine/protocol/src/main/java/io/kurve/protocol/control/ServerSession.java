@@ -29,6 +29,7 @@ import io.kurve.protocol.v1.ClusterInspectionGrpc;
 import io.kurve.protocol.v1.ClusterRecoveryGrpc;
 import io.kurve.protocol.v1.DiskAgentGrpc;
 import io.kurve.protocol.v1.FileSystemsGrpc;
+import io.kurve.protocol.v1.FormatUpgradeGrpc;
 import io.kurve.protocol.v1.Hello;
 import io.kurve.protocol.v1.MaintenanceGrpc;
 import io.kurve.protocol.v1.MetadataGrpc;
@@ -37,6 +38,8 @@ import io.kurve.protocol.v1.MountsGrpc;
 import io.kurve.protocol.v1.Proof;
 import io.kurve.protocol.v1.ProvisioningGrpc;
 import io.kurve.protocol.v1.SessionGrpc;
+import io.kurve.protocol.v1.SnapshotsGrpc;
+import io.kurve.protocol.v1.SpaceUsageGrpc;
 import io.kurve.protocol.v1.VolumeAdminGrpc;
 import io.kurve.protocol.v1.VolumeHostGrpc;
 import io.kurve.protocol.v1.Welcome;
@@ -83,7 +86,10 @@ final class ServerSession {
           Map.entry(VolumeHostGrpc.SERVICE_NAME, Purpose.VOLUME_HOST),
           Map.entry(MountsGrpc.SERVICE_NAME, Purpose.VOLUME_HOST),
           Map.entry(FileSystemsGrpc.SERVICE_NAME, Purpose.FILE_SYSTEMS),
-          Map.entry(MetaserverRegistryGrpc.SERVICE_NAME, Purpose.METASERVER_REGISTRY));
+          Map.entry(MetaserverRegistryGrpc.SERVICE_NAME, Purpose.METASERVER_REGISTRY),
+          Map.entry(SnapshotsGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION),
+          Map.entry(SpaceUsageGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION),
+          Map.entry(FormatUpgradeGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION));
 
   private static final Context.Key<ServerSession> OF_CALL = Context.key("kurve-session");
 
