@@ -99,8 +99,8 @@ enum RuleBug {
   PROMISED_SLOTS_COUNT_AS_FREE(
       "mds",
       "volume/SegmentAllocator",
-      "Math.max(reserved.getOrDefault(disk.id(), 0L), slotsInUse.applyAsInt(disk))",
-      "slotsInUse.applyAsInt(disk)",
+      "Math.max(needed, use.used(disk.id()))",
+      "use.used(disk.id())",
       "SafetyRulesTest",
       "rule09SpaceIsPromisedInTheAllocationAndNeverTwice",
       "what is to be refused"),

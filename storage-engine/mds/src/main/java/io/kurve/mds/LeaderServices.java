@@ -30,6 +30,7 @@ import io.kurve.mds.repair.MaintenanceService;
 import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.mds.repair.StopPermits;
+import io.kurve.mds.space.SpareSlots;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.Drains;
@@ -129,7 +130,12 @@ final class LeaderServices {
     Volumes volumes =
         new Volumes(context, leases, fencing, purge, bin, behind, drains, this::allocator);
     Heartbeats heartbeats =
-        new Heartbeats(context, detector, behind, new LeaderTransfers(context)::of);
+        new Heartbeats(
+            context,
+            detector,
+            behind,
+            new LeaderTransfers(context)::of,
+            new SpareSlots(context, detector)::of);
     this.permits = new StopPermits(context, detector);
     this.moves =
         new Moves(context, detector, heartbeats, behind, ports.commands(), repair, permits);
@@ -282,7 +288,7 @@ final class LeaderServices {
   }
 
   private SegmentAllocator allocator() {
-    return new SegmentAllocator(context.image(), this::hasQuorum, detector::slotsInUse);
+    return new SegmentAllocator(context.image(), this::hasQuorum, detector.slotUse());
   }
 
   private boolean hasQuorum(CopysetRecord copyset) {

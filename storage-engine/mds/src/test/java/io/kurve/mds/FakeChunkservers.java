@@ -67,6 +67,7 @@ final class FakeChunkservers implements ChunkserverCommands {
     final Set<ChunkAddress> chunks = new LinkedHashSet<>();
 
     boolean mute;
+    int extentSlots;
 
     /** Who was named to lead; as long as it is up it does. */
     Optional<ReplicaId> heir = Optional.empty();

@@ -78,8 +78,9 @@ final class TestCluster {
     String server;
     int slots = 512;
     int slotsUsed;
-    int extentSlots;
-    int extentSlotsLeft = Integer.MAX_VALUE;
+
+    /** How many extent slots the control area can describe in all. */
+    int describableSlots = Integer.MAX_VALUE;
 
     /** The newest format that the chunkserver's software reads. */
     int format = ClusterFormat.NEWEST;
@@ -335,7 +336,8 @@ final class TestCluster {
                 0,
                 false,
                 caughtUp(copyset, disk),
-                new LogPosition(1, disk.durable.getOrDefault(copyset.key, 0L) + disk.inDoubt)));
+                new LogPosition(1, disk.durable.getOrDefault(copyset.key, 0L) + disk.inDoubt),
+                copyset.extentSlots));
       }
     }
     return new ChunkserverReport(
@@ -366,15 +368,20 @@ final class TestCluster {
         .orElse(0);
   }
 
-  private static ChunkserverReport.Capacity capacity(Disk disk) {
+  private ChunkserverReport.Capacity capacity(Disk disk) {
+    int extentSlots =
+        chunkservers.copysets.values().stream()
+            .filter(copyset -> disk.id.isPresent() && copyset.replicas.contains(disk.replica()))
+            .mapToInt(copyset -> copyset.extentSlots)
+            .sum();
     return new ChunkserverReport.Capacity(
         disk.slots,
-        disk.slotsUsed,
+        disk.slotsUsed + extentSlots,
         1 << 30,
         0,
         disk.format,
-        disk.extentSlots,
-        disk.extentSlotsLeft);
+        extentSlots,
+        disk.describableSlots - extentSlots);
   }
 
   void run(Duration time) {

@@ -67,6 +67,7 @@ public record ChunkserverReport(
    * @param damagedBlocks found bad and not repaired yet
    * @param caughtUp of a leader: the other members that answer it and lack next to nothing
    * @param end the last entry that is durable, committed or not
+   * @param extentSlots this replica's share of {@link Capacity#extentSlots}
    */
   public record CopysetReport(
       CopysetKey copyset,
@@ -79,5 +80,34 @@ public record ChunkserverReport(
       long damagedBlocks,
       boolean installing,
       List<ReplicaId> caughtUp,
-      LogPosition end) {}
+      LogPosition end,
+      int extentSlots) {
+    /** Of a replica without extents. */
+    public CopysetReport(
+        CopysetKey copyset,
+        boolean leading,
+        long term,
+        long durableIndex,
+        long appliedIndex,
+        Membership membership,
+        List<ReplicaId> lagging,
+        long damagedBlocks,
+        boolean installing,
+        List<ReplicaId> caughtUp,
+        LogPosition end) {
+      this(
+          copyset,
+          leading,
+          term,
+          durableIndex,
+          appliedIndex,
+          membership,
+          lagging,
+          damagedBlocks,
+          installing,
+          caughtUp,
+          end,
+          0);
+    }
+  }
 }

@@ -58,7 +58,7 @@ final class Diagnosis {
     this.topologyTable = image.table(TopologyTable.class);
     this.volumeTable = image.table(VolumeTable.class);
     this.detector = detector;
-    this.allocator = new SegmentAllocator(image, _ -> true, detector::slotsInUse);
+    this.allocator = new SegmentAllocator(image, _ -> true, detector.slotUse());
     this.moves = moves;
     this.permits = permits;
   }

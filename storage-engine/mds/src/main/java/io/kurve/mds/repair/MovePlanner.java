@@ -8,6 +8,7 @@ import io.kurve.mds.state.Image;
 import io.kurve.mds.state.Versioned;
 import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.CopysetRecord;
+import io.kurve.mds.topology.SlotUse;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.SegmentAllocator;
 import io.kurve.mds.volume.VolumeTable;
@@ -31,7 +32,7 @@ import java.util.function.ToLongFunction;
  *   leaves     of its members on disks that have to be left the first, and one that is dead first;
  *              when there is none, one of those that share a failure domain
  *   joins      of the disks that may take replicas, in a failure domain that no staying member uses,
- *              with room for all that is promised to the copyset: the one with the most room
+ *              with space for the copyset's reserved chunks and extents: the one with the most space
  *
  *   nobody leaves a copyset that has too few members: then who joins stands for both
  * </pre>
@@ -45,6 +46,7 @@ final class MovePlanner {
   private final TopologyTable topologyTable;
   private final VolumeTable volumeTable;
   private final View view;
+  private final SlotUse use;
   private final Map<ChunkserverId, Long> free = new TreeMap<>();
   private final Set<ChunkserverId> takingIn = new TreeSet<>();
 
@@ -64,7 +66,7 @@ final class MovePlanner {
 
     boolean serves(ReplicaId replica, CopysetId copyset);
 
-    int slotsInUse(ChunkserverRecord disk);
+    SlotUse slotUse();
   }
 
   record Proposal(CopysetRecord copyset, ReplicaId leaving, ReplicaId joining, String why) {}
@@ -81,7 +83,8 @@ final class MovePlanner {
     this.topologyTable = image.table(TopologyTable.class);
     this.volumeTable = image.table(VolumeTable.class);
     this.view = view;
-    SegmentAllocator space = new SegmentAllocator(image, _ -> true, view::slotsInUse);
+    this.use = view.slotUse();
+    SegmentAllocator space = new SegmentAllocator(image, _ -> true, use);
     topologyTable.chunkservers().values().forEach(disk -> free.put(disk.id(), space.left(disk)));
     repairTable.moves().values().forEach(move -> takingIn.add(move.joining().chunkserver()));
   }
@@ -129,7 +132,7 @@ final class MovePlanner {
                 first
                     .map(member -> leaving.getOrDefault(member, ""))
                     .orElse("the copyset has too few replicas")));
-        free.merge(disk.id(), -volumeTable.reservedChunks(copyset.copyset().id()), Long::sum);
+        free.merge(disk.id(), -slotsNeeded(copyset), Long::sum);
         takingIn.add(disk.id());
       }
     }
@@ -178,9 +181,7 @@ final class MovePlanner {
           break;
         }
         for (CopysetRecord copyset : held.getOrDefault(from.id(), List.of())) {
-          if (mayGo(copyset, Optional.of(from.replica()), to)
-              && free.getOrDefault(to.id(), 0L)
-                  >= volumeTable.reservedChunks(copyset.copyset().id())) {
+          if (mayGo(copyset, Optional.of(from.replica()), to) && fits(copyset, to)) {
             return Optional.of(
                 new Proposal(
                     copyset, from.replica(), to.replica(), to.diskName() + " has fewer replicas"));
@@ -234,12 +235,21 @@ final class MovePlanner {
   }
 
   private Optional<ChunkserverRecord> target(CopysetRecord copyset, Optional<ReplicaId> leaving) {
-    long needed = volumeTable.reservedChunks(copyset.copyset().id());
     ToLongFunction<ChunkserverRecord> space = disk -> free.getOrDefault(disk.id(), 0L);
     return elsewhere(copyset, leaving).stream()
         .filter(disk -> !takingIn.contains(disk.id()))
-        .filter(disk -> space.applyAsLong(disk) >= needed)
+        .filter(disk -> fits(copyset, disk))
         .max(Comparator.comparingLong(space).thenComparingLong(disk -> -disk.id().value()));
+  }
+
+  private long slotsNeeded(CopysetRecord copyset) {
+    CopysetId id = copyset.copyset().id();
+    return volumeTable.reservedChunks(id) + use.extentSlots(id);
+  }
+
+  private boolean fits(CopysetRecord copyset, ChunkserverRecord disk) {
+    return free.getOrDefault(disk.id(), 0L) >= slotsNeeded(copyset)
+        && use.describableSlots(disk.id()) >= use.extentSlots(copyset.copyset().id());
   }
 
   /** Disks that may take it, with or without the room. */
@@ -274,10 +284,10 @@ final class MovePlanner {
     if (disks.isEmpty()) {
       return Optional.of("no other healthy disk is on a server without a replica of the copyset");
     }
-    long needed = volumeTable.reservedChunks(copyset.copyset().id());
-    boolean space = disks.stream().anyMatch(disk -> free.getOrDefault(disk.id(), 0L) >= needed);
+    boolean space = disks.stream().anyMatch(disk -> fits(copyset, disk));
     return space
         ? Optional.empty()
-        : Optional.of("no other disk has space for the copyset's " + needed + " chunks");
+        : Optional.of(
+            "no other disk has space for the copyset's " + slotsNeeded(copyset) + " chunks");
   }
 }

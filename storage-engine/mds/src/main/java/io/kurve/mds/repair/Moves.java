@@ -20,6 +20,7 @@ import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.Heartbeats;
 import io.kurve.mds.topology.MetastoreBehind;
+import io.kurve.mds.topology.SlotUse;
 import io.kurve.mds.topology.TopologyTable;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -589,8 +590,8 @@ public final class Moves {
     }
 
     @Override
-    public int slotsInUse(ChunkserverRecord disk) {
-      return detector.slotsInUse(disk);
+    public SlotUse slotUse() {
+      return detector.slotUse();
     }
   }
 }

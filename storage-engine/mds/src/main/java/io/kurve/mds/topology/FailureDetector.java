@@ -115,6 +115,11 @@ public final class FailureDetector {
     return report(disk.id()).map(report -> report.capacity().slotsUsed()).orElse(0);
   }
 
+  public SlotUse slotUse() {
+    return new SlotUse(
+        topologyTable.copysets().values(), heard.values().stream().map(Heard::report).toList());
+  }
+
   public Optional<ChunkserverReport> report(ChunkserverId id) {
     return Optional.ofNullable(heard.get(id)).map(Heard::report);
   }

@@ -11,6 +11,7 @@ import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.leadership.Decision;
@@ -25,6 +26,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 
 /**
  * Takes heartbeats and keeps what stores say to have durable.
@@ -48,6 +50,7 @@ public final class Heartbeats {
   private final FailureDetector detector;
   private final MetastoreBehind behind;
   private final Function<ChunkserverReport, Map<CopysetKey, ReplicaId>> leaderTransfers;
+  private final ToIntFunction<CopysetRecord> spareSlots;
   private final Map<ChunkserverId, Long> writtenAtNanos = new TreeMap<>();
   private final Map<ReplicaId, Memory> memories = new TreeMap<>();
 
@@ -66,18 +69,21 @@ public final class Heartbeats {
 
   /**
    * @param leaderTransfers the leaderships that a reporting store should hand over, and to whom
+   * @param spareSlots how many more slots a copyset may use for extents
    */
   public Heartbeats(
       LeaderContext context,
       FailureDetector detector,
       MetastoreBehind behind,
-      Function<ChunkserverReport, Map<CopysetKey, ReplicaId>> leaderTransfers) {
+      Function<ChunkserverReport, Map<CopysetKey, ReplicaId>> leaderTransfers,
+      ToIntFunction<CopysetRecord> spareSlots) {
     this.context = context;
     this.clusterTable = context.table(ClusterTable.class);
     this.topologyTable = context.table(TopologyTable.class);
     this.detector = detector;
     this.behind = behind;
     this.leaderTransfers = leaderTransfers;
+    this.spareSlots = spareSlots;
   }
 
   CompletionStage<HeartbeatReply> take(ChunkserverReport report) {
@@ -280,11 +286,15 @@ public final class Heartbeats {
     NavigableMap<CopysetKey, Long> known = lastDurable(replica);
     Map<CopysetKey, Membership> founding = new TreeMap<>();
     List<CopysetPlacement> placements = new ArrayList<>();
+    Map<CopysetKey, Integer> spare = new TreeMap<>();
     boolean caughtUp = true;
     for (CopysetRecord copyset : topologyTable.copysets().values()) {
       if (copyset.hasMember(replica)) {
         placements.add(detector.allMembers(copyset));
         caughtUp = caughtUp && detector.hasCaughtUp(replica, copyset);
+        if (clusterTable.format() >= ClusterFormat.WITH_SNAPSHOTS) {
+          spare.put(copyset.copyset(), spareSlots.applyAsInt(copyset));
+        }
         // Only by those that it began with: who comes later has to learn first (rule 11).
         if (!clusterTable.isRecovering()
             && copyset.epoch() == 0
@@ -301,6 +311,6 @@ public final class Heartbeats {
         leaderTransfers.apply(report),
         caughtUp,
         clusterTable.format(),
-        Map.of());
+        spare);
   }
 }

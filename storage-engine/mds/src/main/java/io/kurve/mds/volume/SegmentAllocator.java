@@ -12,6 +12,7 @@ import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.CopysetRecord;
+import io.kurve.mds.topology.SlotUse;
 import io.kurve.mds.topology.TopologyTable;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,7 +24,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
-import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  * Chooses copysets for chunks, by the room that is left.
  *
  * <pre>
- *   free(disk)    = usable slots - max(chunks promised to its copysets, slots in use)
+ *   free(disk)    = usable slots - max(chunks reserved in its copysets + extent slots, slots in use)
  *   free(copyset) = the least free of its members
  *   each chunk goes to the copyset with the highest free / (1 + chunks it got in this segment)
  * </pre>
@@ -50,15 +50,14 @@ public final class SegmentAllocator {
 
   /**
    * @param usable copysets that have a quorum
-   * @param slotsInUse as the disk reported last
    */
-  public SegmentAllocator(
-      Image image, Predicate<CopysetRecord> usable, ToIntFunction<ChunkserverRecord> slotsInUse) {
+  public SegmentAllocator(Image image, Predicate<CopysetRecord> usable, SlotUse use) {
     this.image = image;
     this.usable = usable;
     Map<ChunkserverId, Long> reserved = reservedSlots(image);
     for (ChunkserverRecord disk : image.table(TopologyTable.class).chunkservers().values()) {
-      long taken = Math.max(reserved.getOrDefault(disk.id(), 0L), slotsInUse.applyAsInt(disk));
+      long needed = reserved.getOrDefault(disk.id(), 0L) + use.extentSlots(disk.id());
+      long taken = Math.max(needed, use.used(disk.id()));
       free.put(disk.id(), PoolCapacity.usableSlots(disk.slots()) - taken);
     }
   }

@@ -233,6 +233,7 @@ public final class ChunkserverMessages {
         .addAllCaughtUp(report.caughtUp().stream().map(PlaceMessages::replica).toList())
         .setEndTerm(report.end().term())
         .setEndIndex(report.end().index())
+        .setExtentSlots(report.extentSlots())
         .build();
   }
 
@@ -248,7 +249,8 @@ public final class ChunkserverMessages {
         record.getDamagedBlocks(),
         record.getInstalling(),
         PlaceMessages.replicas(record.getCaughtUpList()),
-        new LogPosition(record.getEndTerm(), record.getEndIndex()));
+        new LogPosition(record.getEndTerm(), record.getEndIndex()),
+        record.getExtentSlots());
   }
 
   public static HeartbeatAnswer answer(HeartbeatReply reply) {

@@ -1,0 +1,80 @@
+package io.kurve.mds.topology;
+
+import io.kurve.core.id.ChunkserverId;
+import io.kurve.core.id.CopysetId;
+import io.kurve.core.id.CopysetKey;
+import io.kurve.core.metadata.ChunkserverReport;
+import io.kurve.core.metadata.ChunkserverReport.Capacity;
+import io.kurve.core.metadata.ClusterFormat;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * What the disks last reported about their slots. Building it takes time in proportion to the
+ * number of replicas in the cluster.
+ *
+ * <p>Every member of a copyset will hold the copyset's extents. A member that is down, lagging or
+ * joining is therefore charged for the extents that the other members report.
+ */
+public final class SlotUse {
+  private final Map<ChunkserverId, Capacity> reported = new TreeMap<>();
+  private final Map<CopysetId, Long> ofCopyset = new TreeMap<>();
+  private final Map<ChunkserverId, Long> charged = new TreeMap<>();
+
+  SlotUse(Collection<CopysetRecord> copysets, List<ChunkserverReport> reports) {
+    Map<CopysetKey, Long> most = new TreeMap<>();
+    for (ChunkserverReport report : reports) {
+      reported.put(report.replica().chunkserver(), report.capacity());
+      report
+          .copysets()
+          .forEach(
+              replica -> most.merge(replica.copyset(), (long) replica.extentSlots(), Math::max));
+    }
+    for (CopysetRecord copyset : copysets) {
+      long slots = most.getOrDefault(copyset.copyset(), 0L);
+      ofCopyset.put(copyset.copyset().id(), slots);
+      copyset.members().forEach(member -> charged.merge(member.chunkserver(), slots, Long::sum));
+    }
+  }
+
+  /** Slots of every kind. */
+  public long used(ChunkserverId disk) {
+    return capacity(disk).map(Capacity::slotsUsed).orElse(0);
+  }
+
+  /** The extent slots that one replica of the copyset needs. */
+  public long extentSlots(CopysetId copyset) {
+    return ofCopyset.getOrDefault(copyset, 0L);
+  }
+
+  /** The extent slots that the disk holds or is about to receive. */
+  public long extentSlots(ChunkserverId disk) {
+    return Math.max(
+        charged.getOrDefault(disk, 0L), capacity(disk).map(Capacity::extentSlots).orElse(0));
+  }
+
+  /** The extent slots of the whole pool, without counting replicas. */
+  public long extentSlots() {
+    return ofCopyset.values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  /**
+   * How many more extent slots the disk's control area can describe. A disk that has not reported
+   * this sets no limit, so that a disk that is down does not stall writes.
+   */
+  public long describableSlots(ChunkserverId disk) {
+    return capacity(disk)
+        .filter(capacity -> capacity.format() >= ClusterFormat.WITH_SNAPSHOTS)
+        .map(capacity ->
+            Math.max(
+                0, (long) capacity.extentSlots() + capacity.extentSlotsLeft() - extentSlots(disk)))
+        .orElse((long) Integer.MAX_VALUE);
+  }
+
+  private Optional<Capacity> capacity(ChunkserverId disk) {
+    return Optional.ofNullable(reported.get(disk));
+  }
+}

@@ -1,0 +1,122 @@
+package io.kurve.mds;
+
+import static io.kurve.mds.TestCluster.GIB;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.id.AttachmentId;
+import io.kurve.core.metadata.ClusterInspection.Reason;
+import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.Volume;
+import io.kurve.mds.FakeChunkservers.FakeCopyset;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Each disk has 504 usable slots, and a segment reserves 64 of them. */
+class ExtentSpaceTest {
+  private static final Duration HEARTBEATS = Duration.ofSeconds(2);
+
+  private TestCluster cluster = TestCluster.started(3, 1);
+
+  private FakeCopyset copyset() {
+    return cluster.chunkservers.copysets.values().iterator().next();
+  }
+
+  private Volume mapped(String name, int segments) {
+    Volume volume = cluster.create(name, segments * GIB);
+    AttachmentId attachment = cluster.open(name, "host").attachment();
+    for (int i = 0; i < segments; i++) {
+      cluster.await(cluster.mds.services().metadata().segment(volume.id(), attachment, i, true));
+    }
+    return volume;
+  }
+
+  private Collection<Integer> spareSlots() {
+    cluster.run(HEARTBEATS);
+    return cluster.await(cluster.heartbeat(cluster.disk(1))).spareSlots().values();
+  }
+
+  private List<Reason> reasons() {
+    cluster.run(HEARTBEATS);
+    return cluster.await(cluster.mds.services().inspection().status()).reasons();
+  }
+
+  @Test
+  void aClusterOfFormatOneHasNoSpareSlots() {
+    cluster = TestCluster.startedInFormatOne(3, 1);
+    assertThat(spareSlots()).isEmpty();
+  }
+
+  @Test
+  void rule49ExtentsGetOnlySlotsThatNoSegmentHasReserved() {
+    mapped("v", 2);
+    assertThat(spareSlots()).containsExactly(504 - 128);
+    copyset().extentSlots = 300;
+    assertThat(spareSlots()).containsExactly(504 - 128 - 300);
+    copyset().extentSlots = 380;
+    assertThat(spareSlots()).containsExactly(0);
+  }
+
+  @Test
+  void rule49TheFullestControlAreaLimitsTheCopyset() {
+    cluster.disk(3).describableSlots = 50;
+    copyset().extentSlots = 20;
+    assertThat(spareSlots()).containsExactly(30);
+  }
+
+  @Test
+  void rule49AMemberThatIsDownIsChargedForTheExtentsThatItMisses() {
+    cluster.disk(3).describableSlots = 50;
+    cluster.run(HEARTBEATS);
+    cluster.stop(cluster.disk(3));
+    copyset().extentSlots = 20;
+    assertThat(spareSlots()).containsExactly(30);
+  }
+
+  @Test
+  void aMemberThatANewMdsHasNotHeardFromDoesNotStallWrites() {
+    copyset().extentSlots = 20;
+    cluster.stop(cluster.disk(3));
+    cluster.killMdsAndRestart();
+    assertThat(spareSlots()).containsExactly(504 - 20);
+  }
+
+  @Test
+  void rule49ASegmentCannotReserveSlotsThatHoldExtents() {
+    mapped("v", 2);
+    Volume other = cluster.create("other", GIB);
+    AttachmentId attachment = cluster.open("other", "host").attachment();
+    MetadataService metadata = cluster.mds.services().metadata();
+    copyset().extentSlots = 504 - 128 - 63;
+    cluster.run(HEARTBEATS);
+    assertThat(cluster.refusal(metadata.segment(other.id(), attachment, 0, true)).code())
+        .isEqualTo(ErrorCode.NO_SPACE);
+
+    copyset().extentSlots--;
+    cluster.run(HEARTBEATS);
+    assertThat(cluster.await(metadata.segment(other.id(), attachment, 0, true)).segment()).isPresent();
+  }
+
+  @Test
+  void aReplicaMovesOnlyToADiskWithSpaceForItsExtents() {
+    mapped("v", 1);
+    copyset().extentSlots = 100;
+    cluster.addDisk(4, "server-4").describableSlots = 99;
+    TestCluster.Disk small = cluster.addDisk(5, "server-5");
+    cluster.until(() -> small.id.isPresent());
+    small.slots = 128;
+    cluster.restart(small);
+    cluster.run(HEARTBEATS);
+    cluster.await(cluster.mds.services().volumes().drain(cluster.disk(1).id.orElseThrow(), true));
+    assertThat(reasons())
+        .filteredOn(reason -> reason.code().equals("NO_DISK_TO_MOVE_TO"))
+        .singleElement()
+        .satisfies(reason -> assertThat(reason.text()).contains("164 chunks"));
+
+    cluster.disk(4).describableSlots = 100;
+
+    cluster.until(() -> copyset().membership.voters().contains(cluster.disk(4).replica()));
+  }
+}
