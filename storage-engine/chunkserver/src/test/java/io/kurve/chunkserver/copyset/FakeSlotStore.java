@@ -38,6 +38,7 @@ public final class FakeSlotStore implements SlotStore {
   private Map<CopysetKey, CopysetControl> controls = new TreeMap<>();
   private long nextGeneration = 1;
   private int checkpoints;
+  public long controlCapacityBytes = 8 << 20;
   long writes;
   long allocations;
   long blocksRead;
@@ -167,7 +168,7 @@ public final class FakeSlotStore implements SlotStore {
 
   @Override
   public long controlCapacityBytes() {
-    return 8 << 20;
+    return controlCapacityBytes;
   }
 
   @Override
