@@ -10,6 +10,7 @@ import io.kurve.csi.call.Driver;
 import io.kurve.csi.call.IdentityService;
 import io.kurve.csi.call.SocketServer;
 import io.kurve.csi.controller.ControllerDispatch;
+import io.kurve.csi.controller.GroupController;
 import io.kurve.csi.node.KubeletRegistration;
 import io.kurve.csi.node.NodeDispatch;
 import io.kurve.csi.node.NodeService;
@@ -95,10 +96,12 @@ public final class CsiMain {
     IdentityService identity = new IdentityService();
     Optional<String> node = line.find(NODE);
     if (node.isEmpty()) {
+      ClusterFolder clusters = new ClusterFolder(contacts, contacts);
       SocketServer.start(
           socket,
           identity,
-          new ControllerDispatch(new ClusterFolder(contacts, contacts), volumesPerNode));
+          new ControllerDispatch(clusters, volumesPerNode),
+          new GroupController(clusters));
       observe(metrics, List.of(socket), Optional::empty);
     } else {
       Path state = line.get(STATE_DIR);

@@ -10,6 +10,7 @@ import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.MountService;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeHostService;
 import java.util.Map;
@@ -26,6 +27,7 @@ public record Cluster(
     ClusterId id,
     Provisioning provisioning,
     VolumeAdmin volumes,
+    Snapshots snapshots,
     Supplier<VolumeHostService> host,
     Shared shared) {
 

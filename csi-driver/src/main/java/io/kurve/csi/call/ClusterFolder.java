@@ -97,6 +97,7 @@ public final class ClusterFolder implements Clusters {
           contact.cluster(),
           mds.provisioning(),
           mds.volumes(),
+          mds.snapshots(),
           this::host,
           new Cluster.Shared(mds.fileSystems(), access, () -> host().mounts(), objectStores));
     }

@@ -15,22 +15,26 @@ public interface Clusters {
   List<Cluster> all() throws IOException;
 
   default Cluster of(VolumeHandle handle) throws IOException {
-    return owning(handle.cluster(), handle.toString());
+    return owning(handle.cluster(), "volume " + handle);
   }
 
   default Cluster of(FileSystemHandle handle) throws IOException {
-    return owning(handle.cluster(), handle.toString());
+    return owning(handle.cluster(), "volume " + handle);
+  }
+
+  default Cluster of(SnapshotHandle handle) throws IOException {
+    return owning(handle.cluster(), "snapshot " + handle);
   }
 
   /** One that is not known may only be not known yet: its volumes are not said to be gone. */
-  private Cluster owning(ClusterId id, String handle) throws IOException {
+  private Cluster owning(ClusterId id, String object) throws IOException {
     return all().stream()
         .filter(cluster -> cluster.id().equals(id))
         .findFirst()
         .orElseThrow(() ->
             new CsiException(
                 Status.Code.UNAVAILABLE,
-                "volume " + handle + " belongs to a cluster that the driver does not know",
+                object + " belongs to a cluster that the driver does not know",
                 "see `kubectl get kurveclusters -o wide`; the driver learns of a new cluster within"
                     + " a minute"));
   }

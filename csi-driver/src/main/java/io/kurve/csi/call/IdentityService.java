@@ -14,6 +14,7 @@ public final class IdentityService extends IdentityGrpc.IdentityImplBase {
 
   private static final int CONTROLLER_SERVICE = 1;
   private static final int VOLUME_ACCESSIBILITY_CONSTRAINTS = 2;
+  private static final int GROUP_CONTROLLER_SERVICE = 3;
   private static final int ONLINE_EXPANSION = 1;
 
   @Override
@@ -28,6 +29,7 @@ public final class IdentityService extends IdentityGrpc.IdentityImplBase {
     DriverFeatures.Builder all = DriverFeatures.newBuilder();
     all.addFeaturesBuilder().getServiceBuilder().setNumber(CONTROLLER_SERVICE);
     all.addFeaturesBuilder().getServiceBuilder().setNumber(VOLUME_ACCESSIBILITY_CONSTRAINTS);
+    all.addFeaturesBuilder().getServiceBuilder().setNumber(GROUP_CONTROLLER_SERVICE);
     all.addFeaturesBuilder().getExpansionBuilder().setNumber(ONLINE_EXPANSION);
     Calls.answer(out, all::build);
   }

@@ -1,13 +1,11 @@
 package io.kurve.csi.controller;
 
-import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.csi.call.Calls;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
-import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.SharedParameters;
 import io.kurve.csi.v1.CallFeatures;
 import io.kurve.csi.v1.ControllerGrpc;
@@ -15,6 +13,7 @@ import io.kurve.csi.v1.Creation;
 import io.kurve.csi.v1.Empty;
 import io.kurve.csi.v1.Expanded;
 import io.kurve.csi.v1.Expansion;
+import io.kurve.csi.v1.OneSnapshot;
 import io.kurve.csi.v1.OneVolume;
 import io.kurve.csi.v1.Page;
 import io.kurve.csi.v1.PageWanted;
@@ -22,28 +21,31 @@ import io.kurve.csi.v1.Published;
 import io.kurve.csi.v1.Publishing;
 import io.kurve.csi.v1.Room;
 import io.kurve.csi.v1.RoomWanted;
+import io.kurve.csi.v1.SnapshotCreation;
+import io.kurve.csi.v1.SnapshotEntry;
+import io.kurve.csi.v1.SnapshotPage;
+import io.kurve.csi.v1.SnapshotQuery;
 import io.kurve.csi.v1.Unpublishing;
 import io.kurve.csi.v1.Validation;
 import io.kurve.csi.v1.Verdict;
 import io.kurve.csi.v1.VolumeEntry;
 import java.io.IOException;
-import java.util.Collection;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import java.util.stream.Stream;
 
-/** Hands each call to the controller of block volumes or of shared file systems, and lists both. */
+/** Hands each call to the controller of block volumes, of shared file systems or of snapshots. */
 public final class ControllerDispatch extends ControllerGrpc.ControllerImplBase {
 
   private final Clusters clusters;
   private final ControllerService block;
   private final SharedController shared;
+  private final SnapshotController snapshots;
 
   public ControllerDispatch(Clusters clusters, int volumesPerNode) {
     this.clusters = clusters;
     this.block = new ControllerService(clusters, volumesPerNode);
     this.shared = new SharedController(clusters);
+    this.snapshots = new SnapshotController(clusters);
   }
 
   private ControllerGrpc.ControllerImplBase of(String handle) {
@@ -103,32 +105,34 @@ public final class ControllerDispatch extends ControllerGrpc.ControllerImplBase 
     Calls.answer(out, () -> page(request));
   }
 
-  /** A token is the handle after which it goes on: volumes that come and go shift nothing. */
+  @Override
+  public void createSnapshot(SnapshotCreation request, StreamObserver<SnapshotEntry> out) {
+    Calls.answer(out, () -> snapshots.create(request));
+  }
+
+  @Override
+  public void deleteSnapshot(OneSnapshot request, StreamObserver<Empty> out) {
+    Calls.answer(out, () -> snapshots.delete(request));
+  }
+
+  @Override
+  public void listSnapshots(SnapshotQuery request, StreamObserver<SnapshotPage> out) {
+    Calls.answer(out, () -> snapshots.list(request));
+  }
+
   private Page page(PageWanted request) throws IOException {
-    String token = request.getToken();
-    if (!token.isEmpty()
-        && VolumeHandle.parse(token).isEmpty()
-        && FileSystemHandle.parse(token).isEmpty()) {
-      throw new CsiException(
-          Status.Code.ABORTED,
-          "'" + token + "' is not a valid list token",
-          "restart the listing without a token");
-    }
-    CsiException.require(request.getMostEntries() >= 0, "valid max_entries");
-    NavigableMap<String, VolumeEntry> all = new TreeMap<>();
+    Paging paging =
+        Paging.of(
+            request.getToken(),
+            request.getMostEntries(),
+            token ->
+                VolumeHandle.parse(token).isPresent() || FileSystemHandle.parse(token).isPresent());
+    List<VolumeEntry> all = new ArrayList<>();
     for (Cluster cluster : clusters.all()) {
-      Stream.of(ControllerService.entries(cluster), SharedController.entries(cluster))
-          .flatMap(List::stream)
-          .forEach(entry -> all.put(entry.getVolume().getHandle(), entry));
+      all.addAll(ControllerService.entries(cluster));
+      all.addAll(SharedController.entries(cluster));
     }
-    Collection<VolumeEntry> left = all.tailMap(token, false).values();
-    List<VolumeEntry> entries =
-        left.stream()
-            .limit(request.getMostEntries() == 0 ? left.size() : request.getMostEntries())
-            .toList();
-    return Page.newBuilder()
-        .addAllEntries(entries)
-        .setNextToken(entries.size() < left.size() ? entries.getLast().getVolume().getHandle() : "")
-        .build();
+    Paging.Slice<VolumeEntry> slice = paging.slice(all, entry -> entry.getVolume().getHandle());
+    return Page.newBuilder().addAllEntries(slice.entries()).setNextToken(slice.nextToken()).build();
   }
 }

@@ -60,6 +60,9 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
   private static final int PUBLISH_UNPUBLISH_VOLUME = 2;
   private static final int LIST_VOLUMES = 3;
   private static final int GET_CAPACITY = 4;
+  private static final int CREATE_DELETE_SNAPSHOT = 5;
+  private static final int LIST_SNAPSHOTS = 6;
+  private static final int CLONE_VOLUME = 7;
   private static final int PUBLISH_READONLY = 8;
   private static final int EXPAND_VOLUME = 9;
   private static final int LIST_VOLUMES_PUBLISHED_NODES = 10;
@@ -85,6 +88,9 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
                 PUBLISH_UNPUBLISH_VOLUME,
                 LIST_VOLUMES,
                 GET_CAPACITY,
+                CREATE_DELETE_SNAPSHOT,
+                LIST_SNAPSHOTS,
+                CLONE_VOLUME,
                 PUBLISH_READONLY,
                 EXPAND_VOLUME,
                 LIST_VOLUMES_PUBLISHED_NODES,
@@ -223,7 +229,11 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
         () -> {
           VolumeHandle handle = Driver.handle(request.getHandle());
           Cluster cluster = clusters.of(handle);
-          return entry(cluster, read(cluster.provisioning(), handle));
+          VolumeEntry.Builder entry =
+              entry(cluster, read(cluster.provisioning(), handle)).toBuilder();
+          // A rollback changes the volume's id, but not the handle that the caller has.
+          entry.getVolumeBuilder().setHandle(handle.toString());
+          return entry.build();
         });
   }
 

@@ -5,8 +5,11 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.Snapshots.NewClone;
+import io.kurve.core.metadata.Snapshots.Source;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.csi.call.Calls;
@@ -29,6 +32,8 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
@@ -37,13 +42,29 @@ import java.util.regex.Pattern;
  */
 final class Creations {
 
+  static final int SHARED_BLOCK_BYTES = 4096;
+
   private static final Pattern PLAIN = Pattern.compile("[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?");
   private static final int LONGEST_NAME = 128;
 
   /** Volumes of one name in the recycle bin; Kubernetes never uses a name twice. */
   private static final int MOST_PREDECESSORS = 100;
 
-  private Creations() {}
+  private final Cluster cluster;
+  private final Creation request;
+  private final Parameters parameters;
+  private final List<Use> uses;
+  private final String name;
+  private final boolean shared;
+
+  private Creations(Cluster cluster, Creation request, Parameters parameters, List<Use> uses) {
+    this.cluster = cluster;
+    this.request = request;
+    this.parameters = parameters;
+    this.uses = uses;
+    this.name = storedName(request.getName());
+    this.shared = uses.stream().anyMatch(Use::manyNodes);
+  }
 
   static VolumeFacts create(Clusters clusters, Creation request)
       throws IOException, InterruptedException {
@@ -54,32 +75,100 @@ final class Creations {
     uses.forEach(parameters::allow);
     refuseMixedModes(uses);
     refuseWhatIsNotServed(request);
-    boolean shared = uses.stream().anyMatch(Use::manyNodes);
-    NewVolume wanted =
-        new NewVolume(
-            volumeName(request.getName()),
-            Sizes.within(request.getName(), request.getSize(), uses),
-            shared ? 4096 : 512,
-            shared);
     Cluster cluster = clusters.named(parameters.cluster());
-    Optional<Volume> existing = existing(cluster, wanted.name());
-    if (existing.isEmpty()) {
-      refuseBadOptions(uses, parameters, wanted.sizeBytes());
+    Creations creation = new Creations(cluster, request, parameters, uses);
+    Optional<Volume> existing =
+        Lookups.find(cluster.volumes().info(creation.name)).map(VolumeUse::volume);
+    Volume volume = request.hasSource() ? creation.cloned(existing) : creation.blank(existing);
+    creation.requireAsRequested(volume);
+    VolumeFacts.Builder facts =
+        facts(cluster, volume).toBuilder().putAllContext(parameters.volumeContext());
+    if (request.hasSource()) {
+      facts.setSource(request.getSource());
     }
-    Volume volume = existing.orElseGet(() -> make(cluster, wanted, parameters));
+    return facts.build();
+  }
+
+  private Volume blank(Optional<Volume> existing) throws IOException, InterruptedException {
+    long sizeBytes = Sizes.within(request.getName(), request.getSize(), uses);
+    if (existing.isPresent()) {
+      if (isClone(existing.get())) {
+        throw alreadyExists(existing.get());
+      }
+      return existing.get();
+    }
+    refuseBadMountOptions(uses);
+    refuseBadMkfsOptions(sizeBytes);
+    NewVolume wanted = new NewVolume(name, sizeBytes, shared ? SHARED_BLOCK_BYTES : 512, shared);
+    return make(
+        sizeBytes + "/" + shared,
+        requestId -> cluster.provisioning().provision(requestId, wanted, parameters.retention()));
+  }
+
+  private boolean isClone(Volume volume) {
+    try {
+      return Stages.await(cluster.snapshots().originOf(volume.id())).isPresent();
+    } catch (KurveException e) {
+      // During an upgrade, the MDS may be of a release without clones.
+      if (e.code() == ErrorCode.UNSUPPORTED) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * An existing volume is requested again, because only its request id tells which source it had.
+   */
+  private Volume cloned(Optional<Volume> existing) throws IOException, InterruptedException {
+    Source source = CloneSource.named(cluster, request.getSource());
+    long sizeBytes =
+        existing.isPresent()
+            ? existing.get().sizeBytes()
+            : checkedSize(CloneSource.read(cluster, source));
+    NewClone wanted =
+        new NewClone(
+            name,
+            source,
+            Optional.of(sizeBytes),
+            Optional.of(shared),
+            Optional.of(new NewClone.Provisioned(parameters.retention())));
+    String origin =
+        switch (source) {
+          case Source.OfSnapshot(var id) -> "snapshot-" + id.value();
+          case Source.OfVolume(var id) -> "volume-" + id.value();
+        };
+    return make(origin, requestId -> cluster.snapshots().cloneVolume(requestId, wanted));
+  }
+
+  /** The size of a new clone, unless the clone could never be used as requested. */
+  private long checkedSize(CloneSource source) throws IOException, InterruptedException {
+    List<Use> complete = uses.stream().map(source::complete).toList();
+    long sizeBytes = Sizes.holding(source, request.getName(), request.getSize(), complete);
+    refuseBadMountOptions(complete);
+    if (source.fileSystem().isEmpty()) {
+      refuseBadMkfsOptions(sizeBytes);
+    }
+    return sizeBytes;
+  }
+
+  private void requireAsRequested(Volume volume) {
     Provisioned made = Stages.await(cluster.provisioning().provisioned(volume.id()));
     // An earlier release made all volumes of a class with allowSharedBlock shared.
     boolean sharingFits = volume.shared() ? shared || parameters.allowSharedBlock() : !shared;
     if (!Sizes.fits(volume.sizeBytes(), request.getSize())
         || !sharingFits
         || !made.retention().equals(parameters.retention())) {
-      throw new CsiException(
-          Status.Code.ALREADY_EXISTS,
-          "volume %s already exists (%s) with other parameters or another size"
-              .formatted(volume.name(), new ByteSize(volume.sizeBytes())),
-          "use another name");
+      throw alreadyExists(volume);
     }
-    return facts(cluster, volume).toBuilder().putAllContext(parameters.volumeContext()).build();
+  }
+
+  private static CsiException alreadyExists(Volume volume) {
+    return new CsiException(
+        Status.Code.ALREADY_EXISTS,
+        "volume %s already exists (%s) with other parameters, another source or another size"
+            .formatted(volume.name(), new ByteSize(volume.sizeBytes())),
+        "use another name");
   }
 
   static VolumeFacts facts(Cluster cluster, Volume volume) {
@@ -105,24 +194,31 @@ final class Creations {
   /**
    * Now, while a corrected StorageClass still helps: a volume keeps the options it was made with.
    */
-  private static void refuseBadOptions(List<Use> uses, Parameters parameters, long sizeBytes)
-      throws IOException, InterruptedException {
+  private static void refuseBadMountOptions(List<Use> uses) {
     for (Use use : uses) {
       if (!use.block()) {
         String type = use.newFileSystem();
         MountOptions.of(type, use.mountOptions(), false).requireKnown(type);
-        new Mkfs(type, parameters.mkfsOptions()).dryRun(Programs::onThisMachine, sizeBytes);
+      }
+    }
+  }
+
+  private void refuseBadMkfsOptions(long sizeBytes) throws IOException, InterruptedException {
+    for (Use use : uses) {
+      if (!use.block()) {
+        new Mkfs(use.newFileSystem(), parameters.mkfsOptions())
+            .dryRun(Programs::onThisMachine, sizeBytes);
       }
     }
   }
 
   static void refuseWhatIsNotServed(Creation request) {
     String name = request.getName();
-    if (request.hasSource() || request.getModifiableCount() > 0) {
+    if (request.getModifiableCount() > 0) {
       throw new CsiException(
           Status.Code.INVALID_ARGUMENT,
-          "volume " + name + ": snapshots, clones and attribute classes are not supported yet",
-          "omit dataSource and volumeAttributesClassName");
+          "volume " + name + ": attribute classes are not supported",
+          "omit volumeAttributesClassName");
     }
     List<Topology> required = request.getPlacement().getRequiredList();
     if (!required.isEmpty() && required.stream().noneMatch(Driver::reaches)) {
@@ -133,28 +229,16 @@ final class Creations {
     }
   }
 
-  private static Optional<Volume> existing(Cluster cluster, String name) {
-    try {
-      return Optional.of(Stages.await(cluster.volumes().info(name)).volume());
-    } catch (KurveException e) {
-      if (e.code() == ErrorCode.NOT_FOUND) {
-        return Optional.empty();
-      }
-      throw e;
-    }
-  }
-
   /**
    * The request's id says all that is asked, and after which deleted volume of this name: two that
    * race get one volume, and a message that comes after its volume's deletion finds that.
    */
-  private static Volume make(Cluster cluster, NewVolume wanted, Parameters parameters) {
+  private Volume make(String asked, Function<String, CompletionStage<Volume>> call) {
     long after = 0;
     for (int i = 0; i < MOST_PREDECESSORS; i++) {
-      String requestId =
-          "csi/%s/%d/%b/%d".formatted(wanted.name(), wanted.sizeBytes(), wanted.shared(), after);
-      Calls.requireAwaited(wanted.name());
-      Volume volume = provision(cluster, requestId, wanted, parameters);
+      Calls.requireAwaited(name);
+      Volume volume =
+          Sizes.awaitSpace(cluster, call.apply("csi/%s/%s/%d".formatted(name, asked, after)));
       if (volume.state() == Volume.State.ACTIVE) {
         return volume;
       }
@@ -162,29 +246,16 @@ final class Creations {
     }
     throw new CsiException(
         Status.Code.RESOURCE_EXHAUSTED,
-        MOST_PREDECESSORS + " deleted volumes are named " + wanted.name(),
+        MOST_PREDECESSORS + " deleted volumes are named " + name,
         "purge them, or use another name");
   }
 
-  private static Volume provision(
-      Cluster cluster, String requestId, NewVolume wanted, Parameters parameters) {
-    try {
-      return Stages.await(
-          cluster.provisioning().provision(requestId, wanted, parameters.retention()));
-    } catch (KurveException e) {
-      if (e.code() != ErrorCode.NO_SPACE) {
-        throw e;
-      }
-      throw Sizes.noSpace(Status.Code.RESOURCE_EXHAUSTED, cluster, e);
-    }
-  }
-
   /** Kubernetes' own names stay; of any other a digest, with a mark that those can't have. */
-  static String volumeName(String asked) {
+  static String storedName(String asked) {
     if (asked.getBytes(StandardCharsets.UTF_8).length > LONGEST_NAME) {
       throw new CsiException(
           Status.Code.INVALID_ARGUMENT,
-          "a volume's name has more than " + LONGEST_NAME + " bytes",
+          "the name has more than " + LONGEST_NAME + " bytes",
           "use a shorter name");
     }
     if (PLAIN.matcher(asked).matches()) {

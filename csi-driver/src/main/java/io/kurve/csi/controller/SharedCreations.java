@@ -42,12 +42,20 @@ final class SharedCreations {
     for (Use use : uses) {
       var _ = MountOptions.ofBind(use.mountOptions(), false);
     }
+    if (request.hasSource()) {
+      throw new CsiException(
+          Status.Code.INVALID_ARGUMENT,
+          "shared file system "
+              + request.getName()
+              + " can't be created from a snapshot or as a clone",
+          "omit dataSource and copy the files, or use a StorageClass of block volumes");
+    }
     Creations.refuseMixedModes(uses);
     Creations.refuseWhatIsNotServed(request);
     Cluster cluster = clusters.named(parameters.cluster());
     NewFileSystem wanted =
         new NewFileSystem(
-            Creations.volumeName(request.getName()),
+            Creations.storedName(request.getName()),
             Sizes.quotaWithin(request.getName(), request.getSize()),
             parameters.bucket(cluster),
             parameters.cacheMode(),

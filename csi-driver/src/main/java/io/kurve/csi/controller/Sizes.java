@@ -12,6 +12,7 @@ import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.v1.SizeRange;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 
 /** From a range that is asked for to a size that a volume can have. */
 final class Sizes {
@@ -49,6 +50,23 @@ final class Sizes {
   }
 
   /**
+   * The size of a clone: the smallest in the range that holds its source.
+   *
+   * @throws CsiException OUT_OF_RANGE when there is none
+   */
+  static long holding(CloneSource source, String volume, SizeRange range, List<Use> uses) {
+    refuseNegative(volume, range);
+    if (range.getMostBytes() != 0 && range.getMostBytes() < source.sizeBytes()) {
+      throw new CsiException(
+          Status.Code.OUT_OF_RANGE,
+          "volume %s can't be smaller than its source, %s".formatted(volume, source.description()),
+          "request at least " + new ByteSize(source.sizeBytes()));
+    }
+    long least = Math.max(range.getLeastBytes(), source.sizeBytes());
+    return within(volume, range.toBuilder().setLeastBytes(least).build(), uses);
+  }
+
+  /**
    * The quota of a shared file system.
    *
    * @throws CsiException OUT_OF_RANGE when there is none
@@ -81,6 +99,22 @@ final class Sizes {
           Status.Code.INVALID_ARGUMENT,
           "volume " + volume + " can't have a negative size",
           "request a positive size");
+    }
+  }
+
+  /**
+   * Waits for a creation.
+   *
+   * @throws CsiException RESOURCE_EXHAUSTED if the cluster has no space for it
+   */
+  static <T> T awaitSpace(Cluster cluster, CompletionStage<T> creation) {
+    try {
+      return Stages.await(creation);
+    } catch (KurveException e) {
+      if (e.code() != ErrorCode.NO_SPACE) {
+        throw e;
+      }
+      throw noSpace(Status.Code.RESOURCE_EXHAUSTED, cluster, e);
     }
   }
 

@@ -165,27 +165,18 @@ record FileSystems(Programs programs, Mounts mounts) {
   }
 
   /**
-   * Checked before, and as large as its device afterwards, unless it is read only.
+   * On a writable device: checked before, and as large as the device afterwards.
    *
    * @param failed whether its last mount had failed: it may not have been able to record that
    */
-  void mount(
-      HeldDevice device, String type, List<String> asked, boolean readOnly, boolean failed, Path at)
+  void mount(HeldDevice device, String type, List<String> asked, boolean failed, Path at)
       throws IOException, InterruptedException {
-    MountOptions options = MountOptions.of(type, asked, readOnly);
+    MountOptions options = MountOptions.of(type, asked, false);
     // xfs checks itself as it mounts.
-    if (type.equals(Use.EXT4) && !readOnly) {
+    if (type.equals(Use.EXT4)) {
       check(device, failed ? "-fp" : "-p");
     }
-    try {
-      mounts.mount(device, type, options, at);
-    } catch (CsiException e) {
-      throw readOnly
-          ? refused(
-              String.valueOf(e.getMessage()),
-              "if its last writer died, its journal must be replayed: mount it writable once")
-          : e;
-    }
+    mounts.mount(device, type, options, at);
     if (!options.readOnly() && !growMounted(device, type, at)) {
       mounts.unmount(at);
       check(device, "-fp");

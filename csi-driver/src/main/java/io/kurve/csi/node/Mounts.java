@@ -74,17 +74,40 @@ record Mounts(Programs programs) {
 
   void mount(HeldDevice device, String type, MountOptions options, Path at)
       throws IOException, InterruptedException {
+    requireMounted(run(device, type, options, at), device, type, options);
+  }
+
+  /**
+   * @return false if the file system must replay its journal, which a read-only device prevents
+   */
+  boolean mountIfClean(HeldDevice device, String type, MountOptions options, Path at)
+      throws IOException, InterruptedException {
+    Programs.Result result = run(device, type, options, at);
+    // How mount(8) reports EROFS.
+    if (result.exit() != 0 && result.output().contains(device.path() + " read-only")) {
+      return false;
+    }
+    requireMounted(result, device, type, options);
+    return true;
+  }
+
+  private Programs.Result run(HeldDevice device, String type, MountOptions options, Path at)
+      throws IOException, InterruptedException {
     makePlace(at, true);
-    Programs.Result result =
-        programs.run(
-            "mount",
-            NO_TABLE,
-            "-t",
-            type,
-            "-o",
-            String.join(",", options.all()),
-            device.path().toString(),
-            at.toString());
+    return programs.run(
+        "mount",
+        NO_TABLE,
+        "-t",
+        type,
+        "-o",
+        String.join(",", options.all()),
+        device.path().toString(),
+        at.toString());
+  }
+
+  private void requireMounted(
+      Programs.Result result, HeldDevice device, String type, MountOptions options)
+      throws IOException, InterruptedException {
     if (result.exit() != 0) {
       throw new CsiException(
           Status.Code.INTERNAL,

@@ -19,6 +19,7 @@ import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.node.StagedNotes.Note;
+import io.kurve.csi.tool.MountOptions;
 import io.kurve.csi.tool.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -77,7 +78,12 @@ final class Staging {
     Provisioned volume = Stages.await(cluster.provisioning().provisioned(wanted.handle().volume()));
     boolean readOnly = publication(volume, wanted).access().readOnly();
     Note note =
-        new Note(wanted.handle(), volume.volume().name(), wanted.use().block(), wanted.staging());
+        new Note(
+            wanted.handle(),
+            volume.volume().id(),
+            volume.volume().name(),
+            wanted.use().block(),
+            wanted.staging());
     boolean first = notes.read(wanted.handle()).isEmpty() || isAbandoned(wanted.handle());
     try {
       return prepare(cluster, attach(cluster, volume, note), wanted, readOnly);
@@ -199,7 +205,7 @@ final class Staging {
       detach(cluster, present.get(), true);
     }
     AttachedDevice fresh = Stages.await(cluster.host().get().attach(note.volumeName()));
-    if (!fresh.volume().equals(note.handle().volume())) {
+    if (!fresh.volume().equals(note.volume())) {
       throw new CsiException(
           Status.Code.ABORTED,
           "another volume now has the name " + note.volumeName(),
@@ -244,7 +250,7 @@ final class Staging {
       boolean failed)
       throws IOException, InterruptedException {
     mounts.unmount(wanted.staging());
-    VolumeId id = wanted.handle().volume();
+    VolumeId id = attached.volume();
     // Read now that nobody else can write: what was read before may be of another holder's time.
     Provisioned volume = Stages.await(cluster.provisioning().provisioned(id));
     if (volume.volume().sizeBytes() > attached.sizeBytes()) {
@@ -252,7 +258,7 @@ final class Staging {
     }
     boolean readerFormats = readOnly && lacksFileSystem(volume);
     if (readerFormats) {
-      requireFirstReader(volume);
+      requireFirstReader(volume, "has no file system yet", "formatted it");
       setReadOnly(device, false);
     } else if (readOnly) {
       // udev may have read the device while another node was still formatting it.
@@ -271,10 +277,36 @@ final class Staging {
     if (readerFormats) {
       setReadOnly(device, true);
     }
-    fileSystems.mount(
-        device, type, wanted.use().mountOptions(), readOnly, failed, wanted.staging());
+    if (readOnly) {
+      mountReadOnly(device, volume, type, wanted);
+    } else {
+      fileSystems.mount(device, type, wanted.use().mountOptions(), failed, wanted.staging());
+    }
     LOG.info(
         "volume {} is staged: {} at {}", attached.volumeName(), device.path(), wanted.staging());
+  }
+
+  /**
+   * A snapshot of a mounted file system has synced data that is only in the journal, so the journal
+   * is replayed, not skipped. The kernel does that in a read-only mount of a writable device. It
+   * marks the journal clean last, and until then no other node can mount the volume (ADR 102).
+   */
+  private void mountReadOnly(HeldDevice device, Provisioned volume, String type, Wanted wanted)
+      throws IOException, InterruptedException {
+    MountOptions options = MountOptions.of(type, wanted.use().mountOptions(), true);
+    if (mounts.mountIfClean(device, type, options, wanted.staging())) {
+      return;
+    }
+    requireFirstReader(volume, "needs its journal replayed", "replayed the journal");
+    setReadOnly(device, false);
+    try {
+      mounts.mount(device, type, options, wanted.staging());
+      mounts.unmount(wanted.staging());
+    } finally {
+      setReadOnly(device, true);
+    }
+    LOG.info("volume {}: its journal is replayed", volume.volume().name());
+    mounts.mount(device, type, options, wanted.staging());
   }
 
   private static boolean lacksFileSystem(Provisioned volume) {
@@ -283,10 +315,10 @@ final class Staging {
   }
 
   /**
-   * A new volume that is only read gets an empty file system too, from one node alone: the one that
-   * has had it longest, while nobody else can write.
+   * One node alone prepares a volume that is only read: the one that has had it longest, while
+   * nobody else can write.
    */
-  private void requireFirstReader(Provisioned volume) {
+  private void requireFirstReader(Provisioned volume, String need, String done) {
     Optional<String> first =
         volume.publications().stream()
             .min(Comparator.comparingLong(Publication::id))
@@ -297,9 +329,9 @@ final class Staging {
             .anyMatch(one -> one.state() == Attachment.State.FENCING)) {
       throw new CsiException(
           Status.Code.FAILED_PRECONDITION,
-          "volume %s is requested read-only and has no file system yet, and another node has it too"
-              .formatted(volume.volume().name()),
-          "wait until that node has formatted it");
+          "volume %s is requested read-only and %s, and another node has it too"
+              .formatted(volume.volume().name(), need),
+          "wait until that node has " + done);
     }
   }
 
@@ -317,7 +349,7 @@ final class Staging {
         // An attach of a plug-in that died may be under way: this waits for it.
         unlessAbsent(
             cluster.host().get().detach(note.get().volumeName(), false).thenApply(_ -> true));
-      } else if (device.get().volume().equals(handle.volume())) {
+      } else if (device.get().volume().equals(note.get().volume())) {
         detach(cluster, device.get(), device.get().state() == DeviceState.FAILED);
       }
       notes.remove(handle);
@@ -422,7 +454,7 @@ final class Staging {
   /** What the volume host has of it. */
   Optional<AttachedDevice> device(Note note) throws IOException {
     return device(clusters.of(note.handle()), note.volumeName())
-        .filter(device -> device.volume().equals(note.handle().volume()));
+        .filter(device -> device.volume().equals(note.volume()));
   }
 
   private static Optional<AttachedDevice> device(Cluster cluster, String volumeName) {

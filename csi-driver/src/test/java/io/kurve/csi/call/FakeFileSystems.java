@@ -14,6 +14,7 @@ import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Session;
 import io.kurve.core.metadata.SharedFileSystem.State;
+import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeHostService;
 import java.lang.reflect.Proxy;
@@ -71,6 +72,7 @@ public final class FakeFileSystems {
                 CLUSTER,
                 port(Provisioning.class),
                 port(VolumeAdmin.class),
+                port(Snapshots.class),
                 () -> port(VolumeHostService.class),
                 shared()));
   }

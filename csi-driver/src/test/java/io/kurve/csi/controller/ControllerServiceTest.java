@@ -9,6 +9,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
@@ -61,6 +62,7 @@ class ControllerServiceTest {
                   CLUSTER,
                   port(Provisioning.class),
                   port(VolumeAdmin.class),
+                  port(Snapshots.class),
                   () -> port(VolumeHostService.class),
                   new FakeFileSystems().shared())));
   private final ControllerDispatch controller = new ControllerDispatch(() -> clusters, 10);
@@ -86,6 +88,7 @@ class ControllerServiceTest {
               false,
               0,
               List.of());
+      case "originOf" -> Optional.empty();
       case "room" -> 3L << 30;
       case "provision" -> {
         NewVolume wanted = (NewVolume) arguments[1];
@@ -175,6 +178,13 @@ class ControllerServiceTest {
     loseAnswer = false;
     assertThat(create()).contains(CLUSTER + ":1");
     assertThat(volumes).hasSize(1);
+  }
+
+  @Test
+  void aRetryNeedsNoMdsThatKnowsClones() {
+    create();
+    refuse("originOf", ErrorCode.UNSUPPORTED);
+    assertThat(create()).contains(CLUSTER + ":1");
   }
 
   @Test
@@ -324,8 +334,8 @@ class ControllerServiceTest {
         .contains("304Mi");
     assertThat(create(request -> request.getSizeBuilder().setLeastBytes(Long.MAX_VALUE)))
         .startsWith("OUT_OF_RANGE");
-    assertThat(create(request -> request.setSource(Empty.getDefaultInstance())))
-        .contains("not supported yet");
+    assertThat(create(request -> request.putModifiable("iops", "100")))
+        .contains("attribute classes are not supported");
     refuse("provision", ErrorCode.NO_SPACE);
     assertThat(create()).startsWith("RESOURCE_EXHAUSTED").containsPattern("has 3(.0)? ?GiB free");
     assertThat(volumes).isEmpty();

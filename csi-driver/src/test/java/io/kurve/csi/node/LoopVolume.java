@@ -10,6 +10,7 @@ import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.Provisioning.Publication;
+import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
@@ -43,17 +44,17 @@ final class LoopVolume implements Clusters, AutoCloseable {
   static final VolumeHandle HANDLE =
       new VolumeHandle(new ClusterId(new UUID(1, 1)), new VolumeId(7));
 
-  private static final long BYTES = 320L << 20;
-
   private final Path folder;
   private final List<String> loops = new ArrayList<>();
   private Path bytes;
+  private long sizeBytes = 320L << 20;
 
   final List<Attachment> admitted = new ArrayList<>();
   final List<String> steps = new ArrayList<>();
   final List<String> reports = new ArrayList<>();
   Optional<AttachedDevice> device = Optional.empty();
   Optional<Volume.Formatted> formatted = Optional.empty();
+  VolumeId volumeId = HANDLE.volume();
   boolean begun;
   long mappedBytes;
   List<Publication> publications = List.of(new Publication(1, HOST, new Access(false, false)));
@@ -64,7 +65,7 @@ final class LoopVolume implements Clusters, AutoCloseable {
   LoopVolume(Path folder) {
     this.folder = folder;
     this.bytes = folder.resolve("first");
-    run("truncate", "-s", Long.toString(BYTES), bytes.toString());
+    run("truncate", "-s", Long.toString(sizeBytes), bytes.toString());
   }
 
   static String run(String... command) {
@@ -79,6 +80,20 @@ final class LoopVolume implements Clusters, AutoCloseable {
     return bytes;
   }
 
+  /** A copy of what has reached the device. */
+  Path snapshot() {
+    Path copy = folder.resolve("snapshot");
+    run("cp", "--sparse=always", bytes.toString(), copy.toString());
+    return copy;
+  }
+
+  /** From its next attachment on, the volume is a clone of that snapshot. */
+  void becomeCloneOf(Path snapshot, long cloneBytes) {
+    bytes = snapshot;
+    sizeBytes = cloneBytes;
+    run("truncate", "-s", Long.toString(sizeBytes), bytes.toString());
+  }
+
   @Override
   public List<Cluster> all() {
     return List.of(
@@ -87,6 +102,7 @@ final class LoopVolume implements Clusters, AutoCloseable {
             HANDLE.cluster(),
             port(Provisioning.class),
             port(VolumeAdmin.class),
+            port(Snapshots.class),
             () -> port(VolumeHostService.class),
             new FakeFileSystems().shared()));
   }
@@ -106,9 +122,9 @@ final class LoopVolume implements Clusters, AutoCloseable {
       case "provisioned" -> {
         Volume volume =
             VolumeFixture.builder()
-                .id(HANDLE.volume())
+                .id(volumeId)
                 .name("v")
-                .sizeBytes(BYTES)
+                .sizeBytes(sizeBytes)
                 .formatted(formatted)
                 .mappedBytes(mappedBytes)
                 .build();
@@ -164,12 +180,11 @@ final class LoopVolume implements Clusters, AutoCloseable {
     AttachmentId id = new AttachmentId(Long.parseLong(run("stat", "-c", "%i", copy.toString())));
     String loop = run("losetup", "--find", "--show", copy.toString());
     loops.add(loop);
-    admitted.add(
-        new Attachment(id, HANDLE.volume(), "v", HOST, Instant.EPOCH, Attachment.State.OPEN));
+    admitted.add(new Attachment(id, volumeId, "v", HOST, Instant.EPOCH, Attachment.State.OPEN));
     device =
         Optional.of(
             new AttachedDevice(
-                "v", HANDLE.volume(), id, loop, loop, BYTES, DeviceState.READY, List.of()));
+                "v", volumeId, id, loop, loop, sizeBytes, DeviceState.READY, List.of()));
     return device.get();
   }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kurve.blockdev.posix.MountTable;
+import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.Volume;
@@ -462,6 +463,74 @@ class NodeServiceTest {
     node.reportFailures();
     assertThat(volume.reports).hasSize(2).endsWith("works");
     assertThat(volume.reports.getFirst()).startsWith(said);
+  }
+
+  /** The file is synced, but its name is only in the journal. */
+  private void becomeCloneOfAMountedFileSystem(String type, long sizeBytes) throws IOException {
+    capability = capability(type, Mode.SINGLE_NODE_WRITER);
+    ok(stage());
+    Files.writeString(folder.resolve("staging/file"), "kept");
+    LoopVolume.run("sync", folder + "/staging/file", folder + "/staging");
+    Path snapshot = volume.snapshot();
+    ok(unstage());
+    volume.becomeCloneOf(snapshot, sizeBytes);
+    programs.clear();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ext4", "xfs"})
+  void aLargerCloneIsRecoveredAndGrownBesideItsSource(String type) throws IOException {
+    becomeCloneOfAMountedFileSystem(type, 1L << 30);
+    Path source = folder.resolve("source");
+    LoopVolume.run("cp", "--sparse=always", volume.bytes().toString(), source.toString());
+    Path mounted = Files.createDirectory(folder.resolve("second"));
+    LoopVolume.run("mount", "-o", "loop", source.toString(), mounted.toString());
+
+    ok(stage());
+
+    assertThat(folder.resolve("staging/file")).hasContent("kept");
+    assertThat(Files.getFileStore(folder.resolve("staging")).getTotalSpace())
+        .isGreaterThan(900L << 20);
+    assertThat(programs).doesNotContain("mkfs." + type);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ext4", "xfs"})
+  void theFirstReaderOfACloneReplaysItsJournalForAllReaders(String type) throws IOException {
+    becomeCloneOfAMountedFileSystem(type, 320L << 20);
+    capability = capability(type, Mode.MULTI_NODE_READER_ONLY);
+    Publication own = new Publication(1, LoopVolume.HOST, new Access(true, true));
+    List<Publication> second = List.of(own, new Publication(0, "earlier", new Access(true, true)));
+    volume.publications = second;
+    is(Status.Code.FAILED_PRECONDITION, "needs its journal replayed", stage());
+
+    volume.publications = List.of(own);
+    ok(stage());
+    assertThat(folder.resolve("staging/file")).hasContent("kept");
+    assertThat(LoopVolume.run("blockdev", "--getro", volume.device.orElseThrow().device()))
+        .isEqualTo("1");
+
+    ok(unstage());
+    volume.publications = second;
+    ok(stage());
+    assertThat(folder.resolve("staging/file")).hasContent("kept");
+  }
+
+  @Test
+  void aVolumeThatWasRolledBackIsStagedAndUnstagedByItsOldHandle() throws IOException {
+    Path note = folder.resolve("notes").resolve(LoopVolume.HANDLE.toString());
+    fill();
+    assertThat(note).hasContent("kurve-staged 1\nv\nmount\n" + folder + "/staging");
+    ok(unstage());
+    volume.volumeId = new VolumeId(99);
+
+    ok(publish("pod", false));
+
+    assertThat(folder.resolve("pod/file")).hasContent("kept");
+    assertThat(note).hasContent("kurve-staged 2\nv\nmount\n" + folder + "/staging\n99");
+    ok(call(out -> node.nodeUnpublishVolume(at("pod"), out)));
+    ok(unstage());
+    assertThat(volume.device).isEmpty();
   }
 
   @Test

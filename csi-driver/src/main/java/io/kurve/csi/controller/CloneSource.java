@@ -1,0 +1,109 @@
+package io.kurve.csi.controller;
+
+import io.grpc.Status;
+import io.kurve.core.failure.Stages;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.Snapshots.Source;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.csi.call.Cluster;
+import io.kurve.csi.call.CsiException;
+import io.kurve.csi.call.SnapshotHandle;
+import io.kurve.csi.call.SnapshotHandle.Kind;
+import io.kurve.csi.call.Use;
+import io.kurve.csi.v1.ContentSource;
+import java.util.Optional;
+
+/**
+ * What a clone inherits from its snapshot or volume, and therefore what a claim may ask of it.
+ *
+ * @param description names the source in messages
+ * @param fileSystem the type that is on record
+ */
+record CloneSource(
+    String description, long sizeBytes, int logicalBlockBytes, Optional<String> fileSystem) {
+
+  /**
+   * Does not ask the MDS: a retry must find its clone even if the source is gone by then.
+   *
+   * @param cluster that of the StorageClass
+   */
+  static Source named(Cluster cluster, ContentSource source) {
+    if (source.hasVolume()) {
+      VolumeHandle volume = SnapshotCalls.blockVolume(source.getVolume().getHandle());
+      requireIn(cluster, volume.cluster(), "volume " + volume);
+      return new Source.OfVolume(volume.volume());
+    }
+    String text = source.getSnapshot().getHandle();
+    CsiException.require(!text.isEmpty(), "snapshot id or volume id in its content source");
+    SnapshotHandle snapshot =
+        Kind.SNAPSHOT
+            .parse(text)
+            .orElseThrow(() ->
+                new CsiException(
+                    Status.Code.NOT_FOUND,
+                    "no Kurve snapshot has the handle " + text,
+                    "check the handle in the VolumeSnapshotContent"));
+    requireIn(cluster, snapshot.cluster(), "snapshot " + snapshot);
+    return new Source.OfSnapshot(snapshot.id());
+  }
+
+  private static void requireIn(Cluster cluster, ClusterId owner, String source) {
+    if (!owner.equals(cluster.id())) {
+      throw new CsiException(
+          Status.Code.INVALID_ARGUMENT,
+          "%s is not in KurveCluster %s, and a clone stays in its source's cluster"
+              .formatted(source, cluster.name()),
+          "use a StorageClass of the source's cluster, or restore a backup");
+    }
+  }
+
+  static CloneSource read(Cluster cluster, Source source) {
+    return switch (source) {
+      case Source.OfSnapshot(var id) -> {
+        Snapshot snapshot = Stages.await(cluster.snapshots().snapshotById(id));
+        yield new CloneSource(
+            "snapshot " + snapshot.fullName(),
+            snapshot.sizeBytes(),
+            snapshot.logicalBlockBytes(),
+            snapshot.formatted().map(Volume.Formatted::fileSystem));
+      }
+      case Source.OfVolume(var id) -> {
+        Volume volume = Stages.await(cluster.provisioning().provisioned(id)).volume();
+        yield new CloneSource(
+            "volume " + volume.name(),
+            volume.sizeBytes(),
+            volume.logicalBlockBytes(),
+            volume.formatted().map(Volume.Formatted::fileSystem));
+      }
+    };
+  }
+
+  /**
+   * Returns the use with the file system that the clone will have.
+   *
+   * @throws CsiException INVALID_ARGUMENT if the clone could never be used like that
+   */
+  Use complete(Use use) {
+    if (use.block() && use.manyNodes() && logicalBlockBytes != Creations.SHARED_BLOCK_BYTES) {
+      throw new CsiException(
+          Status.Code.INVALID_ARGUMENT,
+          "%s has sectors of %d bytes, but a raw device for several nodes needs %d"
+              .formatted(description, logicalBlockBytes, Creations.SHARED_BLOCK_BYTES),
+          "use ReadWriteOnce, or a source that was created for several nodes");
+    }
+    if (use.block() || fileSystem.isEmpty()) {
+      return use;
+    }
+    String type = fileSystem.get();
+    if (!use.fileSystem().isEmpty() && !use.fileSystem().equals(type)) {
+      throw new CsiException(
+          Status.Code.INVALID_ARGUMENT,
+          "%s has %s, but the StorageClass asks for %s"
+              .formatted(description, type, use.fileSystem()),
+          "use a StorageClass with the fstype " + type);
+    }
+    return new Use(false, type, use.mountOptions(), use.mode());
+  }
+}

@@ -1,0 +1,185 @@
+package io.kurve.csi.controller;
+
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.csi.call.Calls;
+import io.kurve.csi.call.Cluster;
+import io.kurve.csi.call.Clusters;
+import io.kurve.csi.call.CsiException;
+import io.kurve.csi.call.InFlight;
+import io.kurve.csi.call.SnapshotHandle;
+import io.kurve.csi.call.SnapshotHandle.Kind;
+import io.kurve.csi.v1.CallFeatures;
+import io.kurve.csi.v1.Empty;
+import io.kurve.csi.v1.GroupControllerGrpc;
+import io.kurve.csi.v1.GroupCreation;
+import io.kurve.csi.v1.GroupEntry;
+import io.kurve.csi.v1.OneGroup;
+import io.kurve.csi.v1.SnapshotFacts;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Group snapshots: snapshots of several volumes of one cluster, all taken at one instant. */
+public final class GroupController extends GroupControllerGrpc.GroupControllerImplBase {
+
+  private static final Logger LOG = LoggerFactory.getLogger(GroupController.class);
+
+  private static final int CREATE_DELETE_GET_VOLUME_GROUP_SNAPSHOT = 1;
+
+  private final Clusters clusters;
+  private final InFlight inFlight = new InFlight();
+
+  public GroupController(Clusters clusters) {
+    this.clusters = clusters;
+  }
+
+  @Override
+  public void groupControllerGetCapabilities(Empty request, StreamObserver<CallFeatures> out) {
+    Calls.answer(out, () -> Calls.features(CREATE_DELETE_GET_VOLUME_GROUP_SNAPSHOT));
+  }
+
+  @Override
+  public void createVolumeGroupSnapshot(GroupCreation request, StreamObserver<GroupEntry> out) {
+    Calls.answer(out, () -> create(request));
+  }
+
+  @Override
+  public void getVolumeGroupSnapshot(OneGroup request, StreamObserver<GroupEntry> out) {
+    Calls.answer(out, () -> get(request));
+  }
+
+  @Override
+  public void deleteVolumeGroupSnapshot(OneGroup request, StreamObserver<Empty> out) {
+    Calls.answer(out, () -> delete(request));
+  }
+
+  private GroupEntry create(GroupCreation request) throws IOException, InterruptedException {
+    String name = request.getName();
+    CsiException.require(!name.isEmpty(), "name");
+    List<VolumeHandle> volumes = volumesOf(request);
+    SnapshotCalls.refuseParameters(request.getParametersMap());
+    Cluster cluster = clusters.of(volumes.getFirst());
+    GroupEntry entry =
+        inFlight.alone(
+            "group snapshot " + name,
+            () -> entry(SnapshotCalls.take(cluster, name, volumes, Kind.GROUP)));
+    LOG.info("{} is group snapshot {}", name, entry.getGroup().getHandle());
+    return entry;
+  }
+
+  /** Sorted, because a retry may list the volumes in another order. */
+  private static List<VolumeHandle> volumesOf(GroupCreation request) {
+    CsiException.require(request.getVolumeHandlesCount() > 0, "source volume id");
+    List<VolumeHandle> volumes =
+        request.getVolumeHandlesList().stream()
+            .map(SnapshotCalls::blockVolume)
+            .distinct()
+            .sorted(Comparator.comparing(VolumeHandle::volume))
+            .toList();
+    if (volumes.stream().map(VolumeHandle::cluster).distinct().count() > 1) {
+      throw new CsiException(
+          Status.Code.FAILED_PRECONDITION,
+          "group snapshot " + request.getName() + " has volumes of several KurveClusters",
+          "select only the claims of one cluster");
+    }
+    if (volumes.size() > Snapshots.MOST_PER_GROUP) {
+      throw new CsiException(
+          Status.Code.FAILED_PRECONDITION,
+          "group snapshot %s has %d volumes".formatted(request.getName(), volumes.size()),
+          "select at most " + Snapshots.MOST_PER_GROUP + " claims");
+    }
+    return volumes;
+  }
+
+  private GroupEntry get(OneGroup request) throws IOException {
+    SnapshotHandle group = handleOf(request).orElseThrow(() -> notFound(request));
+    Cluster cluster = clusters.of(group);
+    List<SnapshotFacts> members =
+        allOf(cluster).stream()
+            .filter(snapshot -> isMember(snapshot, group))
+            .map(snapshot -> SnapshotCalls.facts(cluster, snapshot))
+            .toList();
+    if (members.isEmpty()) {
+      throw notFound(request);
+    }
+    List<String> handles = members.stream().map(SnapshotFacts::getHandle).toList();
+    if (!Set.copyOf(handles).equals(Set.copyOf(request.getSnapshotHandlesList()))) {
+      throw mismatch(request, "consists of " + String.join(", ", handles));
+    }
+    return entry(members);
+  }
+
+  /** Listed snapshots may be missing: an earlier attempt may have deleted some of the members. */
+  private Empty delete(OneGroup request) throws IOException {
+    Optional<SnapshotHandle> group = handleOf(request);
+    if (group.isEmpty()) {
+      return Empty.getDefaultInstance();
+    }
+    Cluster cluster = clusters.of(group.get());
+    List<Snapshot> all = allOf(cluster);
+    List<Snapshot> members = all.stream().filter(one -> isMember(one, group.get())).toList();
+    if (members.isEmpty()) {
+      return Empty.getDefaultInstance();
+    }
+    for (Snapshot snapshot : all) {
+      String handle = Kind.SNAPSHOT.of(cluster.id(), snapshot.id()).toString();
+      boolean member = members.contains(snapshot);
+      if (member != request.getSnapshotHandlesList().contains(handle)) {
+        throw mismatch(request, (member ? "also has " : "does not have ") + handle);
+      }
+    }
+    for (Snapshot member : members) {
+      Stages.await(cluster.snapshots().deleteSnapshot(member.id()));
+    }
+    LOG.info("group snapshot {} is deleted", request.getHandle());
+    return Empty.getDefaultInstance();
+  }
+
+  private static Optional<SnapshotHandle> handleOf(OneGroup request) {
+    CsiException.require(!request.getHandle().isEmpty(), "group snapshot id");
+    return Kind.GROUP.parse(request.getHandle());
+  }
+
+  private static List<Snapshot> allOf(Cluster cluster) {
+    return Stages.await(cluster.snapshots().listSnapshots(Optional.empty()));
+  }
+
+  private static boolean isMember(Snapshot snapshot, SnapshotHandle group) {
+    return snapshot.group().filter(own -> own.id().equals(group.id())).isPresent();
+  }
+
+  private static GroupEntry entry(List<SnapshotFacts> members) {
+    return GroupEntry.newBuilder()
+        .setGroup(
+            GroupEntry.Facts.newBuilder()
+                .setHandle(members.getFirst().getGroupHandle())
+                .addAllSnapshots(members)
+                .setCreated(members.getFirst().getCreated())
+                .setReady(true))
+        .build();
+  }
+
+  private static CsiException notFound(OneGroup request) {
+    return new CsiException(
+        Status.Code.NOT_FOUND,
+        "no Kurve group snapshot has the handle " + request.getHandle(),
+        "check the handle in the VolumeGroupSnapshotContent");
+  }
+
+  private static CsiException mismatch(OneGroup request, String difference) {
+    return new CsiException(
+        Status.Code.INVALID_ARGUMENT,
+        "the listed snapshots do not match group snapshot %s, which %s"
+            .formatted(request.getHandle(), difference),
+        "list exactly the group's snapshots in the VolumeGroupSnapshotContent");
+  }
+}

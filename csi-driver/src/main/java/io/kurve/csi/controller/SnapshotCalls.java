@@ -1,0 +1,94 @@
+package io.kurve.csi.controller;
+
+import io.grpc.Status;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.csi.call.Calls;
+import io.kurve.csi.call.Cluster;
+import io.kurve.csi.call.CsiException;
+import io.kurve.csi.call.Driver;
+import io.kurve.csi.call.SnapshotHandle.Kind;
+import io.kurve.csi.v1.SnapshotFacts;
+import io.kurve.csi.v1.Time;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** The steps that single snapshots, group snapshots and clones have in common. */
+final class SnapshotCalls {
+
+  private SnapshotCalls() {}
+
+  /**
+   * The volume that is to be snapshotted or cloned.
+   *
+   * @throws CsiException INVALID_ARGUMENT for a shared file system
+   */
+  static VolumeHandle blockVolume(String handle) {
+    if (FileSystemHandle.parse(handle).isPresent()) {
+      throw new CsiException(
+          Status.Code.INVALID_ARGUMENT,
+          "volume " + handle + " is a shared file system, which can't be snapshotted or cloned",
+          "copy its files instead: see \"Shared file systems\" in docs/how-to/snapshots-kubernetes.md");
+    }
+    return Driver.handle(handle);
+  }
+
+  /** Kubernetes' own parameters have a slash in their names. */
+  static void refuseParameters(Map<String, String> parameters) {
+    List<String> unknown =
+        parameters.keySet().stream().filter(name -> !name.contains("/")).sorted().toList();
+    if (!unknown.isEmpty()) {
+      throw new CsiException(
+          Status.Code.INVALID_ARGUMENT,
+          "a snapshot class takes no parameters, but this one has " + String.join(", ", unknown),
+          "remove them from the class");
+    }
+  }
+
+  /**
+   * The request id depends on the name alone. The MDS therefore answers a retry with the same
+   * snapshots, and refuses the name for other volumes.
+   */
+  static List<SnapshotFacts> take(
+      Cluster cluster, String askedName, List<VolumeHandle> volumes, Kind kind) {
+    String name = Creations.storedName(askedName);
+    boolean group = kind == Kind.GROUP;
+    Calls.requireAwaited(volumes.getFirst().toString());
+    String requestId = (group ? "csi/group/" : "csi/snapshot/") + name;
+    List<VolumeId> ids = volumes.stream().map(VolumeHandle::volume).toList();
+    List<Snapshot> taken =
+        Sizes.awaitSpace(cluster, cluster.snapshots().createSnapshots(requestId, ids, name, group));
+    return IntStream.range(0, taken.size())
+        .mapToObj(i -> facts(taken.get(i), volumes.get(i)))
+        .toList();
+  }
+
+  static SnapshotFacts facts(Cluster cluster, Snapshot snapshot) {
+    return facts(snapshot, new VolumeHandle(cluster.id(), snapshot.volume()));
+  }
+
+  /**
+   * @param volume as the caller knows it: a rollback changes a volume's id, but not the handle in
+   *     its PersistentVolume
+   */
+  static SnapshotFacts facts(Snapshot snapshot, VolumeHandle volume) {
+    Instant created = snapshot.created();
+    return SnapshotFacts.newBuilder()
+        .setHandle(Kind.SNAPSHOT.of(volume.cluster(), snapshot.id()).toString())
+        .setVolumeHandle(volume.toString())
+        .setSizeBytes(snapshot.sizeBytes())
+        .setCreated(
+            Time.newBuilder().setSeconds(created.getEpochSecond()).setNanos(created.getNano()))
+        .setReady(true)
+        .setGroupHandle(
+            snapshot
+                .group()
+                .map(group -> Kind.GROUP.of(volume.cluster(), group.id()).toString())
+                .orElse(""))
+        .build();
+  }
+}

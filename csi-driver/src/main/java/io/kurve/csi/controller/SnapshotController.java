@@ -1,0 +1,135 @@
+package io.kurve.csi.controller;
+
+import io.grpc.Status;
+import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.csi.call.Cluster;
+import io.kurve.csi.call.Clusters;
+import io.kurve.csi.call.CsiException;
+import io.kurve.csi.call.InFlight;
+import io.kurve.csi.call.SnapshotHandle;
+import io.kurve.csi.call.SnapshotHandle.Kind;
+import io.kurve.csi.v1.Empty;
+import io.kurve.csi.v1.OneSnapshot;
+import io.kurve.csi.v1.SnapshotCreation;
+import io.kurve.csi.v1.SnapshotEntry;
+import io.kurve.csi.v1.SnapshotFacts;
+import io.kurve.csi.v1.SnapshotPage;
+import io.kurve.csi.v1.SnapshotQuery;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The controller's calls for single snapshots. A snapshot is ready as soon as it exists. */
+final class SnapshotController {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotController.class);
+
+  private final Clusters clusters;
+  private final InFlight inFlight = new InFlight();
+
+  SnapshotController(Clusters clusters) {
+    this.clusters = clusters;
+  }
+
+  SnapshotEntry create(SnapshotCreation request) throws IOException, InterruptedException {
+    String name = request.getName();
+    CsiException.require(!name.isEmpty(), "name");
+    VolumeHandle volume = SnapshotCalls.blockVolume(request.getVolumeHandle());
+    SnapshotCalls.refuseParameters(request.getParametersMap());
+    Cluster cluster = clusters.of(volume);
+    SnapshotFacts snapshot =
+        inFlight.alone(
+            "snapshot " + name,
+            () -> SnapshotCalls.take(cluster, name, List.of(volume), Kind.SNAPSHOT).getFirst());
+    LOG.info("{} is snapshot {}", name, snapshot.getHandle());
+    return entry(snapshot);
+  }
+
+  Empty delete(OneSnapshot request) throws IOException {
+    CsiException.require(!request.getHandle().isEmpty(), "snapshot id");
+    Optional<SnapshotHandle> handle = Kind.SNAPSHOT.parse(request.getHandle());
+    if (handle.isPresent()) {
+      Cluster cluster = clusters.of(handle.get());
+      Lookups.find(cluster.snapshots().snapshotById(handle.get().id()))
+          .ifPresent(snapshot -> delete(cluster, snapshot));
+    }
+    return Empty.getDefaultInstance();
+  }
+
+  private static void delete(Cluster cluster, Snapshot snapshot) {
+    if (snapshot.group().isPresent()) {
+      throw new CsiException(
+          Status.Code.INVALID_ARGUMENT,
+          "snapshot " + snapshot.fullName() + " is part of a group snapshot",
+          "delete the VolumeGroupSnapshot instead");
+    }
+    Stages.await(cluster.snapshots().deleteSnapshot(snapshot.id()));
+    LOG.info("snapshot {} is deleted", snapshot.fullName());
+  }
+
+  SnapshotPage list(SnapshotQuery query) throws IOException {
+    Paging paging =
+        Paging.of(
+            query.getToken(),
+            query.getMostEntries(),
+            token -> Kind.SNAPSHOT.parse(token).isPresent());
+    Paging.Slice<SnapshotFacts> slice = paging.slice(matching(query), SnapshotFacts::getHandle);
+    return SnapshotPage.newBuilder()
+        .addAllEntries(slice.entries().stream().map(SnapshotController::entry).toList())
+        .setNextToken(slice.nextToken())
+        .build();
+  }
+
+  private List<SnapshotFacts> matching(SnapshotQuery query) throws IOException {
+    String handle = query.getHandle();
+    if (query.getVolumeHandle().isEmpty()) {
+      return handle.isEmpty() ? all() : withHandle(handle);
+    }
+    return ofVolume(query.getVolumeHandle()).stream()
+        .filter(snapshot -> handle.isEmpty() || handle.equals(snapshot.getHandle()))
+        .toList();
+  }
+
+  private List<SnapshotFacts> all() throws IOException {
+    List<SnapshotFacts> all = new ArrayList<>();
+    for (Cluster cluster : clusters.all()) {
+      for (Snapshot snapshot : Stages.await(cluster.snapshots().listSnapshots(Optional.empty()))) {
+        all.add(SnapshotCalls.facts(cluster, snapshot));
+      }
+    }
+    return all;
+  }
+
+  private List<SnapshotFacts> withHandle(String text) throws IOException {
+    Optional<SnapshotHandle> handle = Kind.SNAPSHOT.parse(text);
+    if (handle.isEmpty()) {
+      return List.of();
+    }
+    Cluster cluster = clusters.of(handle.get());
+    return Lookups.find(cluster.snapshots().snapshotById(handle.get().id())).stream()
+        .map(snapshot -> SnapshotCalls.facts(cluster, snapshot))
+        .toList();
+  }
+
+  private List<SnapshotFacts> ofVolume(String text) throws IOException {
+    Optional<VolumeHandle> handle = VolumeHandle.parse(text);
+    if (handle.isEmpty()) {
+      return List.of();
+    }
+    VolumeHandle volume = handle.get();
+    return Lookups.find(clusters.of(volume).snapshots().listSnapshots(Optional.of(volume.volume())))
+        .orElse(List.of())
+        .stream()
+        .map(snapshot -> SnapshotCalls.facts(snapshot, volume))
+        .toList();
+  }
+
+  private static SnapshotEntry entry(SnapshotFacts snapshot) {
+    return SnapshotEntry.newBuilder().setSnapshot(snapshot).build();
+  }
+}

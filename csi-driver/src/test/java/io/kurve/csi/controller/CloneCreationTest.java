@@ -1,0 +1,161 @@
+package io.kurve.csi.controller;
+
+import static io.kurve.csi.controller.FakeSnapshots.CLUSTER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status.Code;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.id.SnapshotId;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.Snapshots.Source;
+import io.kurve.csi.call.Answer;
+import io.kurve.csi.v1.Capability;
+import io.kurve.csi.v1.ContentSource;
+import io.kurve.csi.v1.Creation;
+import io.kurve.csi.v1.Empty;
+import io.kurve.csi.v1.Mode;
+import io.kurve.csi.v1.SnapshotCreation;
+import io.kurve.csi.v1.VolumeEntry;
+import io.kurve.csi.v1.VolumeFacts;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** CreateVolume with a content source. */
+class CloneCreationTest {
+
+  private static final long GIB = 1L << 30;
+
+  private final FakeSnapshots mds = new FakeSnapshots();
+  private final ControllerDispatch controller = new ControllerDispatch(mds::clusters, 10);
+  private final String volume = mds.volume();
+  private final String snapshot =
+      Answer.of(
+              controller::createSnapshot,
+              SnapshotCreation.newBuilder().setName("s").setVolumeHandle(volume).build())
+          .ok()
+          .getSnapshot()
+          .getHandle();
+
+  private static Creation.Builder request() {
+    Creation.Builder request = Creation.newBuilder().setName("pvc-1");
+    Capability.Builder capability = request.addCapabilitiesBuilder();
+    capability.getFileSystemBuilder();
+    capability.getSharingBuilder().setMode(Mode.SINGLE_NODE_WRITER);
+    return request;
+  }
+
+  private Answer<VolumeEntry> restore(Consumer<Creation.Builder> change) {
+    Creation.Builder request = request();
+    request.getSourceBuilder().getSnapshotBuilder().setHandle(snapshot);
+    change.accept(request);
+    return Answer.of(controller::createVolume, request.build());
+  }
+
+  private Answer<VolumeEntry> cloneOf(String handle) {
+    return restore(request -> request.getSourceBuilder().getVolumeBuilder().setHandle(handle));
+  }
+
+  private Answer<VolumeEntry> restoreFrom(String handle) {
+    return restore(request -> request.getSourceBuilder().getSnapshotBuilder().setHandle(handle));
+  }
+
+  @Test
+  void aRetryGetsItsCloneEvenIfTheSourceIsGone() {
+    mds.answerOnce("cloneVolume", ErrorCode.UNKNOWN_OUTCOME);
+    restoreFrom(snapshot).is(Code.UNAVAILABLE, "cause");
+    mds.snapshots.clear();
+
+    VolumeFacts facts = restoreFrom(snapshot).ok().getVolume();
+
+    assertThat(facts.getSource().getSnapshot().getHandle()).isEqualTo(snapshot);
+    assertThat(mds.clones)
+        .map(Snapshots.NewClone::source)
+        .containsExactly(new Source.OfSnapshot(new SnapshotId(2)));
+  }
+
+  @Test
+  void aNameIsNotGivenToAnotherSourceOrToNone() {
+    assertThat(cloneOf(volume).ok().getVolume().getSource().getVolume().getHandle())
+        .isEqualTo(volume);
+
+    restoreFrom(snapshot).is(Code.ALREADY_EXISTS, "in use");
+    cloneOf(mds.volume()).is(Code.ALREADY_EXISTS, "in use");
+    restore(Creation.Builder::clearSource).is(Code.ALREADY_EXISTS, "another source");
+    restore(request -> request.setName("v1")).is(Code.ALREADY_EXISTS, "in use");
+    assertThat(mds.clones)
+        .map(Snapshots.NewClone::source)
+        .containsExactly(new Source.OfVolume(new VolumeId(1)));
+  }
+
+  @Test
+  void aCloneHasTheSmallestSizeThatHoldsItsSource() {
+    restore(request -> request.getSizeBuilder().setMostBytes(GIB - 1))
+        .is(Code.OUT_OF_RANGE, "smaller than its source, snapshot v1@s");
+    restore(request -> request.setName("same")).ok();
+    restore(request -> request.setName("less").getSizeBuilder().setLeastBytes(1)).ok();
+    restore(request -> request.getSizeBuilder().setLeastBytes(2 * GIB - 1)).ok();
+
+    assertThat(mds.clones)
+        .map(clone -> clone.sizeBytes().orElseThrow())
+        .containsExactly(GIB, GIB, 2 * GIB);
+    restore(request -> request.getSizeBuilder().setLeastBytes(3 * GIB))
+        .is(Code.ALREADY_EXISTS, "another size");
+  }
+
+  @Test
+  void aCloneThatCouldNeverBeUsedIsNotCreated() {
+    restore(request -> request.putParameters("fsType", "ext4"))
+        .is(Code.INVALID_ARGUMENT, "has xfs, but the StorageClass asks for ext4");
+    restore(request ->
+            request
+                .getCapabilitiesBuilder(0)
+                .getFileSystemBuilder()
+                .addMountOptions("data=ordered"))
+        .is(Code.INVALID_ARGUMENT, "not a valid mount option of xfs");
+    restore(request ->
+            request
+                .getCapabilitiesBuilder(0)
+                .setBlock(Empty.getDefaultInstance())
+                .getSharingBuilder()
+                .setMode(Mode.MULTI_NODE_READER_ONLY))
+        .is(Code.INVALID_ARGUMENT, "sectors of 512 bytes");
+    assertThat(mds.clones).isEmpty();
+  }
+
+  @Test
+  void aFileSystemCanBeRestoredAsARawDeviceOrForManyReaders() {
+    restore(request ->
+            request
+                .setName("raw")
+                .putParameters("fsType", "ext4")
+                .getCapabilitiesBuilder(0)
+                .setBlock(Empty.getDefaultInstance()))
+        .ok();
+    restore(request ->
+            request
+                .getCapabilitiesBuilder(0)
+                .getSharingBuilder()
+                .setMode(Mode.MULTI_NODE_READER_ONLY))
+        .ok();
+
+    assertThat(mds.clones).map(clone -> clone.shared().orElseThrow()).containsExactly(false, true);
+  }
+
+  @Test
+  void aSourceMustBeABlockVolumeOrSnapshotOfTheSameCluster() {
+    UUID other = new UUID(2, 2);
+    restoreFrom(other + ":snapshot:2").is(Code.INVALID_ARGUMENT, "not in KurveCluster kurve");
+    cloneOf(other + ":1").is(Code.INVALID_ARGUMENT, "not in KurveCluster kurve");
+    restoreFrom(CLUSTER + ":snapshot:99").is(Code.NOT_FOUND, "does not exist");
+    restoreFrom(volume).is(Code.NOT_FOUND, "no Kurve snapshot");
+    cloneOf(CLUSTER + ":99").is(Code.NOT_FOUND, "does not exist");
+    cloneOf(CLUSTER + ":fs:1").is(Code.INVALID_ARGUMENT, "is a shared file system");
+    restore(request -> request.putParameters("fsType", "kurvefs"))
+        .is(Code.INVALID_ARGUMENT, "can't be created from a snapshot");
+    restore(request -> request.setSource(ContentSource.getDefaultInstance()))
+        .is(Code.INVALID_ARGUMENT, "content source");
+    assertThat(mds.clones).isEmpty();
+  }
+}

@@ -1,0 +1,102 @@
+package io.kurve.csi.controller;
+
+import static io.kurve.csi.controller.FakeSnapshots.CLUSTER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status.Code;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.csi.call.Answer;
+import io.kurve.csi.v1.GroupCreation;
+import io.kurve.csi.v1.GroupEntry;
+import io.kurve.csi.v1.OneGroup;
+import io.kurve.csi.v1.OneSnapshot;
+import io.kurve.csi.v1.SnapshotFacts;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class GroupControllerTest {
+
+  private final FakeSnapshots mds = new FakeSnapshots();
+  private final GroupController controller = new GroupController(mds::clusters);
+  private final String first = mds.volume();
+  private final String second = mds.volume();
+
+  private Answer<GroupEntry> create(String name, String... volumes) {
+    return Answer.of(
+        controller::createVolumeGroupSnapshot,
+        GroupCreation.newBuilder().setName(name).addAllVolumeHandles(List.of(volumes)).build());
+  }
+
+  private static OneGroup named(GroupEntry entry) {
+    return OneGroup.newBuilder()
+        .setHandle(entry.getGroup().getHandle())
+        .addAllSnapshotHandles(
+            entry.getGroup().getSnapshotsList().stream().map(SnapshotFacts::getHandle).toList())
+        .build();
+  }
+
+  @Test
+  void aRetryInAnotherOrderGetsTheSameGroup() {
+    GroupEntry entry = create("g", second, first).ok();
+
+    assertThat(create("g", first, second).ok()).isEqualTo(entry);
+    assertThat(Answer.of(controller::getVolumeGroupSnapshot, named(entry)).ok()).isEqualTo(entry);
+    assertThat(entry.getGroup().getHandle()).isEqualTo(CLUSTER + ":group:3");
+    assertThat(entry.getGroup().getSnapshotsList())
+        .allMatch(member -> member.getGroupHandle().equals(entry.getGroup().getHandle()))
+        .map(SnapshotFacts::getVolumeHandle)
+        .containsExactly(first, second);
+    create("g", first).is(Code.ALREADY_EXISTS, "other volumes");
+  }
+
+  @Test
+  void volumesThatCannotBeHeldTogetherAreRefused() {
+    create("g").is(Code.INVALID_ARGUMENT, "no source volume id");
+    create("g", first, CLUSTER + ":fs:1").is(Code.INVALID_ARGUMENT, "shared file system");
+    create("g", first, new UUID(2, 2) + ":1").is(Code.FAILED_PRECONDITION, "several KurveClusters");
+    create(
+            "g",
+            Stream.generate(mds::volume).limit(Snapshots.MOST_PER_GROUP + 1).toArray(String[]::new))
+        .is(Code.FAILED_PRECONDITION, "at most 32");
+    assertThat(mds.snapshots).isEmpty();
+  }
+
+  @Test
+  void anInterruptedDeletionIsFinishedByItsRetry() {
+    OneGroup group = named(create("g", first, second).ok());
+    mds.answerOnce("deleteSnapshot", ErrorCode.UNAVAILABLE);
+    Answer.of(controller::deleteVolumeGroupSnapshot, group).is(Code.UNAVAILABLE, "cause");
+    Answer.of(controller::getVolumeGroupSnapshot, group).is(Code.INVALID_ARGUMENT, "consists of");
+
+    Answer.of(controller::deleteVolumeGroupSnapshot, group).ok();
+
+    assertThat(mds.snapshots).isEmpty();
+    Answer.of(controller::deleteVolumeGroupSnapshot, group).ok();
+    Answer.of(controller::getVolumeGroupSnapshot, group).is(Code.NOT_FOUND, group.getHandle());
+  }
+
+  @Test
+  void onlyTheCompleteGroupCanBeDeleted() {
+    OneGroup group = named(create("g", first, second).ok());
+    String member = group.getSnapshotHandles(0);
+    String stranger = named(create("other", first).ok()).getSnapshotHandles(0);
+
+    Answer.of(
+            controller::deleteVolumeGroupSnapshot,
+            group.toBuilder().clearSnapshotHandles().addSnapshotHandles(member).build())
+        .is(Code.INVALID_ARGUMENT, "also has " + group.getSnapshotHandles(1));
+    Answer.of(
+            controller::deleteVolumeGroupSnapshot,
+            group.toBuilder().addSnapshotHandles(stranger).build())
+        .is(Code.INVALID_ARGUMENT, "does not have " + stranger);
+    Answer.of(
+            new ControllerDispatch(mds::clusters, 10)::deleteSnapshot,
+            OneSnapshot.newBuilder().setHandle(member).build())
+        .is(Code.INVALID_ARGUMENT, "part of a group snapshot");
+
+    assertThat(mds.snapshots).hasSize(3);
+  }
+}

@@ -1,0 +1,139 @@
+package io.kurve.csi.controller;
+
+import static io.kurve.csi.controller.FakeSnapshots.CLUSTER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status.Code;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.csi.call.Answer;
+import io.kurve.csi.v1.Empty;
+import io.kurve.csi.v1.OneSnapshot;
+import io.kurve.csi.v1.SnapshotCreation;
+import io.kurve.csi.v1.SnapshotEntry;
+import io.kurve.csi.v1.SnapshotFacts;
+import io.kurve.csi.v1.SnapshotPage;
+import io.kurve.csi.v1.SnapshotQuery;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+class SnapshotControllerTest {
+
+  private final FakeSnapshots mds = new FakeSnapshots();
+  private final ControllerDispatch controller = new ControllerDispatch(mds::clusters, 10);
+  private final String volume = mds.volume();
+
+  private Answer<SnapshotEntry> create(String name, String source) {
+    return Answer.of(
+        controller::createSnapshot,
+        SnapshotCreation.newBuilder().setName(name).setVolumeHandle(source).build());
+  }
+
+  private Answer<Empty> delete(String handle) {
+    return Answer.of(
+        controller::deleteSnapshot, OneSnapshot.newBuilder().setHandle(handle).build());
+  }
+
+  private Answer<SnapshotPage> list(Consumer<SnapshotQuery.Builder> change) {
+    SnapshotQuery.Builder query = SnapshotQuery.newBuilder();
+    change.accept(query);
+    return Answer.of(controller::listSnapshots, query.build());
+  }
+
+  private List<String> listed(Consumer<SnapshotQuery.Builder> change) {
+    return list(change).ok().getEntriesList().stream()
+        .map(entry -> entry.getSnapshot().getHandle())
+        .toList();
+  }
+
+  @Test
+  void aRetryAfterALostAnswerGetsTheSameReadySnapshot() {
+    mds.answerOnce("createSnapshots", ErrorCode.UNKNOWN_OUTCOME);
+    create("s", volume).is(Code.UNAVAILABLE, "the MDS's cause");
+
+    SnapshotFacts snapshot = create("s", volume).ok().getSnapshot();
+
+    assertThat(mds.snapshots).hasSize(1);
+    assertThat(snapshot.getHandle()).isEqualTo(CLUSTER + ":snapshot:2");
+    assertThat(snapshot.getVolumeHandle()).isEqualTo(volume);
+    assertThat(snapshot.getSizeBytes()).isEqualTo(1L << 30);
+    assertThat(snapshot.getCreated().getSeconds()).isEqualTo(FakeSnapshots.NOW.getEpochSecond());
+    assertThat(snapshot.getReady()).isTrue();
+    assertThat(snapshot.getGroupHandle()).isEmpty();
+  }
+
+  @Test
+  void aNameBelongsToOneVolume() {
+    create("Any Name", volume).ok();
+
+    create("Any Name", mds.volume()).is(Code.ALREADY_EXISTS, "other volumes");
+    assertThat(mds.snapshots)
+        .singleElement()
+        .matches(one -> one.name().matches("csi_[0-9a-f]{40}"));
+  }
+
+  @Test
+  void aSecondCallInFlightIsAborted() {
+    List<Answer<SnapshotEntry>> second = new ArrayList<>();
+    mds.after.put("createSnapshots", () -> second.add(create("s", volume)));
+
+    create("s", volume).ok();
+
+    second.getFirst().is(Code.ABORTED, "volume snapshot s is in progress");
+  }
+
+  @Test
+  void refusalsHaveTheSpecificationsCodes() {
+    create("", volume).is(Code.INVALID_ARGUMENT, "no name");
+    create("s", "").is(Code.INVALID_ARGUMENT, "no volume id");
+    create("s", CLUSTER + ":fs:1").is(Code.INVALID_ARGUMENT, "is a shared file system");
+    create("s", CLUSTER + ":99").is(Code.NOT_FOUND, "does not exist");
+    Answer.of(
+            controller::createSnapshot,
+            SnapshotCreation.newBuilder()
+                .setName("s")
+                .setVolumeHandle(volume)
+                .putParameters("retention", "1h")
+                .build())
+        .is(Code.INVALID_ARGUMENT, "this one has retention");
+    assertThat(mds.snapshots).isEmpty();
+    mds.answerOnce("createSnapshots", ErrorCode.NO_SPACE);
+    create("s", volume).is(Code.RESOURCE_EXHAUSTED, "the MDS's remedy");
+    mds.answerOnce("createSnapshots", ErrorCode.UNSUPPORTED);
+    create("s", volume).is(Code.FAILED_PRECONDITION, "the MDS's remedy");
+  }
+
+  @Test
+  void deletingWhatIsGoneSucceedsButAnUnknownClusterIsNotGone() {
+    String handle = create("s", volume).ok().getSnapshot().getHandle();
+    delete(CLUSTER + ":2").ok();
+    assertThat(mds.snapshots).hasSize(1);
+
+    delete(handle).ok();
+    delete(handle).ok();
+
+    assertThat(mds.snapshots).isEmpty();
+    delete(new UUID(2, 2) + ":snapshot:2").is(Code.UNAVAILABLE, "does not know");
+  }
+
+  @Test
+  void aListIsFilteredAndItsTokenOutlivesItsSnapshot() {
+    String other = mds.volume();
+    String first = create("a", volume).ok().getSnapshot().getHandle();
+    String second = create("b", other).ok().getSnapshot().getHandle();
+    String third = create("c", volume).ok().getSnapshot().getHandle();
+
+    assertThat(listed(query -> query.setVolumeHandle(volume))).containsExactly(first, third);
+    assertThat(listed(query -> query.setHandle(second))).containsExactly(second);
+    assertThat(listed(query -> query.setHandle(second).setVolumeHandle(volume))).isEmpty();
+    assertThat(listed(query -> query.setVolumeHandle(CLUSTER + ":fs:1"))).isEmpty();
+    String token = list(query -> query.setMostEntries(1)).ok().getNextToken();
+    delete(first).ok();
+    assertThat(listed(query -> query.setHandle(first))).isEmpty();
+    assertThat(listed(query -> query.setToken(token))).containsExactly(second, third);
+    assertThat(list(query -> query.setMostEntries(2)).ok().getNextToken()).isEmpty();
+    list(query -> query.setToken("other")).is(Code.ABORTED, "not a valid list token");
+  }
+}
