@@ -45,13 +45,14 @@ csi:
     affinity: {}
     labels: {}
     annotations: {}
-  # The Kubernetes project's own sidecars. If you set registry, it is put before all three images.
+  # The Kubernetes project's own sidecars. If you set registry, it is put before every image.
   # If you don't, an image that you set is used as written, and the others come from registry.k8s.io.
   sidecars: {}
     # registry: registry.k8s.io
     # provisioner: sig-storage/csi-provisioner:v6.3.0
     # attacher: sig-storage/csi-attacher:v4.13.0
     # resizer: sig-storage/csi-resizer:v2.3.0
+    # snapshotter: sig-storage/csi-snapshotter:v8.7.0
 
 # A ResourceQuota that admits the critical priority classes in this namespace. GKE needs it.
 resourceQuota:
@@ -77,6 +78,12 @@ storageClasses:
   block: {}
   # For kurve-shared: objectStore, cacheMode and mountOptions. See docs/how-to/shared-file-systems.md.
   shared: {}
+
+# The VolumeSnapshotClass and the VolumeGroupSnapshotClass kurve, each only if the cluster has its CRD.
+snapshotClasses:
+  create: true
+  # Marks both as the default, for snapshots of Kurve's claims that name no class.
+  default: false
 
 # The pod of `helm test`. Takes the same values as csi.node.
 test: {}

@@ -1,5 +1,7 @@
 # What Kubernetes' External.Storage suite may expect of the driver.
 StorageClass: {FromExistingClassName: scratch-xfs}
+SnapshotClass: {FromExistingClassName: kurve}
+GroupSnapshotClass: {FromExistingClassName: kurve}
 DriverInfo:
   Name: csi.kurve.io
   SupportedSizeRange: {Min: 320Mi}
@@ -19,3 +21,6 @@ DriverInfo:
     volumeLimits: true
     topology: true
     readWriteOncePod: true
+    snapshotDataSource: true
+    pvcDataSource: true
+    groupSnapshot: true

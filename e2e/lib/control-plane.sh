@@ -77,3 +77,10 @@ start_controllers() {
 END
   daemon dns "$tools/dns" -conf "$run/Corefile"
 }
+
+# What a Kubernetes distribution adds for the snapshots of all drivers.
+start_snapshot_controller() {
+  kubectl apply --server-side --filename "$tools/snapshot-crds" >/dev/null
+  within 60 "the snapshot CRDs are served" kubectl wait --for condition=Established --filename "$tools/snapshot-crds"
+  daemon snapshot-controller "$tools/snapshot-controller" --kubeconfig "$run/keys/admin.kubeconfig"
+}

@@ -48,11 +48,14 @@ get_node_tools() {
   need_packages containerd:containerd runc:runc /usr/lib/cni/bridge:containernetworking-plugins nft:nftables \
     iptables:iptables busybox:busybox-static fio:fio mkfs.ext4:e2fsprogs
   [ ! -e "$tools/tools.tar" ] || return 0
-  local csi=github.com/kubernetes-csi
+  local csi=github.com/kubernetes-csi client
   go_tool build ./dns $csi/csi-test/v5/cmd/csi-sanity $csi/external-provisioner/v6/cmd/csi-provisioner \
-    $csi/external-attacher/v4/cmd/csi-attacher $csi/external-resizer/v2/cmd/csi-resizer
+    $csi/external-attacher/v4/cmd/csi-attacher $csi/external-resizer/v2/cmd/csi-resizer \
+    $csi/external-snapshotter/v8/cmd/{csi-snapshotter,snapshot-controller}
+  client=$(go -C "$e2e/tools" list -m -f '{{.Dir}}' $csi/external-snapshotter/client/v8)
+  install -D --mode 644 --target-directory "$tools/snapshot-crds" "$client"/config/crd/*.k8s.io_*.yaml
   # One for all that is not Kurve: a pod's sandbox, the side-cars, and what pods of tests run.
-  make_image tools.tar '"Cmd": ["sleep", "2000000000"]' fio "$tools"/csi-{provisioner,attacher,resizer} -- $tools_image
+  make_image tools.tar '"Cmd": ["sleep", "2000000000"]' fio "$tools"/csi-{provisioner,attacher,resizer,snapshotter} -- $tools_image
 }
 
 # Kubernetes' own tests, and the one image that stands for all that their pods ask for.

@@ -1,3 +1,7 @@
 # The chart as the test cluster has it: no registry.
 csi:
-  sidecars: {provisioner: "kurve-e2e/tools:1", attacher: "kurve-e2e/tools:1", resizer: "kurve-e2e/tools:1"}
+  sidecars:
+    provisioner: kurve-e2e/tools:1
+    attacher: kurve-e2e/tools:1
+    resizer: kurve-e2e/tools:1
+    snapshotter: kurve-e2e/tools:1

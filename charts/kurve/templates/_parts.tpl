@@ -119,12 +119,21 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .name }}}
 subjects: [{kind: ServiceAccount, name: {{ .name }}, namespace: {{ .namespace }}}]
 {{- end }}
 
+{{/* Not empty if the cluster has the CRDs. They belong to the cluster, so the chart never installs them (ADR 102). */}}
+{{- define "kurve.hasSnapshots" -}}
+{{ if .Capabilities.APIVersions.Has "snapshot.storage.k8s.io/v1" }}true{{ end }}
+{{- end }}
+
+{{- define "kurve.hasGroupSnapshots" -}}
+{{ if and (include "kurve.hasSnapshots" .) (.Capabilities.APIVersions.Has "groupsnapshot.storage.k8s.io/v1") }}true{{ end }}
+{{- end }}
+
 {{/*
 Takes a sidecar's `name` and the `values` of csi.sidecars. The defaults are here and not in values.yaml:
 the default registry must not be put before an image that the user has named (ADR 071).
 */}}
 {{- define "kurve.sidecarImage" -}}
-{{- $versions := dict "provisioner" "v6.3.0" "attacher" "v4.13.0" "resizer" "v2.3.0" }}
+{{- $versions := dict "provisioner" "v6.3.0" "attacher" "v4.13.0" "resizer" "v2.3.0" "snapshotter" "v8.7.0" }}
 {{- $values := .values | default dict }}
 {{- $named := get $values .name }}
 {{- $registry := dig "registry" (empty $named | ternary "registry.k8s.io" "") $values }}

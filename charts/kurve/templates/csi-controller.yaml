@@ -23,6 +23,18 @@ rules:
   - {apiGroups: [storage.k8s.io], resources: [storageclasses, csinodes, volumeattributesclasses], verbs: [get, list, watch]}
   - {apiGroups: [storage.k8s.io], resources: [volumeattachments], verbs: [get, list, watch, patch]}
   - {apiGroups: [storage.k8s.io], resources: [volumeattachments/status], verbs: [patch]}
+  {{- if include "kurve.hasSnapshots" . }}
+  - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshotclasses], verbs: [get, list, watch]}
+  # The provisioner puts a finalizer on a snapshot while it restores that snapshot.
+  - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots], verbs: [get, list, watch, update]}
+  - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshotcontents], verbs: [get, list, watch, update, patch]}
+  - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshotcontents/status], verbs: [update, patch]}
+  {{- end }}
+  {{- if include "kurve.hasGroupSnapshots" . }}
+  - {apiGroups: [groupsnapshot.storage.k8s.io], resources: [volumegroupsnapshotclasses], verbs: [get, list, watch]}
+  - {apiGroups: [groupsnapshot.storage.k8s.io], resources: [volumegroupsnapshotcontents], verbs: [get, list, watch, update, patch]}
+  - {apiGroups: [groupsnapshot.storage.k8s.io], resources: [volumegroupsnapshotcontents/status], verbs: [update, patch]}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -69,6 +81,9 @@ spec:
           {{- include "kurve.restrictedContainer" . | nindent 10 }}
           {{- include "kurve.probes" . | nindent 10 }}
         {{- $own := dict "provisioner" "--retry-interval-max=30s" "attacher" "--retry-interval-max=15s" "resizer" "--handle-volume-inuse-error=false" }}
+        {{- if include "kurve.hasSnapshots" . }}
+        {{- $_ := set $own "snapshotter" "--retry-interval-max=30s" }}
+        {{- end }}
         {{- range $name, $argument := $own }}
         - name: {{ $name }}
           image: {{ include "kurve.sidecarImage" (dict "name" $name "values" $.Values.csi.sidecars) | quote }}
@@ -77,6 +92,10 @@ spec:
             - --csi-address=/csi/csi.sock
             - --timeout=60s
             - {{ $argument }}
+            {{- if and (eq $name "snapshotter") (not (include "kurve.hasGroupSnapshots" $)) }}
+            # The sidecar looks for these CRDs only at its start. Dropping this flag later restarts it.
+            - --feature-gates=CSIVolumeGroupSnapshot=false
+            {{- end }}
             # The other replica leads 15 to 20 s after this one has died.
             - --leader-election
             - --leader-election-lease-duration=15s

@@ -81,6 +81,31 @@ class ChartApiTest {
             "{\"cacheMode\":\"through\",\"csi.storage.k8s.io/fstype\":\"kurvefs\",\"objectStore\":\"main\"}");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          other.example/v1                                                | 0 | 0 | 0
+          snapshot.storage.k8s.io/v1                                      | 1 | 1 | 0
+          snapshot.storage.k8s.io/v1,groupsnapshot.storage.k8s.io/v1beta2 | 1 | 1 | 0
+          snapshot.storage.k8s.io/v1,groupsnapshot.storage.k8s.io/v1      | 1 | 1 | 1
+          """)
+  void snapshotsNeedTheirCrds(String served, int sidecars, int classes, int groupClasses)
+      throws Exception {
+    List<JsonNode> objects = render("snapshotClasses=null --api-versions " + served);
+
+    List<String> kinds = objects.stream().map(object -> object.path("kind").asText()).toList();
+    assertThat(kinds).filteredOn("VolumeSnapshotClass"::equals).hasSize(classes);
+    assertThat(kinds).filteredOn("VolumeGroupSnapshotClass"::equals).hasSize(groupClasses);
+    assertThat(find(objects, "Deployment", "kurve-csi-controller").findValuesAsText("image"))
+        .filteredOn("registry.k8s.io/sig-storage/csi-snapshotter:v8.7.0"::equals)
+        .hasSize(sidecars);
+    String rules = find(objects, "ClusterRole", "kurve-csi-controller").toString();
+    assertThat(rules.contains("volumesnapshotcontents")).isEqualTo(classes == 1);
+    assertThat(rules.contains("volumegroupsnapshotcontents")).isEqualTo(groupClasses == 1);
+  }
+
   @Test
   void theTestBringsItsOwnClassForTheChartsCluster() throws Exception {
     List<JsonNode> objects =
@@ -95,7 +120,7 @@ class ChartApiTest {
   void valuesThatWereAddedLaterMayBeMissing() throws Exception {
     List<JsonNode> objects =
         render(
-            "imagePullSecrets=null,resourceQuota=null,openshift=null,test=null,storageClasses.ext4=null,"
+            "snapshotClasses=null,imagePullSecrets=null,resourceQuota=null,openshift=null,test=null,storageClasses.ext4=null,"
                 + "storageClasses.shared=null,operator.tolerations=null,operator.labels=null,csi.node.affinity=null");
 
     assertThat(find(objects, "StorageClass", "kurve-ext4").get("parameters"))
