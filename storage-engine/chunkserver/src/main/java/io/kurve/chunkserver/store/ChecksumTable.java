@@ -26,7 +26,6 @@ import org.slf4j.LoggerFactory;
  *                            32  u32 data checksum
  *                            36  u32 block number in the slot
  *                            40  u32 kind: 1 = written, 2 = never written
- *                                (3 is kept for redirect-on-write)
  *                            44  u32 zero
  * </pre>
  *

@@ -21,11 +21,9 @@ import java.util.Optional;
  *   12  u32 state              64  chunk id
  *       1 in use, 2 free       72  copyset id
  *   16  store UUID             80  copyset generation
- *   32  u32 slot number        88  volume sequence number  \
- *   36  u32 kind, 1 = data     96  u32 block map: slot,     } for redirect-on-write:
- *   40  slot generation       100  u32 first block,        |  zeros in version 1
- *                             104  slot generation         /
- *                            4092  u32 CRC32C of the 4092 bytes before
+ *   32  u32 slot number        88  reserved, 24 zeros
+ *   36  u32 kind, 1 = data
+ *   40  slot generation      4092  u32 CRC32C of the 4092 bytes before
  * </pre>
  *
  * <p>A page of zeros is a slot that was never used. A free slot keeps the fields of its last use.
