@@ -30,6 +30,7 @@ import io.kurve.mds.repair.MaintenanceService;
 import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.mds.repair.StopPermits;
+import io.kurve.mds.snapshot.SnapshotService;
 import io.kurve.mds.space.SpareSlots;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.CopysetRecord;
@@ -85,6 +86,7 @@ final class LeaderServices {
   private final LostMajorities lostMajorities;
   private final StopPermits permits;
   private final Assignments assignments;
+  private final SnapshotService snapshots;
   private final MdsServices services;
   private boolean loaded;
   private boolean lookingForOlderCopy;
@@ -161,6 +163,12 @@ final class LeaderServices {
     this.assignments =
         new Assignments(context, backing, purge, () -> isNewest() && recovery.waitsFor().isEmpty());
     FileSystemViews fileSystems = new FileSystemViews(backing, bin, assignments);
+    this.snapshots =
+        new SnapshotService(
+            context,
+            detector,
+            new SnapshotService.VolumeServices(volumes, grants, purge, this::allocator),
+            this::isNewestForMost);
     this.services =
         new MdsServices(
             attachments,
@@ -186,8 +194,7 @@ final class LeaderServices {
             new Publications(context, volumes),
             new FileSystemService(context, fileSystems),
             new MetaserverService(context, fileSystems),
-            // TEMPORARY: snapshots
-            Pending.snapshots(),
+            snapshots,
             new FormatService(context, detector),
             Pending.spaceUsage());
   }
@@ -323,6 +330,7 @@ final class LeaderServices {
       lostMajorities.resume();
       permits.resume();
       assignments.resume();
+      snapshots.resume();
       listener.loaded();
     }
 

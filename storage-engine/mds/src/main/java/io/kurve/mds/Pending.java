@@ -2,7 +2,6 @@ package io.kurve.mds;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
@@ -10,10 +9,6 @@ import java.util.concurrent.CompletableFuture;
 /** TEMPORARY: stands in for services that are not implemented yet. Delete it with its last use. */
 final class Pending {
   private Pending() {}
-
-  static Snapshots snapshots() {
-    return service(Snapshots.class);
-  }
 
   static SpaceUsage spaceUsage() {
     return service(SpaceUsage.class);

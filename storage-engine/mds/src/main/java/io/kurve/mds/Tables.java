@@ -7,6 +7,7 @@ import io.kurve.mds.repair.RepairTable;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentTable;
+import io.kurve.mds.volume.SnapshotTable;
 import io.kurve.mds.volume.VolumeTable;
 import java.util.List;
 
@@ -21,6 +22,7 @@ public final class Tables {
             new TopologyTable(),
             new VolumeTable(),
             new AttachmentTable(),
+            new SnapshotTable(),
             new RepairTable(),
             new FileSystemTable()));
   }

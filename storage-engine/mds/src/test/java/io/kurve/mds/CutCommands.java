@@ -4,9 +4,14 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
+import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.Lineage;
+import io.kurve.core.metadata.Lineage.Origin;
+import io.kurve.core.metadata.SnapshotStep;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -41,6 +46,27 @@ final class CutCommands implements ChunkserverCommands {
       long deletingTransaction) {
     return unlessCut(
         () -> chunkservers.purgeVolume(target, authority, copyset, volume, deletingTransaction));
+  }
+
+  @Override
+  public CompletionStage<Boolean> snapshotStep(
+      ReplicaId target,
+      Authority authority,
+      CopysetKey copyset,
+      Lineage lineage,
+      SnapshotStep step) {
+    return unlessCut(() -> chunkservers.snapshotStep(target, authority, copyset, lineage, step));
+  }
+
+  @Override
+  public CompletionStage<List<ByteRange>> changedBlocks(
+      ReplicaId target,
+      CopysetKey copyset,
+      Origin snapshot,
+      Optional<Origin> since,
+      long segmentIndex) {
+    return unlessCut(
+        () -> chunkservers.changedBlocks(target, copyset, snapshot, since, segmentIndex));
   }
 
   @Override

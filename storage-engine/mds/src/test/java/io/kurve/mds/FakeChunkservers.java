@@ -11,9 +11,14 @@ import io.kurve.core.id.MdsTerm;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
+import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.Lineage;
+import io.kurve.core.metadata.Lineage.Origin;
+import io.kurve.core.metadata.SnapshotStep;
 import io.kurve.core.time.EventLoop;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -24,6 +29,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -65,6 +71,11 @@ final class FakeChunkservers implements ChunkserverCommands {
 
     /** Of what clients wrote. */
     final Set<ChunkAddress> chunks = new LinkedHashSet<>();
+
+    FakeLayers layers = new FakeLayers();
+
+    /** How long a step is on its way to the copyset. */
+    Function<SnapshotStep, Duration> stepDelay = _ -> Duration.ZERO;
 
     boolean mute;
     int extentSlots;
@@ -141,6 +152,7 @@ final class FakeChunkservers implements ChunkserverCommands {
           }
           log.add("grant " + copyset.id() + " " + grant.volume() + " " + grant.admitted());
           found.grants.put(grant.volume(), grant);
+          grant.lineage().ifPresent(found.layers::tell);
           return null;
         });
   }
@@ -160,9 +172,48 @@ final class FakeChunkservers implements ChunkserverCommands {
           FakeCopyset found = leading(target, copyset);
           found.purged.put(volume, deletingTransaction);
           found.grants.remove(volume);
+          found.layers.purge(volume);
           found.chunks.removeIf(chunk -> chunk.volume().equals(volume));
           return null;
         });
+  }
+
+  @Override
+  public CompletionStage<Boolean> snapshotStep(
+      ReplicaId target,
+      Authority authority,
+      CopysetKey copyset,
+      Lineage lineage,
+      SnapshotStep step) {
+    CompletableFuture<Boolean> arrived = new CompletableFuture<>();
+    loop.schedule(copyset(copyset.id()).stepDelay.apply(step), () -> arrived.complete(true));
+    return arrived.thenCompose(_ ->
+        answer(
+            target,
+            authority,
+            () -> {
+              FakeCopyset found = leading(target, copyset);
+              if (found.purged.containsKey(lineage.volume())) {
+                throw refused(lineage.volume() + " is purged");
+              }
+              boolean succeeded = found.layers.apply(lineage, step, loop.nanoTime());
+              if (step instanceof SnapshotStep.Flatten(ChunkAddress chunk)
+                  && found.layers.holds(chunk)) {
+                found.chunks.add(chunk);
+              }
+              return succeeded;
+            }));
+  }
+
+  @Override
+  public CompletionStage<List<ByteRange>> changedBlocks(
+      ReplicaId target,
+      CopysetKey copyset,
+      Origin snapshot,
+      Optional<Origin> since,
+      long segmentIndex) {
+    return CompletableFuture.supplyAsync(
+        () -> leading(target, copyset).layers.changed(snapshot, since, segmentIndex), loop);
   }
 
   @Override

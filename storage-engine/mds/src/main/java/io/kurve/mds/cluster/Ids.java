@@ -44,6 +44,7 @@ public final class Ids {
     return last <= reserved
         ? new Taken(first, List.of())
         : new Taken(
-            first, List.of(new Change.Put(new IdCounterRecord(kind, last + RANGE - count))));
+            first,
+            List.of(new Change.Put(new IdCounterRecord(kind, Math.max(last, first + RANGE - 1)))));
   }
 }

@@ -11,7 +11,9 @@ import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.state.Table;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
@@ -49,6 +51,19 @@ public record LeaderContext(
         timings.deadline(),
         answer.whenCompleteAsync((_, _) -> {}, loop()),
         () -> new KurveException(ErrorCode.DEADLINE_EXCEEDED, "no answer in time", "try again"));
+  }
+
+  /** Ends on the loop when the time has passed. */
+  public CompletionStage<Void> after(Duration delay) {
+    CompletableFuture<Void> passed = new CompletableFuture<>();
+    EventLoop.Timer _ =
+        loop()
+            .schedule(
+                delay,
+                () -> {
+                  boolean _ = passed.complete(null);
+                });
+    return passed;
   }
 
   /** Lets work go on that nobody waits for: only a programming error in it is told, and halts. */

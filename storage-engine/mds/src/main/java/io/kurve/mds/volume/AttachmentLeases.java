@@ -84,7 +84,7 @@ public final class AttachmentLeases {
     for (Versioned<VolumeRecord> stored : volumeTable.volumes().values()) {
       VolumeRecord volume = stored.record();
       for (Holding holding : attachmentTable.attachments(volume.id()).record().holdings()) {
-        if (!volume.isHidden()
+        if (!volume.isInternal()
             && describe(volume, holding).state() == Attachment.State.LEASE_EXPIRED) {
           found.merge(
               holding.host(),

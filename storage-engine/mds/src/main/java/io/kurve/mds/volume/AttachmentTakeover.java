@@ -43,6 +43,7 @@ public final class AttachmentTakeover {
 
   private final LeaderContext context;
   private final AttachmentTable attachmentTable;
+  private final SnapshotTable snapshotTable;
   private final VolumeTable volumeTable;
   private final Volumes volumes;
   private final AttachmentLeases leases;
@@ -57,6 +58,7 @@ public final class AttachmentTakeover {
       MetastoreBehind behind) {
     this.context = context;
     this.attachmentTable = context.table(AttachmentTable.class);
+    this.snapshotTable = context.table(SnapshotTable.class);
     this.volumeTable = context.table(VolumeTable.class);
     this.volumes = volumes;
     this.leases = leases;
@@ -82,6 +84,11 @@ public final class AttachmentTakeover {
   private Decision<Opened> decide(String volumeName, Asked asked) {
     asked.takeOver().named().forEach(behind::check);
     VolumeRecord volume = volumes.active(volumeName);
+    if (volume.isReader()) {
+      SnapshotRecord shown =
+          snapshotTable.originOf(snapshotTable.asClone(volume.id()).orElseThrow());
+      shown.requireIntact(shown.name());
+    }
     if (asked.mode() == AccessMode.SHARED && !volume.shared()) {
       throw VolumeRules.invalid(
           "volume " + volumeName + " is not shared",

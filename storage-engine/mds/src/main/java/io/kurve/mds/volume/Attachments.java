@@ -23,6 +23,7 @@ import io.kurve.mds.state.Change;
 import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.MetastoreBehind;
 import io.kurve.mds.topology.TopologyTable;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -35,9 +36,15 @@ import java.util.function.Supplier;
 
 /** What an attached volume asks: open, renew, close, and where its chunks live. */
 public final class Attachments implements MetadataService {
+  private static final Duration CUT_WAIT = Duration.ofMillis(20);
+
+  /** 3 s in all, which is longer than a hold. */
+  private static final int CUT_WAITS = 150;
+
   private final LeaderContext context;
   private final AttachmentTable attachmentTable;
   private final TopologyTable topologyTable;
+  private final SnapshotTable snapshotTable;
   private final VolumeTable volumeTable;
   private final Volumes volumes;
   private final AttachmentTakeover takeovers;
@@ -64,6 +71,7 @@ public final class Attachments implements MetadataService {
     this.context = context;
     this.attachmentTable = context.table(AttachmentTable.class);
     this.topologyTable = context.table(TopologyTable.class);
+    this.snapshotTable = context.table(SnapshotTable.class);
     this.volumeTable = context.table(VolumeTable.class);
     this.volumes = volumes;
     this.takeovers = takeovers;
@@ -125,7 +133,8 @@ public final class Attachments implements MetadataService {
 
   @Override
   public CompletionStage<SegmentMapping> segment(
-      VolumeId volume, AttachmentId attachment, long segmentIndex, boolean allocate) {
+      VolumeId anyId, AttachmentId attachment, long segmentIndex, boolean allocate) {
+    VolumeId volume = snapshotTable.currentId(anyId);
     return context
         .gate()
         .read(() -> {
@@ -138,7 +147,7 @@ public final class Attachments implements MetadataService {
         .thenCompose(found ->
             found.isPresent() || !allocate
                 ? CompletableFuture.completedStage(found)
-                : context.gate().write(() -> decideMap(volume, attachment, segmentIndex)))
+                : map(volume, attachment, segmentIndex, CUT_WAITS))
         .thenCompose(found ->
             found.isPresent()
                 ? granted(attachment, found.get())
@@ -173,13 +182,40 @@ public final class Attachments implements MetadataService {
     return Optional.ofNullable(volumeTable.segmentsOf(volumeId).get(index)).map(SegmentRecord::map);
   }
 
+  private CompletionStage<Optional<SegmentMap>> map(
+      VolumeId volume, AttachmentId attachment, long index, int waitsLeft) {
+    return context
+        .gate()
+        .write(() -> decideMap(volume, attachment, index))
+        .thenCompose(mapped -> {
+          if (mapped.isPresent()) {
+            return CompletableFuture.completedStage(mapped);
+          }
+          if (waitsLeft == 0) {
+            throw new KurveException(
+                ErrorCode.UNAVAILABLE,
+                "segment "
+                    + index
+                    + " of "
+                    + volume
+                    + " can't be mapped while a snapshot is being taken",
+                "try again");
+          }
+          return context
+              .after(CUT_WAIT)
+              .thenCompose(_ -> map(volume, attachment, index, waitsLeft - 1));
+        });
+  }
+
+  /** Empty during a cut: a write to a new copyset would escape the hold (rule 41). */
   private Decision<Optional<SegmentMap>> decideMap(
       VolumeId volumeId, AttachmentId attachment, long index) {
     Optional<SegmentMap> found = mapped(volumeId, attachment, index);
-    if (found.isPresent()) {
+    if (found.isPresent() || snapshotTable.isBeingCut(volumeId)) {
       return Decision.reply(found);
     }
     VolumeRecord volume = volumes.active(volumeId);
+    Volumes.refuseReader(volume);
     Ids.Taken chunks = context.ids().take(IdKind.GENERAL, Geometry.CHUNKS_PER_SEGMENT);
     long chunksLeft =
         volume.sizeBytes() / Geometry.CHUNK_BYTES - index * Geometry.CHUNKS_PER_SEGMENT;

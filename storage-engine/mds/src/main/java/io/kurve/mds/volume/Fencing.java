@@ -3,7 +3,6 @@ package io.kurve.mds.volume;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
-import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.state.Change;
@@ -129,16 +128,7 @@ public final class Fencing {
 
   /** What is not mapped it reads as zeros without asking a copyset, so no grant refuses it. */
   private CompletionStage<Void> untilNotMappedIsForgotten(AttachmentId attachment) {
-    CompletableFuture<Void> forgotten = new CompletableFuture<>();
-    EventLoop.Timer _ =
-        context
-            .loop()
-            .schedule(
-                leases.untilNotMappedIsForgotten(attachment),
-                () -> {
-                  boolean _ = forgotten.complete(null);
-                });
-    return forgotten;
+    return context.after(leases.untilNotMappedIsForgotten(attachment));
   }
 
   private Decision<Boolean> remove(VolumeId volume, AttachmentId attachment) {

@@ -8,6 +8,8 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
+import io.kurve.core.metadata.ClusterFormat;
+import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.Volume;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.leadership.LeaderContext;
@@ -46,6 +48,7 @@ public final class Grants {
   private final AttachmentTable attachmentTable;
   private final ClusterTable clusterTable;
   private final TopologyTable topologyTable;
+  private final SnapshotTable snapshotTable;
   private final VolumeTable volumeTable;
   private final FailureDetector detector;
   private final ChunkserverCommands commands;
@@ -63,6 +66,7 @@ public final class Grants {
     this.attachmentTable = context.table(AttachmentTable.class);
     this.clusterTable = context.table(ClusterTable.class);
     this.topologyTable = context.table(TopologyTable.class);
+    this.snapshotTable = context.table(SnapshotTable.class);
     this.volumeTable = context.table(VolumeTable.class);
     this.detector = detector;
     this.commands = commands;
@@ -206,7 +210,9 @@ public final class Grants {
             (target, authority, copyset) -> {
               Versioned<AttachmentsRecord> now = attachmentTable.attachments(place.volume());
               sent[0] = new Told(copyset, now.revision());
-              return commands.grant(target, authority, copyset, grant(place.volume(), now));
+              return snapshotTable.ifAudited(
+                  place.copyset(),
+                  () -> commands.grant(target, authority, copyset, grant(place.volume(), now)));
             });
     running.put(place, call);
     context.background(
@@ -224,7 +230,16 @@ public final class Grants {
             .volume(volume)
             .map(VolumeRecord::shared)
             .orElseGet(() -> foundShared.contains(volume));
-    return new Grant(volume, now.revision(), now.record().admitted(), shared);
+    return new Grant(volume, now.revision(), now.record().admitted(), shared, lineage(volume));
+  }
+
+  private Optional<Lineage> lineage(VolumeId volume) {
+    if (clusterTable.format() < ClusterFormat.WITH_SNAPSHOTS) {
+      return Optional.empty();
+    }
+    // A recovery also fences volumes without a record. This lineage adds nothing to any other.
+    Lineage unknown = new Lineage(volume, 1, List.of(), Optional.empty());
+    return Optional.of(volumeTable.volume(volume).map(snapshotTable::lineage).orElse(unknown));
   }
 
   private void settle() {

@@ -73,7 +73,7 @@ public final class Publications implements Provisioning {
         .read(() ->
             volumeTable.volumes().values().stream()
                 .map(Versioned::record)
-                .filter(volume -> volume.state() == Volume.State.ACTIVE && !volume.isHidden())
+                .filter(volume -> volume.state() == Volume.State.ACTIVE && !volume.isInternal())
                 .map(this::describe)
                 .toList());
   }
@@ -130,7 +130,7 @@ public final class Publications implements Provisioning {
   }
 
   private VolumeRecord active(VolumeId volume) {
-    return Volumes.visible(volumes.active(volume));
+    return Volumes.writable(volumes.active(volume));
   }
 
   private void requireHolder(VolumeRecord volume, AttachmentId attachment) {

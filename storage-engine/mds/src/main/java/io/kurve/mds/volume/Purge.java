@@ -27,6 +27,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   ACTIVE --delete: one transaction--> DELETING (the tombstone; its revision is in every command)
+ *     -> its last snapshot is dropped                            (rule 47)
  *     -> purge committed in every copyset that a segment names   (repeated until each confirms)
  *     -> segment records removed, some at a time, then the volume's
  * </pre>
@@ -45,6 +46,7 @@ public final class Purge {
 
   private final LeaderContext context;
   private final AttachmentTable attachmentTable;
+  private final SnapshotTable snapshotTable;
   private final VolumeTable volumeTable;
   private final FailureDetector detector;
   private final ChunkserverCommands commands;
@@ -61,6 +63,7 @@ public final class Purge {
       Grants grants) {
     this.context = context;
     this.attachmentTable = context.table(AttachmentTable.class);
+    this.snapshotTable = context.table(SnapshotTable.class);
     this.volumeTable = context.table(VolumeTable.class);
     this.detector = detector;
     this.commands = commands;
@@ -85,6 +88,7 @@ public final class Purge {
     return volumeTable.volumes().values().stream()
         .map(Versioned::record)
         .filter(volume -> volume.state() == Volume.State.DELETING)
+        .filter(volume -> !snapshotTable.retains(volume))
         .map(VolumeRecord::id)
         .filter(volume -> !running.containsKey(volume))
         .sorted(Comparator.comparingInt(volume -> gaveWay.getOrDefault(volume, 0)))
@@ -207,6 +211,13 @@ public final class Purge {
       changes.add(new Change.Remove(record.get()));
       Optional.ofNullable(attachmentTable.provisions().get(volume))
           .ifPresent(provision -> changes.add(new Change.Remove(provision)));
+      snapshotTable.asClone(volume).ifPresent(clone -> changes.add(new Change.Remove(clone)));
+      RollbacksRecord rollbacks = snapshotTable.rollbacks(volume);
+      if (rollbacks.ids().size() > 1
+          && rollbacks.ids().stream()
+              .allMatch(id -> id.equals(volume) || volumeTable.volume(id).isEmpty())) {
+        changes.add(new Change.Remove(rollbacks));
+      }
     }
     return new Decision<>(changes, () -> !last);
   }

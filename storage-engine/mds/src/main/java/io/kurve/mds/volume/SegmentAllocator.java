@@ -171,9 +171,9 @@ public final class SegmentAllocator {
 
   /**
    * Checks the room for chunks whose copysets are chosen already: a mapped segment's that a growing
-   * volume reaches now.
+   * volume reaches now, or those of a clone.
    */
-  void reserve(String what, List<CopysetId> copysets) {
+  public void reserve(String what, List<CopysetId> copysets) {
     for (int i = 0; i < copysets.size(); i++) {
       CopysetRecord copyset = image.table(TopologyTable.class).copysets().get(copysets.get(i));
       if (copyset == null || freeOf(copyset) < 1) {

@@ -39,6 +39,9 @@ public record VolumeRecord(
   /** Begins the names of file systems' volumes. No name that a user can choose has a slash. */
   static final String HIDDEN_PREFIX = "fs/";
 
+  private static final String READER_PREFIX = "reader/";
+  private static final String UNFINISHED_PREFIX = "clone/";
+
   public static VolumeRecord create(VolumeId id, String requestId, NewVolume wanted, Instant now) {
     return new VolumeRecord(
         id,
@@ -52,6 +55,21 @@ public record VolumeRecord(
         Optional.empty(),
         requestId,
         Optional.empty());
+  }
+
+  /** A clone until it has all segments of its origin. No request id is blank, so none matches. */
+  public static VolumeRecord unfinishedClone(
+      VolumeId id, SnapshotRecord.Content origin, long sizeBytes, boolean shared, Instant created) {
+    NewVolume volume =
+        new NewVolume(
+            UNFINISHED_PREFIX + id.value(), sizeBytes, origin.logicalBlockBytes(), shared);
+    VolumeRecord blank = create(id, "", volume, created);
+    return origin.formatted().map(blank::withFileSystem).orElse(blank);
+  }
+
+  public static VolumeRecord reader(VolumeId id, SnapshotRecord.Content origin, Instant created) {
+    return unfinishedClone(id, origin, origin.sizeBytes(), origin.shared(), created)
+        .named(READER_PREFIX + id.value(), "");
   }
 
   /** The name and request id of a volume that a recovery has found only in the copysets. */
@@ -70,6 +88,16 @@ public record VolumeRecord(
   /** Whether it belongs to a shared file system: users can neither see nor change it. */
   public boolean isHidden() {
     return name.startsWith(HIDDEN_PREFIX);
+  }
+
+  /** Whether it only shows a snapshot: it is never written, and so it reserves no space. */
+  public boolean isReader() {
+    return name.startsWith(READER_PREFIX);
+  }
+
+  /** Whether it is a file system's volume, a reader or an unfinished clone, which no list shows. */
+  public boolean isInternal() {
+    return name.contains("/");
   }
 
   /** The volume as clients see it. */
@@ -103,6 +131,36 @@ public record VolumeRecord(
         created,
         Optional.of(fileSystem),
         requestId,
+        binned);
+  }
+
+  public VolumeRecord withSequence(long epoch) {
+    return new VolumeRecord(
+        id,
+        name,
+        sizeBytes,
+        logicalBlockBytes,
+        shared,
+        epoch,
+        state,
+        created,
+        formatted,
+        requestId,
+        binned);
+  }
+
+  public VolumeRecord named(String newName, String newRequestId) {
+    return new VolumeRecord(
+        id,
+        newName,
+        sizeBytes,
+        logicalBlockBytes,
+        shared,
+        sequence,
+        state,
+        created,
+        formatted,
+        newRequestId,
         binned);
   }
 

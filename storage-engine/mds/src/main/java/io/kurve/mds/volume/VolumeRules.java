@@ -18,7 +18,7 @@ public final class VolumeRules {
 
   private VolumeRules() {}
 
-  static void check(String requestId, NewVolume volume) {
+  public static void check(String requestId, NewVolume volume) {
     label("a request id", requestId);
     name(volume.name());
     size(volume.name(), volume.sizeBytes());
@@ -83,11 +83,18 @@ public final class VolumeRules {
     }
   }
 
-  static KurveException invalid(String text, String cure) {
+  public static KurveException invalid(String text, String cure) {
     return new KurveException(ErrorCode.INVALID_ARGUMENT, text, cure);
   }
 
-  static KurveException notFound(String what) {
+  public static KurveException requestIdReused(VolumeRecord made) {
+    return new KurveException(
+        ErrorCode.ALREADY_EXISTS,
+        "the same request id already created volume " + made.name() + " with different parameters",
+        "use a new request id for another volume");
+  }
+
+  public static KurveException notFound(String what) {
     return new KurveException(
         ErrorCode.NOT_FOUND, what + " does not exist", "list them with `kurve volume list`");
   }

@@ -19,7 +19,7 @@ import io.kurve.mds.state.Versioned;
  * One whose destruction has begun counts no more: nobody can stop that, and its space is on its
  * way.
  */
-final class VolumeSpace {
+public final class VolumeSpace {
   private VolumeSpace() {}
 
   /** Of the largest volume that would not be refused; none before the pool is founded. */
@@ -35,7 +35,17 @@ final class VolumeSpace {
 
   /** What the sizes of all volumes come to. */
   private static long committedBytes(Image image) {
-    return bytes(image, Volume.State.ACTIVE) + binnedBytes(image);
+    return bytes(image, Volume.State.ACTIVE) + binnedBytes(image) + retainedBytes(image);
+  }
+
+  /** A destroyed volume that stays for its snapshots can't map any more than it has. */
+  private static long retainedBytes(Image image) {
+    VolumeTable volumes = image.table(VolumeTable.class);
+    return volumes.volumes().values().stream()
+        .map(Versioned::record)
+        .filter(image.table(SnapshotTable.class)::retains)
+        .mapToLong(volume -> volumes.describe(volume).mappedBytes())
+        .sum();
   }
 
   private static long binnedBytes(Image image) {
@@ -45,7 +55,7 @@ final class VolumeSpace {
   private static long bytes(Image image, Volume.State state) {
     return image.table(VolumeTable.class).volumes().values().stream()
         .map(Versioned::record)
-        .filter(volume -> volume.state() == state)
+        .filter(volume -> volume.state() == state && !volume.isReader())
         .mapToLong(VolumeRecord::sizeBytes)
         .sum();
   }
@@ -54,7 +64,7 @@ final class VolumeSpace {
    * @param beforeBytes what the volume has already
    * @throws KurveException NO_SPACE, or UNAVAILABLE before the pool is founded
    */
-  static void refuseTooMuch(Image image, String name, long sizeBytes, long beforeBytes) {
+  public static void refuseTooMuch(Image image, String name, long sizeBytes, long beforeBytes) {
     ByteSize capacity =
         SegmentAllocator.capacity(image)
             .orElseThrow(() ->
@@ -117,6 +127,10 @@ final class VolumeSpace {
             ? ""
             : "; `kurve volume list --deleted` shows the recycle bin, and `kurve volume purge NAME`"
                 + " frees a deleted volume's space now")
+        + (retainedBytes(image) == 0
+            ? ""
+            : "; snapshots and clones keep %s of deleted or rolled-back volumes: see `kurve snapshot list`"
+                .formatted(new ByteSize(retainedBytes(image)).toExact()))
         + (image.table(VolumeTable.class).volumes().values().stream()
                 .anyMatch(volume -> volume.record().isHidden())
             ? "; file systems take space too, also deleted ones: see `kurve fs list`"

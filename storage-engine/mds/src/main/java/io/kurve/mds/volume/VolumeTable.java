@@ -1,7 +1,10 @@
 package io.kurve.mds.volume;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.unit.Geometry;
@@ -17,6 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Volumes, their segments, and the settings for all volumes. */
 public final class VolumeTable implements Table {
@@ -79,14 +83,14 @@ public final class VolumeTable implements Table {
 
   private void putVolume(VolumeRecord r, long atRevision) {
     long chunksBefore = chunksOf(r.id());
+    volume(r.id()).ifPresent(before -> activeNames.remove(before.name(), before.id()));
     volumes.put(r.id(), new Versioned<>(r, atRevision));
     long chunksNow = chunksOf(r.id());
     for (SegmentRecord segment : segmentsOf(r.id()).values()) {
       reserve(segment, chunksBefore, chunksNow, 1);
     }
-    switch (r.state()) {
-      case ACTIVE -> activeNames.put(r.name(), r.id());
-      case DELETED, DELETING -> activeNames.remove(r.name(), r.id());
+    if (r.state() == Volume.State.ACTIVE) {
+      activeNames.put(r.name(), r.id());
     }
   }
 
@@ -108,9 +112,12 @@ public final class VolumeTable implements Table {
     }
   }
 
+  /** How many of the volume's chunks can be written. */
   private long chunksOf(VolumeId volume) {
     Versioned<VolumeRecord> found = volumes.get(volume);
-    return found == null ? 0 : found.record().sizeBytes() / Geometry.CHUNK_BYTES;
+    return found == null || found.record().isReader()
+        ? 0
+        : found.record().sizeBytes() / Geometry.CHUNK_BYTES;
   }
 
   public VolumePolicy policy() {
@@ -132,6 +139,40 @@ public final class VolumeTable implements Table {
 
   public Optional<VolumeRecord> activeVolume(String name) {
     return Optional.ofNullable(activeNames.get(name)).flatMap(this::volume);
+  }
+
+  /**
+   * @throws KurveException ALREADY_EXISTS
+   */
+  public void requireFreeName(String name) {
+    if (activeNames.containsKey(name)) {
+      throw new KurveException(
+          ErrorCode.ALREADY_EXISTS,
+          "volume " + name + " exists already",
+          "choose another name, or delete it first");
+    }
+  }
+
+  /** The volume that this request has created, in any state; never a reader. */
+  public Optional<VolumeRecord> createdBy(String requestId) {
+    return volumes.values().stream()
+        .map(Versioned::record)
+        .filter(volume -> volume.requestId().equals(requestId) && !volume.isReader())
+        .findFirst();
+  }
+
+  /** The segments that can hold data of the snapshot, ascending from an index. */
+  public Stream<SegmentMap> segmentsIn(SnapshotRecord snapshot, long firstIndex) {
+    return segmentsOf(snapshot.volume()).tailMap(firstIndex).values().stream()
+        .map(SegmentRecord::map)
+        .filter(snapshot::includes);
+  }
+
+  /** The copysets that can hold data of the snapshot. */
+  public NavigableSet<CopysetId> copysetsIn(SnapshotRecord snapshot) {
+    return segmentsIn(snapshot, 0)
+        .flatMap(segment -> segment.copysets().stream())
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 
   public SortedMap<Long, SegmentRecord> segmentsOf(VolumeId volume) {

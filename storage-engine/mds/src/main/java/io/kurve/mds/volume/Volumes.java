@@ -39,6 +39,7 @@ public final class Volumes implements VolumeAdmin {
   private final LeaderContext context;
   private final AttachmentTable attachmentTable;
   private final ClusterTable clusterTable;
+  private final SnapshotTable snapshotTable;
   private final VolumeTable volumeTable;
   private final AttachmentLeases leases;
   private final Fencing fencing;
@@ -60,6 +61,7 @@ public final class Volumes implements VolumeAdmin {
     this.context = context;
     this.attachmentTable = context.table(AttachmentTable.class);
     this.clusterTable = context.table(ClusterTable.class);
+    this.snapshotTable = context.table(SnapshotTable.class);
     this.volumeTable = context.table(VolumeTable.class);
     this.leases = leases;
     this.fencing = fencing;
@@ -87,9 +89,16 @@ public final class Volumes implements VolumeAdmin {
         .read(() ->
             volumeTable.volumes().values().stream()
                 .map(Versioned::record)
-                .filter(volume -> !volume.isHidden())
+                .filter(this::isListed)
                 .map(this::use)
                 .toList());
+  }
+
+  /** Not what stays only for snapshots, nor a volume that a rollback has replaced. */
+  private boolean isListed(VolumeRecord volume) {
+    return !volume.isInternal()
+        && !snapshotTable.retains(volume)
+        && snapshotTable.currentId(volume.id()).equals(volume.id());
   }
 
   @Override
@@ -100,7 +109,7 @@ public final class Volumes implements VolumeAdmin {
   @Override
   public CompletionStage<Volume> resize(String name, long sizeBytes) {
     VolumeRules.size(name, sizeBytes);
-    return context.gate().write(() -> decideResize(visible(active(name)), sizeBytes));
+    return context.gate().write(() -> decideResize(writable(active(name)), sizeBytes));
   }
 
   @Override
@@ -108,12 +117,7 @@ public final class Volumes implements VolumeAdmin {
     retention.ifPresent(VolumeRules::retention);
     return context
         .gate()
-        .write(() ->
-            decideDelete(
-                id,
-                retention
-                    .or(() -> attachmentTable.provision(id).retention())
-                    .orElse(volumeTable.policy().retention())))
+        .write(() -> decideDelete(id, retention))
         .thenAccept(_ -> {
           bin.resume();
           purge.resume();
@@ -180,7 +184,10 @@ public final class Volumes implements VolumeAdmin {
    * @throws KurveException NOT_FOUND
    */
   VolumeRecord active(String name) {
-    return volumeTable.activeVolume(name).orElseThrow(() -> VolumeRules.notFound("volume " + name));
+    return volumeTable
+        .activeVolume(name)
+        .filter(this::isFinished)
+        .orElseThrow(() -> VolumeRules.notFound("volume " + name));
   }
 
   /**
@@ -188,9 +195,32 @@ public final class Volumes implements VolumeAdmin {
    */
   VolumeRecord active(VolumeId id) {
     return volumeTable
-        .volume(id)
-        .filter(volume -> volume.state() == Volume.State.ACTIVE)
+        .volume(snapshotTable.currentId(id))
+        .filter(volume -> volume.state() == Volume.State.ACTIVE && isFinished(volume))
         .orElseThrow(() -> VolumeRules.notFound(id.toString()));
+  }
+
+  private boolean isFinished(VolumeRecord volume) {
+    return snapshotTable
+        .asClone(volume.id())
+        .filter(clone -> clone.phase() == CloneRecord.Phase.MAPPING)
+        .isEmpty();
+  }
+
+  /**
+   * @throws KurveException as {@link #visible}, and INVALID_ARGUMENT for a reader
+   */
+  static VolumeRecord writable(VolumeRecord volume) {
+    refuseReader(volume);
+    return visible(volume);
+  }
+
+  static void refuseReader(VolumeRecord volume) {
+    if (volume.isReader()) {
+      throw VolumeRules.invalid(
+          "volume " + volume.name() + " shows a snapshot and can't be changed",
+          "create a clone of the snapshot, and change the clone");
+    }
   }
 
   /**
@@ -208,20 +238,11 @@ public final class Volumes implements VolumeAdmin {
 
   private Decision<Volume> decideCreate(
       String requestId, NewVolume wanted, Optional<Duration> retention) {
-    Optional<VolumeRecord> same =
-        volumeTable.volumes().values().stream()
-            .map(Versioned::record)
-            .filter(volume -> volume.requestId().equals(requestId))
-            .findFirst();
+    Optional<VolumeRecord> same = volumeTable.createdBy(requestId);
     if (same.isPresent()) {
       return Decision.reply(volumeTable.describe(sameOrRefuse(same.get(), wanted)));
     }
-    if (volumeTable.activeVolume(wanted.name()).isPresent()) {
-      throw new KurveException(
-          ErrorCode.ALREADY_EXISTS,
-          "volume " + wanted.name() + " exists already",
-          "choose another name, or delete it first");
-    }
+    volumeTable.requireFreeName(wanted.name());
     VolumeSpace.refuseTooMuch(context.image(), wanted.name(), wanted.sizeBytes(), 0);
     Ids.Taken id = context.ids().take(IdKind.GENERAL, 1);
     VolumeRecord record =
@@ -236,12 +257,7 @@ public final class Volumes implements VolumeAdmin {
 
   private static VolumeRecord sameOrRefuse(VolumeRecord made, NewVolume wanted) {
     if (!made.matches(wanted)) {
-      throw new KurveException(
-          ErrorCode.ALREADY_EXISTS,
-          "the same request id already created volume "
-              + made.name()
-              + " with different parameters",
-          "use a new request id for another volume");
+      throw VolumeRules.requestIdReused(made);
     }
     return made;
   }
@@ -288,12 +304,18 @@ public final class Volumes implements VolumeAdmin {
     return reached;
   }
 
-  private Decision<Boolean> decideDelete(VolumeId id, Duration retention) {
+  private Decision<Boolean> decideDelete(VolumeId id, Optional<Duration> asked) {
     Optional<VolumeRecord> found = known(id);
     if (found.isEmpty()) {
       return Decision.reply(true);
     }
     VolumeRecord volume = found.get();
+    Duration retention =
+        volume.isInternal()
+            ? Duration.ZERO
+            : asked
+                .or(() -> attachmentTable.provision(volume.id()).retention())
+                .orElse(volumeTable.policy().retention());
     switch (volume.state()) {
       case ACTIVE -> refuseAttached(volume);
       case DELETED -> {
@@ -359,14 +381,17 @@ public final class Volumes implements VolumeAdmin {
 
   /** Empty: it was destroyed before, since ids are not given twice. */
   private Optional<VolumeRecord> known(VolumeId id) {
-    Optional<VolumeRecord> found = volumeTable.volume(id);
+    Optional<VolumeRecord> found = volumeTable.volume(snapshotTable.currentId(id));
     if (found.isEmpty() && id.value() > clusterTable.reservedThrough(IdKind.GENERAL)) {
       throw VolumeRules.notFound(id.toString());
     }
     return found.map(Volumes::visible);
   }
 
-  private void refuseAttached(VolumeRecord volume) {
+  /**
+   * @throws KurveException IN_USE while the volume is published or attached
+   */
+  public void refuseAttached(VolumeRecord volume) {
     List<Publication> published = attachmentTable.provision(volume.id()).publications();
     if (!published.isEmpty()) {
       throw new KurveException(
@@ -395,7 +420,7 @@ public final class Volumes implements VolumeAdmin {
         : new Decision<>(List.of(new Change.Put(new PolicyRecord(wanted))), () -> wanted);
   }
 
-  VolumeUse use(VolumeRecord volume) {
+  public VolumeUse use(VolumeRecord volume) {
     List<Holding> holdings = attachmentTable.attachments(volume.id()).record().holdings();
     Optional<String> progress =
         volume.state() == Volume.State.DELETING

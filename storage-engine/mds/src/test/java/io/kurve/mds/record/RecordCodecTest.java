@@ -13,6 +13,7 @@ import io.kurve.core.id.CopysetGeneration;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
+import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.StoreGeneration;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.id.StoreStart;
@@ -49,11 +50,15 @@ import io.kurve.mds.topology.DrainRecord;
 import io.kurve.mds.topology.DurableRecord;
 import io.kurve.mds.volume.AttachmentsRecord;
 import io.kurve.mds.volume.Binned;
+import io.kurve.mds.volume.CloneRecord;
 import io.kurve.mds.volume.Holding;
 import io.kurve.mds.volume.PolicyRecord;
 import io.kurve.mds.volume.ProvisionRecord;
 import io.kurve.mds.volume.RetentionClockRecord;
+import io.kurve.mds.volume.RollbacksRecord;
 import io.kurve.mds.volume.SegmentRecord;
+import io.kurve.mds.volume.SnapshotAuditRecord;
+import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.testkit.golden.GoldenFile;
 import java.io.IOException;
@@ -113,8 +118,47 @@ public class RecordCodecTest {
     return Stream.of(
             fixedLayouts(),
             fileSystems(),
+            snapshots(),
             Stream.of(Arguments.of("format-v1.hex", new FormatRecord(2))))
         .flatMap(records -> records);
+  }
+
+  private static Stream<Arguments> snapshots() {
+    VolumeId volume = new VolumeId(20);
+    SnapshotRecord ready =
+        new SnapshotRecord(
+            new SnapshotId(31),
+            volume,
+            3,
+            new SnapshotRecord.Request(
+                "request-1", "nightly", Optional.of(new SnapshotId(30)), WHEN),
+            new SnapshotRecord.Content(
+                4L << 30, 4096, true, Optional.of(new Volume.Formatted("xfs", "0-1")), true),
+            SnapshotRecord.State.READY,
+            Optional.of("copyset-7 missed it"));
+    SnapshotRecord taking =
+        new SnapshotRecord(
+            new SnapshotId(32),
+            volume,
+            4,
+            new SnapshotRecord.Request("", "", Optional.empty(), WHEN),
+            new SnapshotRecord.Content(4L << 30, 512, false, Optional.empty(), false),
+            SnapshotRecord.State.TAKING,
+            Optional.empty());
+    CloneRecord clone =
+        new CloneRecord(new VolumeId(40), ready.asOrigin(), CloneRecord.Phase.MAPPING);
+    return Stream.of(
+        Arguments.of("snapshot-taking-v1.hex", taking),
+        Arguments.of("snapshot-ready-v1.hex", ready),
+        Arguments.of("snapshot-hidden-v1.hex", taking.in(SnapshotRecord.State.HIDDEN)),
+        Arguments.of("snapshot-dropping-v1.hex", taking.in(SnapshotRecord.State.DROPPING)),
+        Arguments.of("clone-mapping-v1.hex", clone),
+        Arguments.of("clone-ready-v1.hex", clone.in(CloneRecord.Phase.READY)),
+        Arguments.of("clone-flattening-v1.hex", clone.in(CloneRecord.Phase.FLATTENING)),
+        Arguments.of(
+            "rollbacks-v1.hex",
+            new RollbacksRecord(List.of(volume, clone.volume()), List.of("request-2"))),
+        Arguments.of("snapshot-audit-v1.hex", new SnapshotAuditRecord(COPYSET.id())));
   }
 
   private static Stream<Arguments> fileSystems() {

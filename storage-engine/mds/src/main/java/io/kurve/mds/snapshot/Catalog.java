@@ -1,0 +1,155 @@
+package io.kurve.mds.snapshot;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.SnapshotId;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.ClusterFormat;
+import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.Volume;
+import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.state.Image;
+import io.kurve.mds.volume.SnapshotRecord;
+import io.kurve.mds.volume.SnapshotRecord.State;
+import io.kurve.mds.volume.SnapshotTable;
+import io.kurve.mds.volume.VolumeRecord;
+import io.kurve.mds.volume.VolumeRules;
+import io.kurve.mds.volume.VolumeTable;
+import java.util.Comparator;
+import java.util.stream.Stream;
+
+/** Looks up snapshots and volumes in the image, as callers name and see them. */
+final class Catalog {
+  private final ClusterTable clusterTable;
+  private final SnapshotTable snapshotTable;
+  private final VolumeTable volumeTable;
+
+  Catalog(Image image) {
+    this.clusterTable = image.table(ClusterTable.class);
+    this.snapshotTable = image.table(SnapshotTable.class);
+    this.volumeTable = image.table(VolumeTable.class);
+  }
+
+  /**
+   * @throws KurveException UNSUPPORTED in a cluster of format 1
+   */
+  void requireFormat() {
+    if (clusterTable.format() < ClusterFormat.WITH_SNAPSHOTS) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "snapshots and clones need format 2, and this cluster has format "
+              + clusterTable.format(),
+          "run `kurve cluster upgrade`; on Kubernetes, set `spec.formatVersion` to 2");
+    }
+  }
+
+  /** The snapshots that users see, by id. */
+  Stream<SnapshotRecord> listed() {
+    return snapshotTable.snapshots().stream().filter(Catalog::isListed);
+  }
+
+  /** Under all ids that the volume has had. */
+  Stream<SnapshotRecord> listed(VolumeId volume) {
+    return snapshotTable.rollbacks(volume).ids().stream()
+        .flatMap(id -> snapshotTable.snapshotsOf(id).stream())
+        .filter(Catalog::isListed)
+        .sorted(Comparator.comparing(SnapshotRecord::id));
+  }
+
+  static boolean isListed(SnapshotRecord snapshot) {
+    return snapshot.state() == State.READY;
+  }
+
+  /**
+   * @throws KurveException NOT_FOUND
+   */
+  SnapshotRecord byId(SnapshotId id) {
+    return snapshotTable
+        .snapshot(id)
+        .filter(Catalog::isListed)
+        .orElseThrow(() -> notFound(id.toString()));
+  }
+
+  /**
+   * @throws KurveException NOT_FOUND
+   */
+  SnapshotRecord byName(String volumeName, String name) {
+    return listed()
+        .filter(
+            snapshot -> snapshot.name().equals(name) && owner(snapshot).name().equals(volumeName))
+        .max(
+            Comparator.comparing(
+                    (SnapshotRecord snapshot) -> owner(snapshot).state() == Volume.State.ACTIVE)
+                .thenComparing(snapshot -> snapshotTable.firstId(snapshot.volume())))
+        .orElseThrow(() -> notFound("snapshot " + volumeName + "@" + name));
+  }
+
+  private static KurveException notFound(String what) {
+    return new KurveException(
+        ErrorCode.NOT_FOUND,
+        what + " does not exist",
+        "list the snapshots with `kurve snapshot list`");
+  }
+
+  /**
+   * @throws KurveException DATA_LOST, or UNAVAILABLE until it is known whether the snapshot is
+   *     damaged
+   */
+  void requireReadable(SnapshotRecord snapshot) {
+    snapshot.requireIntact(fullName(snapshot));
+    if (!snapshotTable.unaudited().isEmpty()) {
+      volumeTable.copysetsIn(snapshot).forEach(snapshotTable::requireAudited);
+    }
+  }
+
+  /**
+   * The active volume that has or had this id.
+   *
+   * @throws KurveException NOT_FOUND, or UNSUPPORTED for a volume that Kurve itself uses
+   */
+  VolumeRecord userVolume(VolumeId id) {
+    VolumeRecord volume =
+        volumeTable
+            .volume(snapshotTable.currentId(id))
+            .filter(found -> found.state() == Volume.State.ACTIVE)
+            .orElseThrow(() -> VolumeRules.notFound(id.toString()));
+    if (volume.isHidden()) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "volume "
+              + volume.name()
+              + " belongs to a shared file system, which can't have snapshots",
+          "back up the files of the mounted file system instead");
+    }
+    if (volume.isInternal()) {
+      throw VolumeRules.notFound(id.toString());
+    }
+    return volume;
+  }
+
+  /** The volume that the snapshot is listed under, or what is left of that volume. */
+  VolumeRecord owner(SnapshotRecord snapshot) {
+    return volumeTable
+        .volume(snapshotTable.currentId(snapshot.volume()))
+        .or(() -> volumeTable.volume(snapshot.volume()))
+        .orElseThrow();
+  }
+
+  /** Only the volume's name for a hidden snapshot. */
+  String fullName(SnapshotRecord snapshot) {
+    return owner(snapshot).name() + (isListed(snapshot) ? "@" + snapshot.name() : "");
+  }
+
+  Snapshot describe(SnapshotRecord snapshot) {
+    return new Snapshot(
+        snapshot.id(),
+        snapshotTable.currentId(snapshot.volume()),
+        owner(snapshot).name(),
+        snapshot.name(),
+        snapshot.content().sizeBytes(),
+        snapshot.content().logicalBlockBytes(),
+        snapshot.content().formatted(),
+        snapshot.request().time(),
+        snapshot.request().group().map(first -> new Snapshot.Group(first, snapshot.name())));
+  }
+}
