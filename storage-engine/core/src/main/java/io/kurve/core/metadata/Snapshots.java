@@ -88,7 +88,8 @@ public interface Snapshots {
   }
 
   /**
-   * A clone has the logical block size and the file system record of its source.
+   * A clone has the logical block size and the file system record of its source. Only a provisioned
+   * clone that is shared always has blocks of 4096 bytes (ADR 102).
    *
    * @param sizeBytes at least the source's; empty: the source's
    * @param shared empty: as the source

@@ -8,6 +8,7 @@ import io.kurve.core.metadata.Snapshots.Source;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Geometry;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.volume.AttachmentTable;
@@ -123,12 +124,15 @@ final class Clones {
   }
 
   private NewVolume check(String requestId, NewClone clone, SnapshotRecord.Content source) {
+    boolean shared = clone.shared().orElse(source.shared());
     NewVolume volume =
         new NewVolume(
             clone.name(),
             clone.sizeBytes().orElse(source.sizeBytes()),
-            source.logicalBlockBytes(),
-            clone.shared().orElse(source.shared()));
+            shared && clone.provisioned().isPresent()
+                ? Geometry.BLOCK_BYTES
+                : source.logicalBlockBytes(),
+            shared);
     VolumeRules.check(requestId, volume);
     if (volume.sizeBytes() < source.sizeBytes()) {
       throw VolumeRules.invalid(
@@ -166,7 +170,11 @@ final class Clones {
     public VolumeRecord begin(VolumeId id, SnapshotRecord origin) {
       NewVolume volume = check(requestId, clone, origin.content());
       return VolumeRecord.unfinishedClone(
-          id, origin.content(), volume.sizeBytes(), volume.shared(), context.now());
+          id,
+          origin.content().withLogicalBlockBytes(volume.logicalBlockBytes()),
+          volume.sizeBytes(),
+          volume.shared(),
+          context.now());
     }
 
     @Override

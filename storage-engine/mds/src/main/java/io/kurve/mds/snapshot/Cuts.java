@@ -281,12 +281,15 @@ final class Cuts {
       // After an unknown outcome, the snapshot may be finished and even deleted already.
       Optional<SnapshotRecord> stored =
           snapshotTable.snapshot(begun.id()).filter(snapshot -> snapshot.state() == State.TAKING);
-      // The volume may have grown, and been written there, before the cut.
-      long sizeBytes = volumeTable.volume(begun.volume()).orElseThrow().sizeBytes();
+      // Before the cut, the volume may have grown, or its mkfs may have ended and data followed.
+      SnapshotRecord.Content content =
+          SnapshotRecord.Content.of(
+              volumeTable.volume(begun.volume()).orElseThrow(),
+              attachmentTable.provision(begun.volume()));
       finished.add(
           stored
               .orElse(begun)
-              .withSize(sizeBytes)
+              .withContent(content)
               .in(order.isHidden() ? State.HIDDEN : State.READY));
       if (stored.isPresent()) {
         changes.add(new Change.Put(finished.getLast()));

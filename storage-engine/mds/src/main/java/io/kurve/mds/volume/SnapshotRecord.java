@@ -75,8 +75,8 @@ public record SnapshotRecord(
           provision.fileSystemBegun());
     }
 
-    public Content withSize(long newSizeBytes) {
-      return new Content(newSizeBytes, logicalBlockBytes, shared, formatted, fileSystemBegun);
+    public Content withLogicalBlockBytes(int blockBytes) {
+      return new Content(sizeBytes, blockBytes, shared, formatted, fileSystemBegun);
     }
   }
 
@@ -101,9 +101,8 @@ public record SnapshotRecord(
     return new SnapshotRecord(id, volume, epoch, request, content, next, damage);
   }
 
-  public SnapshotRecord withSize(long sizeBytes) {
-    return new SnapshotRecord(
-        id, volume, epoch, request, content.withSize(sizeBytes), state, damage);
+  public SnapshotRecord withContent(Content newContent) {
+    return new SnapshotRecord(id, volume, epoch, request, newContent, state, damage);
   }
 
   public SnapshotRecord damaged(String why) {
