@@ -191,8 +191,8 @@ spec:
                 maxLength: 32
                 type: "string"
               used:
-                description: "The used space. For a block volume, it is counted in\
-                  \ 1 GiB segments that have been written to."
+                description: "The used space. For a block volume, it is the data that\
+                  \ the volume and its snapshots hold."
                 type: "string"
             type: "object"
         type: "object"

@@ -90,7 +90,7 @@ public final class KurveVolume extends CustomResource<KurveVolume.Spec, KurveVol
       @Nullable Kind kind,
       @Size(max = 32) @Nullable String size,
       @JsonPropertyDescription(
-              "The used space. For a block volume, it is counted in 1 GiB segments that have been written to.")
+              "The used space. For a block volume, it is the data that the volume and its snapshots hold.")
           @Nullable String used,
       @JsonPropertyDescription("The nodes that have it attached or mounted.")
           @Nullable String attachedTo,

@@ -9,6 +9,7 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
 
 /** One cluster's servers, as a pass reaches them. */
@@ -29,6 +30,8 @@ public interface Engine extends AutoCloseable {
   FormatUpgrade formatUpgrade();
 
   Snapshots snapshots();
+
+  SpaceUsage spaceUsage();
 
   DiskAgent agent(HostAndPort address);
 

@@ -3,6 +3,7 @@ package io.kurve.operator.cluster;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
@@ -36,10 +37,12 @@ final class Mirrors {
     Map<String, KurveVolume> byName = new HashMap<>();
     objects.forEach(object -> byName.put(Owned.name(object), object));
     Set<String> shown = new HashSet<>();
+    Optional<SpaceUsage.Report> usage =
+        Answer.of(reconciliation.engine().spaceUsage().usage()).value();
     List<VolumeView> views =
         Stream.concat(
                 volumes.get().stream()
-                    .map(volume -> VolumeView.of(reconciliation.id(), volume, status)),
+                    .map(volume -> VolumeView.of(reconciliation.id(), volume, status, usage)),
                 fileSystems.stream()
                     .flatMap(one -> VolumeView.of(reconciliation.id(), one, status).stream()))
             .toList();

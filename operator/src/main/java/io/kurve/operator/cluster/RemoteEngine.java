@@ -9,6 +9,7 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.fsprotocol.net.MetaserverAccess;
 import io.kurve.protocol.control.ClusterContact;
@@ -70,6 +71,11 @@ public final class RemoteEngine implements Engine {
   @Override
   public FormatUpgrade formatUpgrade() {
     return mds.formatUpgrade();
+  }
+
+  @Override
+  public SpaceUsage spaceUsage() {
+    return mds.spaceUsage();
   }
 
   @Override

@@ -70,7 +70,11 @@ public final class UserVolumes {
       Stages.await(engine.volumes().resize(volume.volume().name(), sizeBytes(object)));
       volume = Stages.await(engine.provisioning().provisioned(id));
     }
-    return VolumeView.of(reconciliation.id(), volume, Stages.await(engine.inspection().status()));
+    return VolumeView.of(
+        reconciliation.id(),
+        volume,
+        Stages.await(engine.inspection().status()),
+        Answer.of(engine.spaceUsage().usage()).value());
   }
 
   /** An object stands for a file system only if a user has taken its mirror over. */

@@ -8,6 +8,7 @@ import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Session;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.KurveVolume;
@@ -35,7 +36,14 @@ record VolumeView(
 
   private static final String SEE = " — see status.problems of its KurveCluster";
 
-  static VolumeView of(ClusterId cluster, Provisioned provisioned, ClusterStatus status) {
+  /**
+   * @param usage empty if the MDS did not answer
+   */
+  static VolumeView of(
+      ClusterId cluster,
+      Provisioned provisioned,
+      ClusterStatus status,
+      Optional<SpaceUsage.Report> usage) {
     Volume volume = provisioned.volume();
     List<Attachment> attachments = provisioned.use().attachments();
     Optional<Finding> failed =
@@ -58,7 +66,7 @@ record VolumeView(
         volume.name(),
         new VolumeHandle(cluster, volume.id()).toString(),
         volume.sizeBytes(),
-        Optional.of(volume.mappedBytes()),
+        usage.map(report -> report.volumes().get(volume.id())).map(SpaceUsage.OfVolume::heldBytes),
         volume.shared(),
         attachments.stream().map(Attachment::host).distinct().toList(),
         health(failed.or(() -> silent), status));

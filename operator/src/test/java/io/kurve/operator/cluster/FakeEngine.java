@@ -28,6 +28,7 @@ import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
@@ -53,6 +54,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** An MDS and disk agents that do as they are told, and write it down. */
 final class FakeEngine implements Engine {
@@ -146,6 +148,11 @@ final class FakeEngine implements Engine {
   }
 
   @Override
+  public SpaceUsage spaceUsage() {
+    return port(SpaceUsage.class, this::mds);
+  }
+
+  @Override
   public Snapshots snapshots() {
     return port(Snapshots.class, this::mds);
   }
@@ -227,6 +234,17 @@ final class FakeEngine implements Engine {
       case "format" -> {
         requireNewMds();
         yield new ClusterFormat(format, ClusterFormat.NEWEST);
+      }
+      case "usage" -> {
+        requireNewMds();
+        yield new SpaceUsage.Report(
+            volumes.values().stream()
+                .collect(
+                    Collectors.toMap(
+                        one -> one.volume().id(),
+                        _ -> new SpaceUsage.OfVolume(3 << 20, 16 << 20),
+                        (first, _) -> first)),
+            Map.of());
       }
       case "upgradeFormat" -> upgradeFormat((Integer) arguments[0]);
       case "fileSystemById" -> Objects.requireNonNull(fileSystems.get((Long) arguments[0]));

@@ -81,7 +81,7 @@ class MirrorsApiTest extends WorldFixture {
         .map(status ->
             "%s %s %s %s"
                 .formatted(status.kind(), status.size(), status.used(), status.attachedTo()))
-        .containsExactly("SharedFileSystem 1Gi 8Mi a,b", "BlockVolume 1Gi 0Mi null");
+        .containsExactly("SharedFileSystem 1Gi 8Mi a,b", "BlockVolume 1Gi 3Mi null");
     assertThat(reason()).isEqualTo(Reason.HostSilent);
 
     world.patch(

@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.server;
 
+import io.kurve.chunkserver.layer.LayerUsage;
 import io.kurve.chunkserver.service.CopysetReplica;
 import io.kurve.chunkserver.service.Copysets;
 import io.kurve.chunkserver.service.ExtentUpkeep;
@@ -99,7 +100,8 @@ public final class Reporter {
         replica.damagedBlocks(),
         replica.machine().isInstalling(),
         caughtUp(status),
-        indexes.durable());
+        indexes.durable(),
+        replica.machine().withLayers(LayerUsage::extentSlots));
   }
 
   private static List<ReplicaId> caughtUp(ReplicaStatus status) {
