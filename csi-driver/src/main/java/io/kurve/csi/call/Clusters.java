@@ -3,6 +3,7 @@ package io.kurve.csi.call;
 import io.grpc.Status;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.SnapshotHandle;
 import io.kurve.core.metadata.VolumeHandle;
 import java.io.IOException;
 import java.util.List;

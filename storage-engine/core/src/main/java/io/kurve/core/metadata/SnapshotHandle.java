@@ -1,8 +1,7 @@
-package io.kurve.csi.call;
+package io.kurve.core.metadata;
 
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.SnapshotId;
-import io.kurve.core.metadata.VolumeHandle;
 import java.util.Optional;
 
 /**
