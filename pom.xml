@@ -26,6 +26,7 @@
     <module>storage-engine/client</module>
     <module>storage-engine/fsprotocol</module>
     <module>storage-engine/objectstore</module>
+    <module>storage-engine/backup</module>
     <module>storage-engine/metaserver</module>
     <module>storage-engine/fsclient</module>
     <module>storage-engine/blockdev</module>
@@ -65,6 +66,7 @@
     <protobuf.version>4.36.2</protobuf.version>
     <simpleclient.version>0.16.0</simpleclient.version>
     <slf4j.version>2.0.18</slf4j.version>
+    <zstd.version>1.5.7-28</zstd.version>
 
     <!-- Flags every Kurve JVM runs with; the launcher passes the same ones. -->
     <!-- Of what serves metrics: seconds for a request and an answer, connections, bytes of a header. -->
@@ -171,6 +173,11 @@
       <dependency>
         <groupId>io.kurve</groupId>
         <artifactId>kurve-objectstore</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kurve</groupId>
+        <artifactId>kurve-backup</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -59,6 +59,11 @@
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>
+      <artifactId>kurve-backup</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
       <artifactId>kurve-objectstore</artifactId>
       <version>${project.version}</version>
     </dependency>

@@ -28,6 +28,14 @@
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>
+      <artifactId>kurve-objectstore</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-backup</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
       <artifactId>kurve-metaserver</artifactId>
     </dependency>
     <dependency>

@@ -4,6 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
@@ -163,6 +164,29 @@ final class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage("software.amazon..")
           .because("buckets are used through the port in io.kurve.core.object");
+
+  @ArchTest
+  static final ArchRule zstdStaysInBackup =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.kurve.backup..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("com.github.luben..")
+          .because("no server loads zstd's native code (ADR 101)");
+
+  @ArchTest
+  static final ArchRule backupsUseOnlyPortsAndTheClient =
+      noClasses()
+          .that()
+          .resideInAPackage("io.kurve.backup..")
+          .should()
+          .dependOnClassesThat(
+              resideInAPackage("io.kurve..")
+                  .and(
+                      resideOutsideOfPackages(
+                          "io.kurve.backup..", "io.kurve.core..", "io.kurve.client")))
+          .because("a backup is a client of the cluster and of the bucket (ADR 101)");
 
   @ArchTest
   static final ArchRule commandLineLibrariesStayInCli =

@@ -1,5 +1,6 @@
 package io.kurve.cli;
 
+import io.kurve.backup.ClusterAccess;
 import io.kurve.cli.config.ClusterFile;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
@@ -58,6 +59,15 @@ public interface Connections extends AutoCloseable {
 
     /** The embedded client, known to the cluster as this host; the caller closes it. */
     Client client(String host);
+
+    /** The caller closes it. */
+    BackupClient backupClient();
+  }
+
+  /** The cluster as a backup or a restore uses it. */
+  interface BackupClient extends ClusterAccess, AutoCloseable {
+    @Override
+    void close();
   }
 
   /** Opens volumes in this process. */

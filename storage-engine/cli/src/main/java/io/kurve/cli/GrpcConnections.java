@@ -142,13 +142,21 @@ final class GrpcConnections implements Connections {
 
     @Override
     public Client client(String host) {
-      return new EmbeddedClient(
-          new KurveClient(
-              identity(Role.CLIENT),
-              host,
-              mds.metadata(),
-              new CollectorRegistry(),
-              (what, cause) -> new AssertionError(what, cause)));
+      return new EmbeddedClient(embedded(host));
+    }
+
+    @Override
+    public BackupClient backupClient() {
+      return new BackupConnection(file.cluster(), mds, embedded("backup"));
+    }
+
+    private KurveClient embedded(String host) {
+      return new KurveClient(
+          identity(Role.CLIENT),
+          host,
+          mds.metadata(),
+          new CollectorRegistry(),
+          (what, cause) -> new AssertionError(what, cause));
     }
 
     void close() {

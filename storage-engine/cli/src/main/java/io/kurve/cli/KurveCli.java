@@ -1,5 +1,6 @@
 package io.kurve.cli;
 
+import io.kurve.cli.command.BackupCommand;
 import io.kurve.cli.command.BenchCommand;
 import io.kurve.cli.command.ClusterCommand;
 import io.kurve.cli.command.ClusterOptions;
@@ -106,6 +107,7 @@ public final class KurveCli {
             new PlaygroundCommand(session),
             new VolumeCommand(session),
             new SnapshotCommand(session),
+            new BackupCommand(session),
             new FsCommand(session),
             new DiskCommand(session),
             new ClusterCommand(session),

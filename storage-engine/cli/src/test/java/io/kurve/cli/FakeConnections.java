@@ -231,6 +231,11 @@ final class FakeConnections implements Connections, Connections.Cluster {
   }
 
   @Override
+  public BackupClient backupClient() {
+    throw new AssertionError("these tests have no bucket");
+  }
+
+  @Override
   public Client client(String host) {
     return new Client() {
       @Override

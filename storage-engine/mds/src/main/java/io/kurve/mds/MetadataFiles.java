@@ -59,6 +59,35 @@ public final class MetadataFiles {
       throw new KurveException(
           ErrorCode.ALREADY_EXISTS, file + " already exists", "name a new file");
     }
+    Export export = export(store);
+    write(file, export.content());
+    return export.summary();
+  }
+
+  /** An export in memory. */
+  public static final class Export {
+    private final MetadataCopy copy;
+
+    private Export(MetadataCopy copy) {
+      this.copy = copy;
+    }
+
+    public Summary summary() {
+      return Summary.of(copy);
+    }
+
+    public byte[] content() {
+      return copy.encode();
+    }
+  }
+
+  /** The cluster that the store's options name. */
+  public static ClusterId clusterOf(List<String> store) {
+    return MdsArguments.store(store).cluster();
+  }
+
+  /** As {@link #exportTo}, but not to a file. */
+  public static Export export(List<String> store) throws IOException {
     MdsArguments.ClusterStore wanted = MdsArguments.store(store);
     MetastoreOpening opening = new MetastoreOpening(wanted.metastore(), wanted.cluster());
     Path folder = Files.createTempDirectory("kurve-metadata");
@@ -66,10 +95,8 @@ public final class MetadataFiles {
         MetaStore opened = opening.openToRead(folder, FAULTS)) {
       opening.check(opened);
       Instant now = InstantSource.system().instant();
-      MetadataCopy copy =
-          opening.patiently(() -> CopyExport.read(opened, Tables.codec(), loop, now));
-      write(file, copy.encode());
-      return Summary.of(copy);
+      return new Export(
+          opening.patiently(() -> CopyExport.read(opened, Tables.codec(), loop, now)));
     } finally {
       delete(folder);
     }
@@ -81,14 +108,21 @@ public final class MetadataFiles {
    * @param store as above
    */
   public static Summary importFrom(List<String> store, Path file) throws IOException {
+    return importFrom(store, file.toString(), Files.readAllBytes(file));
+  }
+
+  /**
+   * @param source names the content in errors
+   */
+  public static Summary importFrom(List<String> store, String source, byte[] content)
+      throws IOException {
     MdsArguments.ClusterStore wanted = MdsArguments.store(store);
-    MetadataCopy copy =
-        MetadataCopy.decode(file.toString(), Files.readAllBytes(file), Tables.codec());
+    MetadataCopy copy = MetadataCopy.decode(source, content, Tables.codec());
     ClusterId cluster = copy.cluster().cluster();
     if (!cluster.equals(wanted.cluster())) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          file + " belongs to cluster " + cluster + ", not " + wanted.cluster(),
+          source + " belongs to cluster " + cluster + ", not " + wanted.cluster(),
           "name the cluster's own file");
     }
     MetastoreOpening opening = new MetastoreOpening(wanted.metastore(), cluster);

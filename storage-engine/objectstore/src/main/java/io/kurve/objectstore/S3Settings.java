@@ -52,7 +52,8 @@ record S3Settings(
   }
 
   String keysRemedy() {
-    String variables = "check " + KEY_ID + " and " + SECRET + " of the servers";
+    String variables =
+        "check " + KEY_ID + " and " + SECRET + " of the servers, or of a backup's command";
     return storeWithKeys()
         .map(own -> "check the keys of object store " + own.name())
         .or(() ->

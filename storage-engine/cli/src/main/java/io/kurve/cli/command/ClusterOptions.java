@@ -51,7 +51,7 @@ public final class ClusterOptions {
         "create one with `kurve playground up`, or name its folder with --dir");
   }
 
-  private Path file() {
+  Path file() {
     if (clusterFile != null && directory != null) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,

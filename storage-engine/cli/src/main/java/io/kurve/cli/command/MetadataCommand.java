@@ -1,5 +1,8 @@
 package io.kurve.cli.command;
 
+import io.kurve.backup.BackupId;
+import io.kurve.backup.EncryptionKey;
+import io.kurve.backup.MetadataCopies;
 import io.kurve.cli.playground.Playground;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -9,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -19,10 +23,12 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "metadata",
     description =
-        "Exports a cluster's metadata to a file, or imports such a file into an empty store.",
+        "Exports a cluster's metadata to a file or a bucket, or imports it into an empty store.",
     synopsisSubcommandLabel = "COMMAND",
     mixinStandardHelpOptions = true)
 public final class MetadataCommand {
+  private static final int DEFAULT_KEEP = 10;
+
   private final Session session;
 
   public MetadataCommand(Session session) {
@@ -31,9 +37,9 @@ public final class MetadataCommand {
 
   record CopyView(
       String file, String cluster, long revision, Instant made, int records, long volumes) {
-    static CopyView of(Path file, MetadataFiles.Summary copy) {
+    static CopyView of(String file, MetadataFiles.Summary copy) {
       return new CopyView(
-          file.toString(),
+          file,
           copy.cluster().toString(),
           copy.revision(),
           copy.made(),
@@ -87,6 +93,10 @@ public final class MetadataCommand {
         description = "the cluster's UUID; not needed for a playground")
     @Nullable String cluster;
 
+    Path playground() {
+      return directory == null ? Path.of(ClusterOptions.DEFAULT_PLAYGROUND) : directory;
+    }
+
     List<String> arguments() {
       List<String> arguments = new ArrayList<>();
       add(arguments, "--data-dir", dataDirectory);
@@ -98,8 +108,7 @@ public final class MetadataCommand {
       add(arguments, "--etcd-prefix", etcdPrefix);
       add(arguments, "--cluster-id", cluster);
       if (arguments.isEmpty()) {
-        return Playground.metastore(
-            directory == null ? Path.of(ClusterOptions.DEFAULT_PLAYGROUND) : directory);
+        return Playground.metastore(playground());
       }
       if (directory != null) {
         throw new KurveException(
@@ -117,22 +126,58 @@ public final class MetadataCommand {
     }
   }
 
+  /** A bucket in place of the file. */
+  static final class BucketOptions {
+    @Option(names = "--s3", paramLabel = "URL", description = BackupBucket.URL_HELP)
+    @Nullable String url;
+
+    @Mixin EncryptionOption key = new EncryptionOption();
+
+    /**
+     * @param hasBucketOption whether the command was given an option of its own that needs a bucket
+     */
+    Path requireOnly(@Nullable Path file, boolean hasBucketOption) {
+      if (file == null || url != null || key.file != null || hasBucketOption) {
+        throw new KurveException(
+            ErrorCode.INVALID_ARGUMENT,
+            "the metadata needs either a file or a bucket",
+            "give FILE, or --s3 URL; only a bucket takes --encryption-key-file, --keep and --id");
+      }
+      return file;
+    }
+  }
+
   @Command(
       name = "export",
       description = {
-        "Writes a consistent snapshot of all of a cluster's metadata to a new file.",
+        "Writes a consistent snapshot of all of a cluster's metadata to a new file, or to a bucket.",
         "The command reads the metadata store directly, so it works with or without a"
             + " running MDS. Run it on the machine that has the embedded store, or on one that"
             + " can reach etcd."
       },
       mixinStandardHelpOptions = true)
   int export(
-      @Parameters(paramLabel = "FILE", description = "the file to create; it must not exist")
-          Path file,
+      @Parameters(
+              paramLabel = "FILE",
+              arity = "0..1",
+              description = "the file to create; it must not exist")
+          @Nullable Path file,
+      @Mixin BucketOptions s3,
+      @Option(
+              names = "--keep",
+              paramLabel = "N",
+              description =
+                  "the number of this cluster's copies that the bucket keeps (default: "
+                      + DEFAULT_KEEP
+                      + ")")
+          @Nullable Integer keep,
       @Mixin StoreOptions store,
       @Mixin OutputOption output)
       throws IOException {
-    CopyView copy = CopyView.of(file, MetadataFiles.exportTo(store.arguments(), file));
+    CopyView copy =
+        file == null && s3.url != null
+            ? exportToBucket(store, s3.url, s3.key.read(), keep == null ? DEFAULT_KEEP : keep)
+            : exportToFile(store, s3.requireOnly(file, keep != null));
     session
         .console()
         .result(
@@ -140,27 +185,55 @@ public final class MetadataCommand {
             copy,
             () ->
                 "%s has the metadata of cluster %s at revision %d: %s"
-                    .formatted(file, copy.cluster(), copy.revision(), copy.contents()));
+                    .formatted(copy.file(), copy.cluster(), copy.revision(), copy.contents()));
     return 0;
+  }
+
+  private static CopyView exportToFile(StoreOptions store, Path file) throws IOException {
+    return CopyView.of(file.toString(), MetadataFiles.exportTo(store.arguments(), file));
+  }
+
+  private static CopyView exportToBucket(
+      StoreOptions store, String url, Optional<EncryptionKey> key, int keep) throws IOException {
+    try (BackupBucket bucket = new BackupBucket(url, Optional.of(store.playground()))) {
+      MetadataFiles.Export export = MetadataFiles.export(store.arguments());
+      MetadataCopies.Copy copy =
+          new MetadataCopies(bucket.repository(), export.summary().cluster())
+              .add(export.content(), key, keep);
+      return CopyView.of(bucket.urlOf(copy.key()), export.summary());
+    }
   }
 
   @Command(
       name = "import",
       description = {
-        "Imports an exported file into an empty metadata store, embedded or etcd. The"
-            + " file can come from either kind of store.",
+        "Imports an export into an empty metadata store, embedded or etcd. The"
+            + " export can come from either kind of store.",
         "Stop every MDS of the cluster before the import, and start them afterwards. If"
             + " the cluster has changed since the export, the MDS detects the change and refuses"
             + " to serve."
       },
       mixinStandardHelpOptions = true)
-  int importFile(
-      @Parameters(paramLabel = "FILE", description = "a file written by `kurve metadata export`")
-          Path file,
+  int importCopy(
+      @Parameters(
+              paramLabel = "FILE",
+              arity = "0..1",
+              description = "a file written by `kurve metadata export`")
+          @Nullable Path file,
+      @Mixin BucketOptions s3,
+      @Option(
+              names = "--id",
+              paramLabel = "ID",
+              description = "the copy in the bucket (default: the cluster's newest)")
+          @Nullable String id,
       @Mixin StoreOptions store,
       @Mixin OutputOption output)
       throws IOException {
-    CopyView copy = CopyView.of(file, MetadataFiles.importFrom(store.arguments(), file));
+    CopyView copy =
+        file == null && s3.url != null
+            ? importFromBucket(
+                store, s3.url, s3.key.read(), Optional.ofNullable(id).map(BackupId::new))
+            : importFromFile(store, s3.requireOnly(file, id != null));
     session
         .console()
         .result(
@@ -170,5 +243,22 @@ public final class MetadataCommand {
                 "the metadata store has cluster %s again, as it was at %s: %s; start its MDS"
                     .formatted(copy.cluster(), copy.made(), copy.contents()));
     return 0;
+  }
+
+  private static CopyView importFromFile(StoreOptions store, Path file) throws IOException {
+    return CopyView.of(file.toString(), MetadataFiles.importFrom(store.arguments(), file));
+  }
+
+  private static CopyView importFromBucket(
+      StoreOptions store, String url, Optional<EncryptionKey> key, Optional<BackupId> id)
+      throws IOException {
+    try (BackupBucket bucket = new BackupBucket(url, Optional.of(store.playground()))) {
+      MetadataCopies copies =
+          new MetadataCopies(bucket.repository(), MetadataFiles.clusterOf(store.arguments()));
+      MetadataCopies.Copy copy = copies.find(id);
+      String source = bucket.urlOf(copy.key());
+      return CopyView.of(
+          source, MetadataFiles.importFrom(store.arguments(), source, copies.read(copy, key)));
+    }
   }
 }

@@ -116,6 +116,11 @@ public final class Playground {
     return arguments;
   }
 
+  /** The AWS_* variables of the playground's servers; none if the folder has no playground. */
+  public static Map<String, String> s3Variables(Path directory) throws IOException {
+    return new S3Variables(new Layout(directory).s3Variables()).read();
+  }
+
   /**
    * @param missing why a chunkserver without which all goes on did not start
    */

@@ -1,0 +1,245 @@
+package io.kurve.backup;
+
+import static io.kurve.core.failure.Stages.await;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Backs up snapshots. Each run has a new id and takes these steps; {@link Sweep} relies on their
+ * order.
+ *
+ * <ol>
+ *   <li>Write the start record, which pins the parent and the interrupted runs.
+ *   <li>Check that none of the pinned backups is being deleted.
+ *   <li>Upload the objects, then the manifest.
+ *   <li>Check that this backup is not being deleted, and only then report it.
+ * </ol>
+ */
+public final class BackupCreator {
+  private static final int MAX_STARTS = 5;
+
+  /**
+   * @param full whether to share no objects with earlier backups
+   */
+  public record Request(
+      BackupName name, Map<String, String> labels, Optional<EncryptionKey> key, boolean full) {}
+
+  private final Repository repository;
+  private final Catalog catalog;
+  private final ClusterAccess cluster;
+
+  public BackupCreator(Repository repository, ClusterAccess cluster) {
+    this.repository = repository;
+    this.catalog = new Catalog(repository);
+    this.cluster = cluster;
+  }
+
+  /** Returns the existing backup if the same request has been completed before. */
+  public Backup create(Request request, Progress progress) {
+    Snapshot snapshot =
+        await(
+            cluster.snapshots().snapshotByName(request.name().volume(), request.name().snapshot()));
+    for (int start = 0; start < MAX_STARTS; start++) {
+      Optional<Backup> backup = new Run(request, snapshot, progress).complete();
+      if (backup.isPresent()) {
+        return backup.get();
+      }
+    }
+    throw new KurveException(
+        ErrorCode.UNAVAILABLE,
+        "the earlier backups of volume "
+            + snapshot.volumeName()
+            + " keep being deleted while this one starts",
+        "repeat the command when the deletions have ended");
+  }
+
+  /** An intact backup with this cluster's data and the request's key. */
+  private record Relative(Catalog.Entry entry, Description description) {}
+
+  private final class Run {
+    private final Request request;
+    private final Snapshot snapshot;
+    private final Progress progress;
+    private final Description.Source source;
+    private final Optional<String> keyId;
+    private final List<Catalog.Entry> entries;
+    private final List<Relative> relatives;
+
+    Run(Request request, Snapshot snapshot, Progress progress) {
+      this.request = request;
+      this.snapshot = snapshot;
+      this.progress = progress;
+      this.source = Description.Source.of(cluster.id(), snapshot);
+      this.keyId = request.key().map(EncryptionKey::id);
+      this.entries = catalog.entries(request.name().volume());
+      this.relatives =
+          catalog
+              .describe(entries.stream().filter(Catalog.Entry::isIntact).toList())
+              .reversed()
+              .stream()
+              .flatMap(found ->
+                  found
+                      .backup()
+                      .description()
+                      .map(read -> new Relative(found.entry(), read))
+                      .stream())
+              .filter(other -> other.description().keyId().equals(keyId))
+              .toList();
+    }
+
+    /** Empty if a backup that this run wanted to build on has been deleted meanwhile. */
+    Optional<Backup> complete() {
+      List<Catalog.Entry> interrupted =
+          sameRequest().map(Relative::entry).filter(Catalog.Entry::isUnfinished).toList();
+      Optional<Manifest> manifest =
+          finished(
+                  sameRequest()
+                      .filter(other -> !request.full() || other.description().parent().isEmpty()))
+              .findFirst()
+              .or(() -> upload(interrupted));
+      if (manifest.isPresent()) {
+        catalog.abandon(request.name().volume(), interrupted);
+      }
+      return manifest.map(Manifest::toBackup);
+    }
+
+    private Stream<Relative> sameRequest() {
+      return relatives.stream()
+          .filter(other ->
+              other.description().source().equals(source)
+                  && other.description().labels().equals(request.labels()));
+    }
+
+    /** Leaves out a backup that has been deleted since the listing. */
+    private Stream<Manifest> finished(Stream<Relative> backups) {
+      return backups
+          .map(Relative::entry)
+          .filter(entry -> entry.has(Catalog.Mark.MANIFEST))
+          .flatMap(entry -> authenticManifest(entry).stream());
+    }
+
+    private Optional<Manifest> authenticManifest(Catalog.Entry entry) {
+      try {
+        Manifest manifest = catalog.readManifest(entry);
+        manifest.authenticate(request.key());
+        return Optional.of(manifest);
+      } catch (KurveException failure) {
+        if (areIntact(List.of(entry.id()))) {
+          throw failure;
+        }
+        return Optional.empty();
+      }
+    }
+
+    private Optional<Manifest> upload(List<Catalog.Entry> interrupted) {
+      Changes changes = changes();
+      Description description = describe(changes, interrupted);
+      Catalog.Entry entry = catalog.start(description);
+      if (!areIntact(description.pins())) {
+        catalog.markDeleted(entry);
+        return Optional.empty();
+      }
+      Manifest manifest = uploadObjects(description, changes);
+      requireIntact(entry);
+      catalog.finish(entry, manifest);
+      requireIntact(entry);
+      return Optional.of(manifest);
+    }
+
+    private Changes changes() {
+      Snapshots snapshots = cluster.snapshots();
+      return finished(request.full() ? Stream.empty() : possibleParents())
+          .flatMap(
+              parent -> Changes.since(snapshots, repository.workers(), snapshot, parent).stream())
+          .findFirst()
+          .orElseGet(() -> Changes.all(snapshots, repository.workers(), snapshot));
+    }
+
+    /** The backups of this and earlier snapshots that still exist, newest snapshot first. */
+    private Stream<Relative> possibleParents() {
+      Set<Description.Source> existing =
+          await(cluster.snapshots().listSnapshots(Optional.of(snapshot.volume()))).stream()
+              .filter(other ->
+                  other.id().compareTo(snapshot.id()) <= 0
+                      && other.sizeBytes() <= snapshot.sizeBytes())
+              .map(other -> Description.Source.of(cluster.id(), other))
+              .collect(Collectors.toSet());
+      return relatives.stream()
+          .filter(other -> existing.contains(other.description().source()))
+          .sorted(
+              Comparator.comparing((Relative other) -> other.description().source().snapshot())
+                  .reversed());
+    }
+
+    private Description describe(Changes changes, List<Catalog.Entry> interrupted) {
+      boolean shared =
+          await(cluster.volumes().list()).stream()
+              .map(VolumeAdmin.VolumeUse::volume)
+              .anyMatch(volume -> volume.id().equals(snapshot.volume()) && volume.shared());
+      return new Description(
+          repository.newId(entries.stream().map(Catalog.Entry::id)),
+          request.name(),
+          source,
+          new Description.Shape(
+              snapshot.sizeBytes(), snapshot.logicalBlockBytes(), shared, snapshot.formatted()),
+          repository.now(),
+          request.labels(),
+          keyId,
+          changes.parent().map(parent -> parent.description().id()),
+          interrupted.stream().map(Catalog.Entry::id).toList());
+    }
+
+    private Manifest uploadObjects(Description description, Changes changes) {
+      Volume created =
+          await(cluster.snapshots().createReader("backup-" + description.id(), snapshot.id()));
+      try (TemporaryVolume reader = new TemporaryVolume(cluster, created)) {
+        Upload upload =
+            new Upload(
+                repository,
+                description,
+                new Payload(request.key()),
+                reader.open(),
+                changes.ranges(),
+                progress);
+        RangeTable root = upload.run(changes.parent().map(Manifest::root).orElse(RangeTable.EMPTY));
+        return Manifest.signed(
+            description, repository.now(), upload.uploadedBytes(), root, request.key());
+      }
+    }
+
+    private boolean areIntact(List<BackupId> ids) {
+      return catalog.entries(request.name().volume()).stream()
+          .filter(Catalog.Entry::isIntact)
+          .map(Catalog.Entry::id)
+          .collect(Collectors.toSet())
+          .containsAll(ids);
+    }
+
+    private void requireIntact(Catalog.Entry entry) {
+      if (!areIntact(List.of(entry.id()))) {
+        // The next sweep then also collects what was uploaded after the deletion.
+        catalog.markDeleted(entry);
+        throw new KurveException(
+            ErrorCode.IN_USE,
+            "another command deleted or replaced backup "
+                + request.name()
+                + " ("
+                + entry.id()
+                + ") while it was being uploaded",
+            "repeat the command if the backup is still wanted");
+      }
+    }
+  }
+}

@@ -1,0 +1,191 @@
+package io.kurve.backup;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** What can be done with backups without a cluster. Only {@link #verify} needs the key. */
+public final class Backups {
+  private static final int MAX_SWEEPS = 3;
+
+  /**
+   * @param warnings about backups that were passed over, and garbage that is left for a later run
+   */
+  public record Deletion(List<Backup> deleted, List<String> warnings) {}
+
+  private final Repository repository;
+  private final Catalog catalog;
+
+  public Backups(Repository repository) {
+    this.repository = repository;
+    this.catalog = new Catalog(repository);
+  }
+
+  /** The backups that have all of the labels, oldest first. */
+  public List<Backup> list(Optional<String> volume, Map<String, String> labels) {
+    return described(volume).stream()
+        .map(Catalog.Described::backup)
+        .filter(backup -> backup.hasLabels(labels))
+        .toList();
+  }
+
+  private List<Catalog.Described> described(Optional<String> volume) {
+    return catalog.describe(
+        volume.map(catalog::entries).orElseGet(catalog::entries).stream()
+            .filter(entry -> !entry.isEnded())
+            .toList());
+  }
+
+  /** Reads everything that a restore would read. */
+  public Backup verify(Selection selection, Optional<EncryptionKey> key, Progress progress) {
+    Download download = new Download(repository, selection, key);
+    download.run((_, _) -> {}, progress);
+    Optional<KurveException> problem = download.backup().problem();
+    if (problem.isPresent()) {
+      throw problem.get();
+    }
+    return download.backup();
+  }
+
+  /**
+   * Deletes a backup, with the interrupted runs of its snapshot, and collects the bucket's garbage.
+   *
+   * @param abandonAfter the age at which any incomplete backup is deleted too
+   */
+  public Deletion delete(Selection selection, Duration abandonAfter) {
+    List<Catalog.Entry> entries = catalog.entries(selection.name().volume());
+    if (entries.stream().noneMatch(selection::matches)) {
+      throw selection.notFound();
+    }
+    List<Catalog.Described> found = selection.unambiguous(catalog, entries);
+    if (found.stream().filter(one -> one.entry().has(Catalog.Mark.MANIFEST)).count() > 1) {
+      throw selection.ambiguous(found);
+    }
+    for (Catalog.Described one : found) {
+      Optional<KurveException> newer =
+          one.backup().problem().filter(problem -> problem.code() == ErrorCode.UNSUPPORTED);
+      if (newer.isPresent()) {
+        throw newer.get();
+      }
+    }
+    return deleteAll(found, abandonAfter, List.of());
+  }
+
+  /**
+   * Of the complete backups with all of the labels, keeps those of the newest snapshots of each
+   * volume of each cluster, and deletes the others.
+   */
+  public Deletion prune(
+      Optional<String> volume, Map<String, String> labels, int keep, Duration abandonAfter) {
+    if (keep < 1 || labels.isEmpty()) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "pruning needs a label, and must keep at least one backup",
+          "give --label KEY=VALUE and a --keep of 1 or more");
+    }
+    List<Catalog.Described> all = described(volume);
+    Map<String, Integer> seen = new HashMap<>();
+    List<Catalog.Described> surplus = new ArrayList<>();
+    for (Catalog.Described one :
+        all.stream()
+            .filter(one ->
+                one.backup().state() == Backup.State.COMPLETE && one.backup().hasLabels(labels))
+            .sorted(Comparator.comparing(one -> source(one).taken()))
+            .toList()
+            .reversed()) {
+      if (seen.merge(source(one).cluster() + " " + one.entry().name().volume(), 1, Integer::sum)
+          > keep) {
+        surplus.addFirst(one);
+      }
+    }
+    List<String> passedOver =
+        all.stream()
+            .map(Catalog.Described::backup)
+            .flatMap(backup ->
+                backup
+                    .problem()
+                    .map(problem ->
+                        "backup %s (%s) is passed over: %s"
+                            .formatted(backup.name(), backup.id(), problem.text()))
+                    .stream())
+            .toList();
+    return deleteAll(surplus, abandonAfter, passedOver);
+  }
+
+  private static Description.Source source(Catalog.Described complete) {
+    return complete.backup().description().orElseThrow().source();
+  }
+
+  private Deletion deleteAll(
+      List<Catalog.Described> backups, Duration abandonAfter, List<String> earlierWarnings) {
+    backups.forEach(one -> catalog.markDeleted(one.entry()));
+    abandonStartedBefore(repository.now().minus(abandonAfter));
+    List<String> warnings = new ArrayList<>(earlierWarnings);
+    for (String volume : volumesWithGarbage()) {
+      sweep(volume)
+          .ifPresent(cause ->
+              warnings.add(
+                  "garbage of volume "
+                      + volume
+                      + " is left for a later delete or prune: "
+                      + cause));
+    }
+    return new Deletion(backups.stream().map(Catalog.Described::backup).toList(), warnings);
+  }
+
+  private void abandonStartedBefore(Instant limit) {
+    catalog
+        .describe(catalog.entries().stream().filter(Catalog.Entry::isUnfinished).toList())
+        .stream()
+        .filter(one ->
+            one.backup()
+                .description()
+                .filter(upload -> upload.started().isBefore(limit))
+                .isPresent())
+        .map(Catalog.Described::entry)
+        .collect(Collectors.groupingBy(entry -> entry.name().volume()))
+        .forEach(catalog::abandon);
+  }
+
+  /**
+   * Those with an ended backup, and those with objects but no backup, which late PUTs can leave.
+   */
+  private Set<String> volumesWithGarbage() {
+    Set<String> volumes = VolumeObjects.volumes(repository);
+    List<Catalog.Entry> entries = catalog.entries();
+    entries.forEach(entry -> volumes.remove(entry.name().volume()));
+    entries.stream()
+        .filter(Catalog.Entry::isEnded)
+        .forEach(entry -> volumes.add(entry.name().volume()));
+    return volumes;
+  }
+
+  /**
+   * Returns why garbage is left. An object may be missing only because another sweep was faster.
+   */
+  private Optional<String> sweep(String volume) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return new Sweep(repository, volume).run()
+            ? Optional.empty()
+            : Optional.of("an incomplete backup builds on a deleted one");
+      } catch (KurveException failure) {
+        if (!Decoder.isUnreadable(failure)) {
+          throw failure;
+        }
+        if (attempt == MAX_SWEEPS) {
+          return Optional.of("a remaining backup is unreadable, because " + failure.text());
+        }
+      }
+    }
+  }
+}

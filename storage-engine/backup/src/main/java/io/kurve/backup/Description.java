@@ -1,0 +1,99 @@
+package io.kurve.backup;
+
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.id.SnapshotId;
+import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.Volume;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * What a backup is of, and what it builds on. Stored as the start record, and in the manifest.
+ *
+ * @param keyId present if the data is encrypted
+ * @param parent the backup whose objects this one shares; empty for a full backup
+ * @param resumed interrupted backups of the same snapshot, whose data objects this one adopts
+ */
+public record Description(
+    BackupId id,
+    BackupName name,
+    Source source,
+    Shape shape,
+    Instant started,
+    Map<String, String> labels,
+    Optional<String> keyId,
+    Optional<BackupId> parent,
+    List<BackupId> resumed) {
+
+  /** Identifies a snapshot. The time matters because a cluster on old metadata can repeat an id. */
+  public record Source(ClusterId cluster, SnapshotId snapshot, Instant taken) {
+    static Source of(ClusterId cluster, Snapshot snapshot) {
+      return new Source(
+          cluster, snapshot.id(), Instant.ofEpochMilli(snapshot.created().toEpochMilli()));
+    }
+  }
+
+  /** What a restored volume has in common with the original, besides the data. */
+  public record Shape(
+      long sizeBytes,
+      int logicalBlockBytes,
+      boolean shared,
+      Optional<Volume.Formatted> formatted) {}
+
+  /** The backups that must keep their objects until this one has its manifest. */
+  List<BackupId> pins() {
+    return Stream.concat(parent.stream(), resumed.stream()).toList();
+  }
+
+  void write(Encoder out) {
+    UUID cluster = source.cluster().value();
+    out.id(id)
+        .text(name.volume())
+        .text(name.snapshot())
+        .int64(cluster.getMostSignificantBits())
+        .int64(cluster.getLeastSignificantBits())
+        .int64(source.snapshot().value())
+        .time(source.taken())
+        .int64(shape.sizeBytes())
+        .int32(shape.logicalBlockBytes())
+        .flag(shape.shared())
+        .optional(shape.formatted(), made -> out.text(made.fileSystem()).text(made.uuid()))
+        .time(started)
+        .list(
+            new TreeMap<>(labels).entrySet(),
+            label -> out.text(label.getKey()).text(label.getValue()))
+        .optional(keyId, out::hex)
+        .optional(parent, out::id)
+        .list(resumed, out::id);
+  }
+
+  static Description read(Decoder in) {
+    return new Description(
+        in.id(),
+        new BackupName(in.text(), in.text()),
+        new Source(
+            new ClusterId(new UUID(in.int64(), in.int64())), new SnapshotId(in.int64()), in.time()),
+        new Shape(
+            in.int64(),
+            in.int32(),
+            in.flag(),
+            in.optional(() -> new Volume.Formatted(in.text(), in.text()))),
+        in.time(),
+        readLabels(in),
+        in.optional(() -> in.hex(EncryptionKey.ID_BYTES)),
+        in.optional(in::id),
+        in.list(in::id));
+  }
+
+  private static Map<String, String> readLabels(Decoder in) {
+    Map<String, String> labels = new TreeMap<>();
+    in.list(() -> Map.entry(in.text(), in.text()))
+        .forEach(label -> labels.put(label.getKey(), label.getValue()));
+    return labels;
+  }
+}

@@ -1,0 +1,93 @@
+package io.kurve.backup;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+
+/** Reads one backup and verifies every object. */
+final class Download {
+  private final VolumeObjects objects;
+  private final Workers workers;
+  private final Catalog.Described found;
+  private final Manifest manifest;
+  private final Payload payload;
+  private final AtomicLong doneBytes = new AtomicLong();
+
+  /** Finds the backup and authenticates its manifest. */
+  Download(Repository repository, Selection selection, Optional<EncryptionKey> key) {
+    Catalog catalog = new Catalog(repository);
+    this.found = choose(catalog, selection, key.map(EncryptionKey::id));
+    this.manifest = catalog.readManifest(found.entry());
+    manifest.authenticate(key);
+    this.objects = new VolumeObjects(repository, selection.name().volume());
+    this.workers = repository.workers();
+    this.payload = new Payload(key);
+  }
+
+  /** Backups of one snapshot have the same content, so the newest that fits the key will do. */
+  private static Catalog.Described choose(
+      Catalog catalog, Selection selection, Optional<String> keyId) {
+    List<Catalog.Described> copies =
+        selection.unambiguous(catalog, catalog.entries(selection.name().volume()));
+    if (copies.isEmpty()) {
+      throw selection.notFound();
+    }
+    return copies.stream()
+        .filter(copy -> copy.entry().has(Catalog.Mark.MANIFEST))
+        .max(
+            Comparator.comparing((Catalog.Described copy) ->
+                    copy.backup().description().flatMap(Description::keyId).equals(keyId))
+                .thenComparing(copy -> copy.backup().state() == Backup.State.COMPLETE)
+                .thenComparing(copy -> copy.entry().id()))
+        .orElseThrow(() ->
+            new KurveException(
+                ErrorCode.NOT_FOUND,
+                "backup " + selection.name() + " is incomplete: it has no manifest",
+                "wait for `kurve backup create` to end or repeat it, or use another backup"));
+  }
+
+  Backup backup() {
+    return found.backup();
+  }
+
+  Description.Shape shape() {
+    return manifest.description().shape();
+  }
+
+  /**
+   * Passes each range that is not all zeros, with its offset, to the sink: in parallel and in any
+   * order.
+   */
+  void run(BiConsumer<Long, byte[]> sink, Progress progress) {
+    long totalBytes = manifest.totals().dataBytes();
+    progress.advanced(0, totalBytes);
+    descend(
+        Place.ROOT,
+        manifest.root(),
+        (place, reference) -> {
+          long done =
+              workers.withBuffer(() -> {
+                sink.accept(place.offset(), objects.readData(payload, place, reference));
+                return doneBytes.addAndGet(Place.RANGE_BYTES);
+              });
+          progress.advanced(done, totalBytes);
+        });
+  }
+
+  private void descend(Place place, RangeTable table, BiConsumer<Place, Reference> data) {
+    workers.forEach(
+        List.copyOf(table.slots().entrySet()),
+        slot -> {
+          Place child = place.child(slot.getKey());
+          if (child.isData()) {
+            data.accept(child, slot.getValue());
+          } else {
+            descend(child, objects.readTable(child, slot.getValue()), data);
+          }
+        });
+  }
+}

@@ -1,0 +1,100 @@
+package io.kurve.backup;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.ClusterId;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Exports of one cluster's metadata: {@code metadata/CLUSTER/ID}. */
+public final class MetadataCopies {
+  private static final int MAX_BYTES = 1 << 30;
+  private static final Pattern ID = Pattern.compile(BackupId.PATTERN);
+
+  /** A copy and the key of its object. */
+  public record Copy(BackupId id, String key) {}
+
+  private final Repository repository;
+  private final ClusterId cluster;
+  private final String folder;
+
+  public MetadataCopies(Repository repository, ClusterId cluster) {
+    this.repository = repository;
+    this.cluster = cluster;
+    this.folder = repository.key("metadata/" + cluster + "/");
+  }
+
+  /** Stores the export, reads it back, and only then deletes all but the newest copies. */
+  public Copy add(byte[] export, Optional<EncryptionKey> key, int keep) {
+    if (keep < 1) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "at least one copy of the metadata must be kept",
+          "give a --keep of 1 or more");
+    }
+    List<BackupId> earlier = ids();
+    Copy copy = copy(repository.newId(earlier.stream()));
+    Encoder out = new Encoder(ObjectKind.METADATA);
+    out.optional(key.map(EncryptionKey::id), out::hex)
+        .int32(export.length)
+        .bytes(new Payload(key).pack(copy.id(), 0, export));
+    repository.put(copy.key(), out.toBytesWithHash());
+    var _ = read(copy, key);
+    earlier.reversed().stream().skip(keep - 1L).forEach(old -> repository.delete(copy(old).key()));
+    return copy;
+  }
+
+  /**
+   * @param id empty: the newest copy
+   */
+  public Copy find(Optional<BackupId> id) {
+    List<BackupId> ids = ids();
+    if (ids.isEmpty()) {
+      throw new KurveException(
+          ErrorCode.NOT_FOUND,
+          "the bucket has no metadata of cluster " + cluster,
+          "check the URL and the cluster's id");
+    }
+    BackupId wanted = id.orElse(ids.getLast());
+    if (!ids.contains(wanted)) {
+      throw new KurveException(
+          ErrorCode.NOT_FOUND,
+          "the bucket has no copy " + wanted + " of the metadata of cluster " + cluster,
+          chooseFrom(ids));
+    }
+    return copy(wanted);
+  }
+
+  public byte[] read(Copy copy, Optional<EncryptionKey> key) {
+    try {
+      Decoder in =
+          Decoder.withHash(copy.key(), repository.get(copy.key(), MAX_BYTES), ObjectKind.METADATA);
+      EncryptionKey.require(
+          "object " + copy.key(), in.optional(() -> in.hex(EncryptionKey.ID_BYTES)), key);
+      int length = in.int32();
+      return new Payload(key).unpack(copy.key(), copy.id(), 0, in.rest(), length);
+    } catch (KurveException failure) {
+      if (failure.code() != ErrorCode.BAD_STORE) {
+        throw failure;
+      }
+      throw new KurveException(ErrorCode.BAD_STORE, failure.text(), chooseFrom(ids()), failure);
+    }
+  }
+
+  private static String chooseFrom(List<BackupId> ids) {
+    return "import another copy with --id; oldest first, the bucket has " + ids;
+  }
+
+  private List<BackupId> ids() {
+    return repository.list(folder).stream()
+        .map(key -> key.substring(folder.length()))
+        .filter(ID.asMatchPredicate())
+        .map(BackupId::new)
+        .toList();
+  }
+
+  private Copy copy(BackupId id) {
+    return new Copy(id, folder + id);
+  }
+}

@@ -1,0 +1,44 @@
+package io.kurve.backup;
+
+/**
+ * A node of a backup's tree. Unchanged subtrees are shared with the parent backup.
+ *
+ * <pre>
+ *   level 3   the manifest's table    the volume
+ *   level 2   a table                 1 TiB
+ *   level 1   a table                 1 GiB, a segment
+ *   level 0   a data object           1 MiB, a range
+ * </pre>
+ *
+ * @param firstRange the offset in the volume, in ranges
+ */
+record Place(int level, int firstRange) {
+  static final int RANGE_BYTES = 1 << 20;
+  static final int SLOTS = 1024;
+  static final Place ROOT = new Place(3, 0);
+
+  boolean isData() {
+    return level == 0;
+  }
+
+  long offset() {
+    return (long) firstRange * RANGE_BYTES;
+  }
+
+  int segment() {
+    return firstRange / SLOTS;
+  }
+
+  Place child(int slot) {
+    return new Place(level - 1, firstRange + slot * rangesPerSlot());
+  }
+
+  /** At least {@link #SLOTS} for a range behind this place. */
+  int slotOf(int range) {
+    return (range - firstRange) / rangesPerSlot();
+  }
+
+  private int rangesPerSlot() {
+    return Math.powExact(SLOTS, level - 1);
+  }
+}

@@ -1,0 +1,7 @@
+package io.kurve.backup;
+
+/** Hears how far a transfer is, from several threads at once. Bytes are counted uncompressed. */
+@FunctionalInterface
+public interface Progress {
+  void advanced(long doneBytes, long totalBytes);
+}

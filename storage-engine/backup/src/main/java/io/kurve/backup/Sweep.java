@@ -1,0 +1,149 @@
+package io.kurve.backup;
+
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * Collects the garbage of one volume name, without locks. For each batch of objects, in this order:
+ *
+ * <ol>
+ *   <li>List the objects.
+ *   <li>List the catalog. An owner with a tombstone, or without records, has ended for good.
+ *   <li>List the catalog again. Keep every backup that had not ended, and all that unfinished ones
+ *       pin.
+ *   <li>Delete the objects of the other owners that no kept manifest refers to.
+ * </ol>
+ *
+ * A backup that step 3 misses started after step 2. It has seen the same tombstones, so it builds
+ * only on kept backups. It has a greater id than those, so a listing that passes a removed parent
+ * still reaches the child.
+ */
+final class Sweep {
+  private static final int BATCH_KEYS = 50 * Repository.PAGE_KEYS;
+
+  private final Repository repository;
+  private final Catalog catalog;
+  private final VolumeObjects objects;
+  private final Workers workers;
+  private final String volume;
+
+  /**
+   * @param kept the backups whose objects stay
+   * @param roots of the kept backups that have a manifest
+   * @param ended the other entries
+   */
+  private record Census(
+      Set<BackupId> kept,
+      List<RangeTable> roots,
+      List<Catalog.Entry> ended,
+      boolean hasPinnedGarbage) {}
+
+  Sweep(Repository repository, String volume) {
+    this.repository = repository;
+    this.catalog = new Catalog(repository);
+    this.objects = new VolumeObjects(repository, volume);
+    this.workers = repository.workers();
+    this.volume = volume;
+  }
+
+  /**
+   * Throws if a kept backup is unreadable, because any object could belong to that backup.
+   *
+   * @return false if a deleted backup has to stay, because an unfinished one builds on it
+   */
+  boolean run() {
+    Census first = census();
+    List<String> keys = objects.keys("", BATCH_KEYS);
+    while (!keys.isEmpty()) {
+      collect(objects.parse(keys), census());
+      keys = objects.keys(keys.getLast(), BATCH_KEYS);
+    }
+    workers.forEach(first.ended(), catalog::remove);
+    return !first.hasPinnedGarbage();
+  }
+
+  private Census census() {
+    List<Catalog.Entry> ended =
+        catalog.entries(volume).stream().filter(Catalog.Entry::isEnded).toList();
+    Set<BackupId> endedIds = ended.stream().map(Catalog.Entry::id).collect(Collectors.toSet());
+    List<Catalog.Entry> entries = catalog.entries(volume);
+    List<Catalog.Entry> live =
+        entries.stream().filter(entry -> !endedIds.contains(entry.id())).toList();
+    Set<BackupId> kept =
+        live.stream().map(Catalog.Entry::id).collect(Collectors.toCollection(HashSet::new));
+    workers
+        .map(
+            live.stream()
+                .filter(entry -> entry.has(Catalog.Mark.START) && !entry.has(Catalog.Mark.MANIFEST))
+                .toList(),
+            catalog::readStart)
+        .forEach(unfinished -> kept.addAll(unfinished.pins()));
+    List<RangeTable> roots =
+        workers.map(
+            entries.stream()
+                .filter(entry -> kept.contains(entry.id()) && entry.has(Catalog.Mark.MANIFEST))
+                .toList(),
+            entry -> catalog.readManifest(entry).root());
+    return new Census(
+        kept,
+        roots,
+        ended.stream().filter(entry -> !kept.contains(entry.id())).toList(),
+        !Collections.disjoint(kept, endedIds));
+  }
+
+  private void collect(List<VolumeObjects.Stored> listed, Census census) {
+    List<VolumeObjects.Stored> candidates =
+        listed.stream().filter(stored -> !census.kept().contains(stored.owner())).toList();
+    Set<String> garbage = ConcurrentHashMap.newKeySet();
+    candidates.forEach(stored -> garbage.add(stored.key()));
+    spare(Place.ROOT, census.roots(), candidates, garbage);
+    workers.forEach(List.copyOf(garbage), repository::delete);
+  }
+
+  /**
+   * Takes what the tables refer to out of the garbage. Reads only tables above a candidate, each
+   * once.
+   */
+  private void spare(
+      Place place,
+      List<RangeTable> tables,
+      List<VolumeObjects.Stored> candidates,
+      Set<String> garbage) {
+    Map<Integer, List<VolumeObjects.Stored>> bySlot =
+        candidates.stream()
+            .collect(Collectors.groupingBy(stored -> place.slotOf(stored.place().firstRange())));
+    Consumer<Map.Entry<Integer, List<VolumeObjects.Stored>>> visit =
+        slot -> {
+          Place child = place.child(slot.getKey());
+          List<Reference> references =
+              tables.stream()
+                  .flatMap(table -> table.get(slot.getKey()).stream())
+                  .distinct()
+                  .toList();
+          references.forEach(reference -> garbage.remove(objects.key(child, reference)));
+          List<VolumeObjects.Stored> below =
+              slot.getValue().stream()
+                  .filter(stored -> stored.place().level() < child.level())
+                  .toList();
+          if (!below.isEmpty()) {
+            spare(
+                child,
+                workers.map(references, reference -> objects.readTable(child, reference)),
+                below,
+                garbage);
+          }
+        };
+    // Only segments are visited in parallel, which bounds the tables in memory.
+    if (place.level() == 2) {
+      workers.forEach(List.copyOf(bySlot.entrySet()), visit);
+    } else {
+      bySlot.entrySet().forEach(visit);
+    }
+  }
+}

@@ -1,0 +1,92 @@
+package io.kurve.backup;
+
+import static io.kurve.core.failure.Stages.await;
+
+import io.kurve.client.BlockVolume;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.unit.TimeSpan;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A volume that one backup or restore has created and opened. Closing destroys it, unless it is
+ * kept.
+ */
+final class TemporaryVolume implements AutoCloseable {
+  /** The client waits for a quorum without limit, but a command must end. */
+  private static final Duration STALL_LIMIT = Duration.ofMinutes(5);
+
+  private final ClusterAccess cluster;
+  private final Volume created;
+  private @Nullable BlockVolume opened;
+  private boolean kept;
+
+  TemporaryVolume(ClusterAccess cluster, Volume created) {
+    this.cluster = cluster;
+    this.created = created;
+  }
+
+  BlockVolume open() {
+    BlockVolume volume = await(cluster.open(created.name()));
+    opened = volume;
+    if (!volume.volume().id().equals(created.id())) {
+      throw new KurveException(
+          ErrorCode.IN_USE,
+          "another command has replaced volume " + created.name(),
+          "run only one such command at a time");
+    }
+    return volume;
+  }
+
+  static void awaitIo(BlockVolume volume, CompletionStage<Void> request) {
+    if (!Stages.ends(request, STALL_LIMIT)) {
+      String text =
+          "volume %s has not answered for %s"
+              .formatted(volume.volume().name(), TimeSpan.toHuman(STALL_LIMIT));
+      volume.abort(text);
+      throw new KurveException(
+          ErrorCode.DEADLINE_EXCEEDED,
+          text,
+          "look for a full pool or a lost quorum in `kurve cluster status`, then repeat the command");
+    }
+    await(request);
+  }
+
+  /**
+   * Keeps the volume under another name. The MDS renames a volume only as it leaves the recycle
+   * bin, so the volume passes through there.
+   */
+  Volume keepAs(String name) {
+    detach();
+    await(cluster.volumes().delete(created.id(), Optional.of(Duration.ofHours(1))));
+    Volume renamed = await(cluster.volumes().undelete(created.id(), name));
+    kept = true;
+    return renamed;
+  }
+
+  private void detach() {
+    if (opened != null) {
+      await(opened.close());
+      opened = null;
+    }
+  }
+
+  @Override
+  public void close() {
+    detach();
+    // After an unknown outcome of the renaming, the volume may be the user's already.
+    if (!kept
+        && await(cluster.volumes().list()).stream()
+            .map(VolumeAdmin.VolumeUse::volume)
+            .noneMatch(volume ->
+                volume.id().equals(created.id()) && !volume.name().equals(created.name()))) {
+      await(cluster.volumes().delete(created.id(), Optional.of(Duration.ZERO)));
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package io.kurve.cli.command;
+
+import io.kurve.backup.Progress;
+import io.kurve.cli.output.Console;
+import io.kurve.core.unit.ByteSize;
+import java.time.Duration;
+
+/** Prints a transfer's progress: at its start, at its end, and every two seconds in between. */
+final class TransferProgress implements Progress {
+  private static final long INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
+
+  private final Console console;
+  private final String activity;
+  private long printedAtNanos;
+  private long printedBytes = -1;
+
+  TransferProgress(Console console, String activity) {
+    this.console = console;
+    this.activity = activity;
+  }
+
+  @Override
+  public synchronized void advanced(long doneBytes, long totalBytes) {
+    long now = System.nanoTime();
+    boolean due =
+        doneBytes == 0 || doneBytes == totalBytes || now - printedAtNanos >= INTERVAL_NANOS;
+    if (due && doneBytes > printedBytes) {
+      printedAtNanos = now;
+      printedBytes = doneBytes;
+      console.progress(
+          "%s: %s of %s (%d %%)"
+              .formatted(
+                  activity,
+                  new ByteSize(doneBytes).toHuman(),
+                  new ByteSize(totalBytes).toHuman(),
+                  totalBytes == 0 ? 100 : 100 * doneBytes / totalBytes));
+    }
+  }
+}
