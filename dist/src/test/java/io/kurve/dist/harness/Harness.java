@@ -173,6 +173,13 @@ final class Harness implements AutoCloseable {
     long before = users.requests();
     Round round = new Round();
     users.begin(round, shared, exclusive, dice.fork());
+    if (bug.isEmpty() && !kinds.contains(Nemesis.Kind.FULL)) {
+      SeededRandom own = dice.fork();
+      var _ =
+          round.start(
+              "snapshots",
+              () -> note(SnapshotUser.run(cluster, round, own) + " snapshots match their model"));
+    }
     Nemesis nemesis = new Nemesis(cluster, round, kinds, dice.fork(), this::note);
     nemesis.begin();
     var _ = round.awaitEnd(Duration.ofMillis(5_000 + dice.nextInt(15_000)));

@@ -44,6 +44,14 @@ final class Host implements AutoCloseable {
     return name;
   }
 
+  MdsClient mds() {
+    return mds;
+  }
+
+  KurveClient client() {
+    return client;
+  }
+
   void create(NewVolume volume) throws InterruptedException {
     var _ = insist(() -> mds.volumes().create(volume.name(), volume));
   }

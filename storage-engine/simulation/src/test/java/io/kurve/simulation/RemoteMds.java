@@ -163,7 +163,7 @@ final class RemoteMds implements MetadataService, VolumeAdmin, ChunkserverRegist
     return ask(SimNetwork.Kind.DOUBLED, "heartbeat", mds -> mds.chunkservers().heartbeat(report));
   }
 
-  private <T> CompletionStage<T> ask(
+  <T> CompletionStage<T> ask(
       SimNetwork.Kind kind, String what, Function<MdsServices, CompletionStage<T>> call) {
     int asked = preferred;
     SimMds to = cluster.mdses().get(asked);

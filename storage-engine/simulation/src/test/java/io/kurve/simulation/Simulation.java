@@ -58,20 +58,28 @@ final class Simulation {
   private final List<VolumeUser> users = new ArrayList<>();
   private final List<SharedUser> sharers = new ArrayList<>();
   private final List<Tenant> tenants = new ArrayList<>();
+  private final Optional<SnapshotUser> snapshots;
 
   /** What a run leaves: equal for equal seeds. */
   record Trace(long digest, long events, long entries, long installs, MoveCounts.Counts moves) {}
 
-  Simulation(long seed, FormattedDisks disks, Supplier<Adapters> planted) {
+  private Simulation(
+      long seed, FormattedDisks disks, Supplier<Adapters> planted, boolean withSnapshots) {
     this.world = new SimWorld(seed, this::afterEachEvent);
     this.random = world.fork();
     this.kinds = Nemesis.draw(random);
+    if (withSnapshots) {
+      // On a full disk, writes after a snapshot wait until somebody deletes the snapshot.
+      kinds.removeAll(
+          Set.of(Nemesis.Kind.FULL_DISKS, Nemesis.Kind.UNEQUAL_DISKS, Nemesis.Kind.DELETES));
+    }
     int servers = Nemesis.Kind.needsFourth(kinds) ? 4 : 3;
     // A replica that lags still has what was deleted meanwhile. On a small disk it may find no slot
     // for what it is to catch up, and has to move: which the simulated log does not know.
     boolean unequal =
         kinds.contains(Nemesis.Kind.UNEQUAL_DISKS) && !kinds.contains(Nemesis.Kind.DELETES);
     this.cluster = new SimCluster(world, disks, servers, unequal, planted);
+    this.snapshots = withSnapshots ? Optional.of(new SnapshotUser(cluster)) : Optional.empty();
   }
 
   private void afterEachEvent() {
@@ -83,13 +91,21 @@ final class Simulation {
   }
 
   static Trace run(long seed, FormattedDisks disks, Supplier<Adapters> planted) {
-    Simulation simulation = new Simulation(seed, disks, planted);
+    return run(seed, new Simulation(seed, disks, planted, false));
+  }
+
+  static Trace runWithSnapshots(long seed, FormattedDisks disks) {
+    return run(seed, new Simulation(seed, disks, () -> Adapters.NONE, true));
+  }
+
+  private static Trace run(long seed, Simulation simulation) {
     try {
       return simulation.run();
     } catch (AssertionError | RuntimeException e) {
       throw new SimulationFailure(seed, simulation.kinds, simulation.world.recent(), e);
     } finally {
       simulation.cluster.processes().forEach(process -> process.kill("the run ends"));
+      simulation.snapshots.ifPresent(SnapshotUser::kill);
     }
   }
 
@@ -121,11 +137,13 @@ final class Simulation {
     users.forEach(VolumeUser::begin);
     sharers.forEach(SharedUser::begin);
     tenants.forEach(Tenant::begin);
+    snapshots.ifPresent(SnapshotUser::begin);
     Nemesis nemesis = new Nemesis(cluster, kinds);
     nemesis.begin();
     boolean early = world.runUntil(this::usersAreDone, CHAOS);
     nemesis.end();
     tenants.forEach(Tenant::end);
+    snapshots.ifPresent(SnapshotUser::end);
     world.trace("healed" + (early ? "" : ", with work left"));
     cluster.heal();
     // What nemeses began ends by itself: processes that were to restart later, links to be mended.
@@ -203,7 +221,7 @@ final class Simulation {
         return false;
       }
     }
-    return true;
+    return snapshots.isEmpty() || snapshots.get().isDone();
   }
 
   private void create(String name) {

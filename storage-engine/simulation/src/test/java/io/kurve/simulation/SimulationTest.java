@@ -6,6 +6,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -16,23 +17,38 @@ import org.junit.jupiter.api.Timeout;
  */
 class SimulationTest {
   private static final int CHECK_SEEDS = 50;
+  private static final int SNAPSHOT_SEEDS = 20;
 
   /** Enough for the rare steps of a replica move to occur. */
   static final int LONG_SEEDS = 500;
 
   @Test
   void everySeedKeepsAllPromisesAndRunsTheSameTwice() throws Exception {
-    runSeeds(CHECK_SEEDS);
+    runSeeds(CHECK_SEEDS, Simulation::run);
+  }
+
+  @Test
+  void rule37And40SnapshotsAndClonesMatchTheirModelWhateverGoesWrong() throws Exception {
+    runSeeds(SNAPSHOT_SEEDS, Simulation::runWithSnapshots);
+  }
+
+  @Test
+  @Tag("long")
+  @Timeout(value = 1, unit = TimeUnit.HOURS)
+  void manySeedsWithSnapshotsMatchTheirModel() throws Exception {
+    runSeeds(10 * SNAPSHOT_SEEDS, Simulation::runWithSnapshots);
   }
 
   @Test
   @Tag("long")
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void manySeedsKeepAllPromisesAndRunTheSameTwice() throws Exception {
-    runSeeds(LONG_SEEDS);
+    runSeeds(LONG_SEEDS, Simulation::run);
   }
 
-  private static void runSeeds(int defaultCount) throws Exception {
+  private static void runSeeds(
+      int defaultCount, BiFunction<Long, FormattedDisks, Simulation.Trace> simulation)
+      throws Exception {
     FormattedDisks disks = new FormattedDisks();
     FormattedDisks others = new FormattedDisks();
     Long named = Long.getLong("kurve.simulation.seed");
@@ -45,8 +61,8 @@ class SimulationTest {
     try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
       for (long next = first; next < first + count; next++) {
         long seed = next;
-        Future<Simulation.Trace> again = beside.submit(() -> Simulation.run(seed, others));
-        Simulation.Trace trace = Simulation.run(seed, disks);
+        Future<Simulation.Trace> again = beside.submit(() -> simulation.apply(seed, others));
+        Simulation.Trace trace = simulation.apply(seed, disks);
         assertThat(again.get()).as("the other run of seed %d", seed).isEqualTo(trace);
         events += trace.events();
         entries += trace.entries();
