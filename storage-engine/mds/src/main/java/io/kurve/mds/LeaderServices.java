@@ -25,6 +25,7 @@ import io.kurve.mds.leadership.WriteGate;
 import io.kurve.mds.recovery.LostMajorities;
 import io.kurve.mds.recovery.Recovery;
 import io.kurve.mds.recovery.RecoveryService;
+import io.kurve.mds.recovery.SnapshotAudits;
 import io.kurve.mds.repair.LeaderTransfers;
 import io.kurve.mds.repair.MaintenanceService;
 import io.kurve.mds.repair.Moves;
@@ -149,7 +150,9 @@ final class LeaderServices {
             grants,
             ports.commands(),
             () -> listener.deposed("the metadata store is recovered: a new term begins"));
-    this.lostMajorities = new LostMajorities(context, detector, ports.commands());
+    this.lostMajorities =
+        new LostMajorities(
+            context, detector, ports.commands(), new SnapshotAudits(context, detector, fencing));
     Attachments attachments =
         new Attachments(
             context,

@@ -72,6 +72,7 @@ final class FakeChunkservers implements ChunkserverCommands {
     /** Of what clients wrote. */
     final Set<ChunkAddress> chunks = new LinkedHashSet<>();
 
+    boolean forgotPurged;
     FakeLayers layers = new FakeLayers();
 
     /** How long a step is on its way to the copyset. */
@@ -296,7 +297,8 @@ final class FakeChunkservers implements ChunkserverCommands {
                     .toList(),
                 List.copyOf(found.chunks),
                 found.purged.keySet(),
-                false));
+                found.forgotPurged,
+                found.layers.lineages()));
       } catch (KurveException refusal) {
         answer.completeExceptionally(refusal);
       }

@@ -75,6 +75,16 @@ class FileSystemsTest {
   }
 
   @Test
+  void theVolumesOfAFileSystemCannotBeSnapshotted() {
+    List<VolumeId> volumes = List.of(create("home").metadataVolume().id());
+    KurveException refusal =
+        cluster.refusal(
+            cluster.mds.services().snapshots().createSnapshots("r", volumes, "s", false));
+    assertThat(refusal.code()).isEqualTo(ErrorCode.UNSUPPORTED);
+    assertThat(refusal.text()).contains("belongs to a shared file system");
+  }
+
+  @Test
   void aRequestThatCannotWorkStoresNothing() {
     for (NewFileSystem bad :
         List.of(

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.ErrorCode;
-import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.VolumeId;
@@ -20,13 +19,10 @@ import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
-import io.kurve.mds.backup.CopyExport;
-import io.kurve.mds.backup.CopyImport;
 import io.kurve.mds.backup.MetadataCopy;
 import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.DurableRecord;
-import io.kurve.testkit.metastore.InMemoryMetaStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -41,18 +37,9 @@ class RecoveryTest {
 
   private TestCluster cluster = TestCluster.started(3, 4);
 
-  private MetadataCopy export() {
-    return cluster.await(
-        CopyExport.read(cluster.store.connect(), Tables.codec(), cluster.loop, TestCluster.BIRTH));
-  }
-
   private void goBackTo(MetadataCopy copy) {
     cluster.run(Duration.ofSeconds(10));
-    cluster.cutMdsOff();
-    cluster.store = new InMemoryMetaStore(cluster.loop);
-    cluster.await(CopyImport.run(cluster.store.connect(), copy));
-    cluster.restartMds();
-    cluster.run(Duration.ofSeconds(4));
+    cluster.importMetadata(copy);
     assertThat(codes()).containsExactly("METASTORE_BEHIND");
   }
 
@@ -61,25 +48,6 @@ class RecoveryTest {
         cluster.await(cluster.mds.services().inspection().status()).reasons().stream()
             .map(Reason::code)
             .toList());
-  }
-
-  /** As a client does: again while another one is being elected. */
-  private Progress recover(ChunkserverId... lost) {
-    for (int i = 0; i < 100; i++) {
-      CompletableFuture<Progress> answer =
-          cluster.mds.services().recovery().recover(Set.of(lost)).toCompletableFuture();
-      cluster.until(answer::isDone);
-      if (answer.isCompletedExceptionally()) {
-        assertThat(((KurveException) answer.exceptionNow()).code())
-            .isIn(ErrorCode.NOT_LEADER, ErrorCode.UNAVAILABLE);
-      } else if (answer.join().waitsFor().isEmpty()) {
-        return answer.join();
-      }
-      cluster.run(Duration.ofMillis(500));
-    }
-    throw new AssertionError(
-        "the recovery is waiting for "
-            + cluster.await(cluster.mds.services().inspection().status()));
   }
 
   /** By a fourth one, which gets all that it had. */
@@ -111,12 +79,12 @@ class RecoveryTest {
             .services()
             .provisioning()
             .recordFileSystem(volume.id(), holder, new Volume.Formatted("ext4", "0-1"), false));
-    MetadataCopy copy = export();
+    MetadataCopy copy = cluster.exportMetadata();
     cluster.await(
         cluster.mds.services().provisioning().unpublish(volume.id(), 1, Optional.empty()));
     goBackTo(copy);
 
-    recover();
+    cluster.recoverMetadata();
     Provisioned now = cluster.await(cluster.mds.services().provisioning().provisioned(volume.id()));
     assertThat(now.publications()).isEmpty();
     assertThat(now.fileSystemBegun()).isFalse();
@@ -170,7 +138,7 @@ class RecoveryTest {
     Opened other = cluster.open("doomed", "host-1");
     write(doomed, other, 0);
     cluster.await(cluster.mds.services().metadata().close("host-1", other.attachment()));
-    MetadataCopy copy = export();
+    MetadataCopy copy = cluster.exportMetadata();
 
     SegmentMap second = write(kept, holder, 2);
     cluster.await(cluster.mds.services().volumes().delete(doomed.id(), Optional.of(Duration.ZERO)));
@@ -180,14 +148,14 @@ class RecoveryTest {
     goBackTo(copy);
     int before = cluster.chunkservers.log.size();
 
-    Progress progress = recover();
+    Progress progress = cluster.recoverMetadata();
     String name = "recovered-" + later.id().value();
     assertThat(progress.findings())
         .hasSize(3)
         .anySatisfy(line -> assertThat(line).contains("kept").contains("found again"))
         .anySatisfy(line -> assertThat(line).contains("doomed").contains("cannot be restored"))
         .anySatisfy(line -> assertThat(line).contains(name));
-    assertThat(recover()).isEqualTo(progress);
+    assertThat(cluster.recoverMetadata()).isEqualTo(progress);
     cluster.run(Duration.ofSeconds(5));
     assertThat(codes()).isEmpty();
     assertThat(cluster.chunkservers.log.subList(before, cluster.chunkservers.log.size()))
@@ -225,11 +193,11 @@ class RecoveryTest {
     cluster.await(cluster.mds.services().metadata().close("host-1", holder.attachment()));
     cluster.await(
         cluster.mds.services().volumes().delete(volume.id(), Optional.of(Duration.ofMinutes(10))));
-    MetadataCopy copy = export();
+    MetadataCopy copy = cluster.exportMetadata();
     cluster.await(cluster.mds.services().volumes().undelete(volume.id(), "v"));
     goBackTo(copy);
     cluster.run(Duration.ofMinutes(15));
-    recover();
+    cluster.recoverMetadata();
     cluster.run(Duration.ofMinutes(15));
     assertThat(cluster.chunkservers.log).noneMatch(line -> line.startsWith("purge"));
     cluster.await(cluster.mds.services().volumes().undelete(volume.id(), "v"));
@@ -247,7 +215,7 @@ class RecoveryTest {
     CompletionStage<Void> closing =
         cluster.mds.services().metadata().close("host-1", first.attachment());
     cluster.run(Duration.ofSeconds(2));
-    MetadataCopy copy = export();
+    MetadataCopy copy = cluster.exportMetadata();
     held.mute = false;
     cluster.await(closing);
     Opened second = cluster.open("v", "host-2");
@@ -261,7 +229,7 @@ class RecoveryTest {
   /** It is restarted before the recovery has heard who the members are. */
   @Test
   void rule23ADiskThatGaveItsReplicasAwaySinceStaysAMember() {
-    MetadataCopy copy = export();
+    MetadataCopy copy = cluster.exportMetadata();
     var _ = replaceDiskOne();
     TestCluster.Disk left = cluster.disk(1);
     cluster.until(() ->
@@ -274,13 +242,13 @@ class RecoveryTest {
     cluster.restart(left);
     cluster.run(Duration.ofSeconds(5));
     cluster.chunkservers.copysets.values().forEach(copyset -> copyset.mute = false);
-    recover();
+    cluster.recoverMetadata();
     assertThat(left.unconfirmed).isEmpty();
   }
 
   @Test
   void rule23ADiskThatIsSecondsLateIsNeitherCalledLostNorGivenUp() {
-    MetadataCopy copy = export();
+    MetadataCopy copy = cluster.exportMetadata();
     TestCluster.Disk late = cluster.disk(3);
     cluster.run(Duration.ofSeconds(10));
     cluster.stop(late);
@@ -295,13 +263,13 @@ class RecoveryTest {
         .isEqualTo(ErrorCode.UNAVAILABLE);
 
     cluster.restart(late);
-    recover();
+    cluster.recoverMetadata();
     cluster.until(() -> codes().isEmpty());
   }
 
   @Test
   void rule23ADiskThatWasNotHeardOfMayHaveSeenMoreUnlessItIsLost() {
-    MetadataCopy copy = export();
+    MetadataCopy copy = cluster.exportMetadata();
     TestCluster.Disk silent = cluster.disk(3);
     cluster.run(Duration.ofSeconds(10));
     cluster.stop(silent);
@@ -321,7 +289,7 @@ class RecoveryTest {
                 .text())
         .contains("disk-1")
         .contains("is not lost");
-    recover(lost);
+    cluster.recoverMetadata(lost);
     cluster.restart(silent);
     cluster.run(Duration.ofSeconds(5));
     assertThat(silent.unconfirmed.orElseThrow()).contains("permanently lost");
@@ -336,8 +304,8 @@ class RecoveryTest {
     cluster.run(Duration.ofSeconds(15));
     cluster.await(cluster.mds.services().maintenance().removeDisk(removed));
     cluster.until(() -> cluster.await(cluster.mds.services().inspection().disks()).size() == 3);
-    goBackTo(export());
-    recover();
+    goBackTo(cluster.exportMetadata());
+    cluster.recoverMetadata();
     assertThat(cluster.create("v", GIB).id()).isNotNull();
   }
 
@@ -345,7 +313,7 @@ class RecoveryTest {
   @Test
   void rule23CopysetsThatLostTheirMajorityTooAreHelpedOnTheWay() {
     Volume volume = cluster.create("v", 2 * GIB);
-    MetadataCopy copy = export();
+    MetadataCopy copy = cluster.exportMetadata();
     write(volume, cluster.open("v", "host-1"), 1);
     ChunkserverId second = cluster.disk(2).id.orElseThrow();
     ChunkserverId third = cluster.disk(3).id.orElseThrow();
@@ -360,7 +328,7 @@ class RecoveryTest {
                 .await(cluster.mds.services().recovery().recoverCopysets(Set.of(), true))
                 .copysets())
         .hasSize(4);
-    assertThat(recover().findings()).hasSize(1);
+    assertThat(cluster.recoverMetadata().findings()).hasSize(1);
     assertThat(
             cluster
                 .await(cluster.mds.services().volumes().list())
@@ -373,7 +341,7 @@ class RecoveryTest {
   /** They led a moment ago, and what they said last is older than the order. */
   @Test
   void rule23WhatLeadersSaidBeforeTheyDiedDoesNotUndoIt() {
-    MetadataCopy copy = export();
+    MetadataCopy copy = cluster.exportMetadata();
     goBackTo(copy);
     FakeChunkservers.FakeCopyset held = cluster.chunkservers.copysets.values().iterator().next();
     held.mute = true;
@@ -394,13 +362,13 @@ class RecoveryTest {
     cluster.until(() ->
         cluster.chunkservers.copysets.values().stream()
             .allMatch(copyset -> copyset.key.generation().value() == 2));
-    recover();
+    cluster.recoverMetadata();
   }
 
   /** The copy does not know the disk that has all: it was added later. */
   @Test
   void rule23AMemberThatTheCopyDoesNotKnowIsWaitedForToo() {
-    MetadataCopy copy = export();
+    MetadataCopy copy = cluster.exportMetadata();
     TestCluster.Disk joined = replaceDiskOne();
     ChunkserverId lost = cluster.disk(3).id.orElseThrow();
     cluster.run(Duration.ofSeconds(10));
@@ -417,7 +385,7 @@ class RecoveryTest {
                 .text())
         .startsWith(joined.id.orElseThrow() + " may come back");
     cluster.restart(joined);
-    recover();
+    cluster.recoverMetadata();
     assertThat(cluster.chunkservers.copysets.values())
         .allSatisfy(copyset -> assertThat(copyset.key.generation().value()).isEqualTo(1));
   }
@@ -425,7 +393,7 @@ class RecoveryTest {
   /** It knows of no disk and no copyset: a second pool would be founded beside the first. */
   @Test
   void rule23ACopyFromBeforeThePoolWaitsForAllOfIt() {
-    MetadataCopy whole = export();
+    MetadataCopy whole = cluster.exportMetadata();
     MetadataCopy copy =
         new MetadataCopy(
             whole.revision(),
@@ -445,7 +413,7 @@ class RecoveryTest {
     order();
     cluster.restart(cluster.disk(2));
     cluster.restart(cluster.disk(3));
-    recover();
+    cluster.recoverMetadata();
     cluster.run(Duration.ofSeconds(5));
     assertThat(cluster.chunkservers.copysets).hasSize(4);
     assertThat(cluster.await(cluster.mds.services().volumes().list())).hasSize(1);
@@ -453,7 +421,7 @@ class RecoveryTest {
 
   @Test
   void rule23AVolumeThatHostsSharedIsFoundAsOne() {
-    MetadataCopy copy = export();
+    MetadataCopy copy = cluster.exportMetadata();
     Volume later =
         cluster.await(
             cluster
@@ -466,7 +434,7 @@ class RecoveryTest {
         cluster.await(cluster.mds.services().metadata().open("later", "a", "a", AccessMode.SHARED)),
         0);
     goBackTo(copy);
-    recover();
+    cluster.recoverMetadata();
     List<VolumeUse> found = cluster.await(cluster.mds.services().volumes().list());
     assertThat(found).hasSize(1);
     assertThat(found.getFirst().volume().shared()).isTrue();
@@ -474,10 +442,10 @@ class RecoveryTest {
 
   @Test
   void rule23DisksAndMembersThatCameAfterTheCopyAreTakenIn() {
-    MetadataCopy copy = export();
+    MetadataCopy copy = cluster.exportMetadata();
     var _ = replaceDiskOne();
     goBackTo(copy);
-    recover();
+    cluster.recoverMetadata();
     cluster.run(Duration.ofSeconds(5));
     assertThat(codes()).isEmpty();
     assertThat(cluster.await(cluster.mds.services().inspection().disks()))
@@ -492,7 +460,7 @@ class RecoveryTest {
   @Test
   void aRecoveryGoesOnWithTheNextLeaderAndServesNoVolumeBefore() {
     Volume volume = cluster.create("v", 2 * GIB);
-    MetadataCopy copy = export();
+    MetadataCopy copy = cluster.exportMetadata();
     Opened opened = cluster.open("v", "host-1");
     write(volume, opened, 1);
     goBackTo(copy);
@@ -507,7 +475,7 @@ class RecoveryTest {
       cluster.run(Duration.ofSeconds(4));
     }
     held.mute = false;
-    assertThat(recover().findings()).hasSize(1);
+    assertThat(cluster.recoverMetadata().findings()).hasSize(1);
     List<VolumeUse> volumes = cluster.await(cluster.mds.services().volumes().list());
     assertThat(volumes).hasSize(1);
     assertThat(volumes.getFirst().volume().mappedBytes()).isEqualTo(GIB);

@@ -19,12 +19,16 @@ import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
 import io.kurve.core.metadata.ChunkserverRegistry.Registration;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ClusterFormat;
+import io.kurve.core.metadata.ClusterRecovery.Progress;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.metastore.Transaction;
+import io.kurve.mds.backup.CopyExport;
+import io.kurve.mds.backup.CopyImport;
+import io.kurve.mds.backup.MetadataCopy;
 import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.cluster.FormatRecord;
 import io.kurve.mds.leadership.MdsPorts;
@@ -41,6 +45,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -216,6 +221,37 @@ final class TestCluster {
     commands = new CutCommands(chunkservers);
     mds = newMds();
     mds.start();
+  }
+
+  MetadataCopy exportMetadata() {
+    return await(CopyExport.read(store.connect(), Tables.codec(), loop, BIRTH));
+  }
+
+  /** As a client does: again while another one is being elected. */
+  Progress recoverMetadata(ChunkserverId... lost) {
+    for (int i = 0; i < 100; i++) {
+      CompletableFuture<Progress> answer =
+          mds.services().recovery().recover(Set.of(lost)).toCompletableFuture();
+      until(answer::isDone);
+      if (answer.isCompletedExceptionally()) {
+        assertThat(((KurveException) answer.exceptionNow()).code())
+            .isIn(ErrorCode.NOT_LEADER, ErrorCode.UNAVAILABLE);
+      } else if (answer.join().waitsFor().isEmpty()) {
+        return answer.join();
+      }
+      run(Duration.ofMillis(500));
+    }
+    throw new AssertionError(
+        "the recovery is waiting for " + await(mds.services().inspection().status()));
+  }
+
+  /** Replaces the metadata store with a new one that holds the copy. */
+  void importMetadata(MetadataCopy copy) {
+    cutMdsOff();
+    store = new InMemoryMetaStore(loop);
+    await(CopyImport.run(store.connect(), copy));
+    restartMds();
+    run(Duration.ofSeconds(4));
   }
 
   Disk addDisk(int number, String server) {

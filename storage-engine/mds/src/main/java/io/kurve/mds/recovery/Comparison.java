@@ -13,14 +13,15 @@ import io.kurve.core.unit.Geometry;
 import io.kurve.mds.filesystem.FileSystemRecord;
 import io.kurve.mds.filesystem.FileSystemTable;
 import io.kurve.mds.filesystem.Phase;
+import io.kurve.mds.record.StoredRecord;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.volume.SegmentRecord;
+import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeTable;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -28,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntToLongFunction;
 
 /**
  * Says what an image lacks of what all copysets hold, while nobody may write to any of them. Pure.
@@ -45,16 +47,23 @@ import java.util.TreeSet;
  *
  * A chunk has its place in its volume and its id, and a segment's chunks have ids that follow each
  * other; so a segment's record can be made from any chunk. For those that were never written any
- * copyset will do.
+ * copyset will do, except in a clone, whose chunks lie beside its origin's. {@link
+ * LineageComparison} restores snapshots and origins.
  */
 final class Comparison {
   private final VolumeTable volumeTable;
   private final FileSystemTable fileSystemTable;
+  private final LineageComparison lineages;
   private final Instant now;
   private final NavigableMap<VolumeId, Held> volumes = new TreeMap<>();
   private final Set<CopysetId> forgetful = new TreeSet<>();
 
-  Comparison(Image image, Map<CopysetId, CopysetContents> contents, Instant now) {
+  Comparison(
+      Image image,
+      Map<CopysetId, CopysetContents> contents,
+      Instant now,
+      IntToLongFunction newIds) {
+    this.lineages = new LineageComparison(image, contents.values(), now, newIds);
     this.volumeTable = image.table(VolumeTable.class);
     this.fileSystemTable = image.table(FileSystemTable.class);
     this.now = now;
@@ -66,7 +75,15 @@ final class Comparison {
    *
    * @param finding for people
    */
-  record Step(List<Change> changes, Optional<Finding> finding) {}
+  record Step(List<Change> changes, Optional<Finding> finding) {
+    static Step of(Change change) {
+      return new Step(List.of(change), Optional.empty());
+    }
+
+    static Step of(StoredRecord record, Finding finding) {
+      return new Step(List.of(new Change.Put(record)), Optional.of(finding));
+    }
+  }
 
   /** One line for each thing, however often it is come across. */
   record Finding(String about, String text) {
@@ -105,6 +122,7 @@ final class Comparison {
         held.chunks.put(chunk.index(), new Placed(chunk.chunk(), copyset));
       }
     }
+    contents.lineages().forEach(lineage -> held(lineage.volume()).copysets.add(copyset));
     contents.deleted().forEach(volume -> held(volume).destroyed = true);
     if (contents.forgotDeleted()) {
       forgetful.add(copyset);
@@ -131,17 +149,42 @@ final class Comparison {
         .forEach(id -> {
           held(id).destroyed = true;
         });
+    Set<VolumeId> all = new TreeSet<>(volumes.keySet());
+    all.addAll(volumeTable.volumes().keySet());
+    all.addAll(lineages.volumes());
     List<Step> steps = new ArrayList<>();
-    volumes.forEach((id, held) -> {
-      List<SegmentRecord> missing = missing(id, held);
-      volume(id, held, missing).ifPresent(steps::add);
-      missing.forEach(
-          segment -> steps.add(new Step(List.of(new Change.Put(segment)), Optional.empty())));
-    });
+    Set<VolumeId> unsettled = new TreeSet<>();
+    for (VolumeId id : all) {
+      // A clone is rebuilt from its origin's records, and an origin has the lower id.
+      boolean waits =
+          lineages.origin(id).filter(origin -> unsettled.contains(origin.volume())).isPresent();
+      List<Step> own = waits ? List.of() : steps(id, held(id));
+      if (waits || changesAnything(own)) {
+        unsettled.add(id);
+      }
+      steps.addAll(own);
+    }
     // File systems come in a later round, when the records of their volumes are correct.
     return steps.isEmpty()
         ? fileSystemTable.all().stream().flatMap(one -> fileSystem(one).stream()).toList()
         : steps;
+  }
+
+  private List<Step> steps(VolumeId id, Held held) {
+    List<Step> steps = new ArrayList<>();
+    List<SegmentRecord> missing = missing(id, held);
+    volume(id, held, missing).ifPresent(steps::add);
+    missing.forEach(segment -> steps.add(Step.of(new Change.Put(segment))));
+    if (!changesAnything(steps)) {
+      volumeTable
+          .volume(id)
+          .ifPresent(volume -> steps.addAll(lineages.steps(volume, held.destroyed)));
+    }
+    return steps;
+  }
+
+  private static boolean changesAnything(List<Step> steps) {
+    return steps.stream().anyMatch(step -> !step.changes().isEmpty());
   }
 
   private Optional<Step> fileSystem(FileSystemRecord fileSystem) {
@@ -178,7 +221,8 @@ final class Comparison {
   private Optional<Step> volume(VolumeId id, Held held, List<SegmentRecord> missing) {
     Optional<VolumeRecord> known = volumeTable.volume(id);
     if (known.isEmpty()) {
-      return held.chunks.isEmpty() ? Optional.empty() : Optional.of(unknown(id, held));
+      boolean hasContent = !held.chunks.isEmpty() || (!held.destroyed && lineages.hasHistory(id));
+      return hasContent ? Optional.of(unknown(id, held)) : Optional.empty();
     }
     VolumeRecord volume = known.get();
     String name = "volume " + volume.name() + " (" + id + ")";
@@ -186,14 +230,14 @@ final class Comparison {
       return volume.state() == Volume.State.DELETING
           ? Optional.empty()
           : Optional.of(
-              step(
+              Step.of(
                   volume.deleting(),
                   new Finding(name, "was destroyed after the backup and cannot be restored")));
     }
     long size = Math.max(volume.sizeBytes(), leastSize(held));
     if (size > volume.sizeBytes()) {
       return Optional.of(
-          step(
+          Step.of(
               volume.withSize(size),
               new Finding(
                   name,
@@ -225,22 +269,35 @@ final class Comparison {
 
   private Step unknown(VolumeId id, Held held) {
     String name = VolumeRecord.recoveredName(id);
+    Optional<SnapshotRecord> origin = lineages.originRecord(id);
+    long sizeBytes =
+        origin
+            .map(snapshot -> snapshot.content().sizeBytes())
+            .orElse(Geometry.VOLUME_GRANULE_BYTES);
+    int blockBytes =
+        origin
+            .map(snapshot -> snapshot.content().logicalBlockBytes())
+            .orElse(held.shared ? Geometry.BLOCK_BYTES : 512);
     NewVolume found =
-        new NewVolume(name, leastSize(held), held.shared ? Geometry.BLOCK_BYTES : 512, held.shared);
+        new NewVolume(name, Math.max(sizeBytes, leastSize(held)), blockBytes, held.shared);
     VolumeRecord made = VolumeRecord.create(id, name, found, now);
     return held.destroyed
-        ? new Step(List.of(new Change.Put(made.deleting())), Optional.empty())
-        : step(
+        ? Step.of(new Change.Put(made.deleting()))
+        : Step.of(
             made,
             new Finding(
                 "volume " + made.name(),
-                "was created after the backup, and its name is lost: its size is at least "
+                "was created after the backup"
+                    + origin.map(this::asCloneOf).orElse("")
+                    + ", and its name is lost: its size is at least "
                     + new ByteSize(made.sizeBytes()).toHuman()
                     + "; resize it to its former size before you use it"));
   }
 
-  private static Step step(VolumeRecord volume, Finding finding) {
-    return new Step(List.of(new Change.Put(volume)), Optional.of(finding));
+  private String asCloneOf(SnapshotRecord origin) {
+    return " as a clone, rollback or reader of "
+        + volumeTable.volume(origin.volume()).orElseThrow().name()
+        + (origin.name().isEmpty() ? "" : "@" + origin.name());
   }
 
   private static long leastSize(Held held) {
@@ -260,19 +317,18 @@ final class Comparison {
     return missing;
   }
 
-  private static SegmentRecord segment(VolumeId volume, long segment, Held held) {
+  private SegmentRecord segment(VolumeId volume, long segment, Held held) {
     long first = segment * Geometry.CHUNKS_PER_SEGMENT;
     Map<Long, Placed> found = held.chunks.subMap(first, first + Geometry.CHUNKS_PER_SEGMENT);
     Map.Entry<Long, Placed> any = found.entrySet().iterator().next();
     ChunkId firstChunk = new ChunkId(any.getValue().chunk().value() - (any.getKey() - first));
     List<CopysetId> copysets = new ArrayList<>();
-    Iterator<CopysetId> turns = held.copysets.iterator();
+    Optional<List<CopysetId>> inherited =
+        lineages.inherited(volume, segment).map(SegmentMap::copysets);
+    List<CopysetId> fallback = inherited.orElseGet(() -> List.copyOf(held.copysets));
     for (int i = 0; i < Geometry.CHUNKS_PER_SEGMENT; i++) {
       Placed placed = found.get(first + i);
-      if (placed == null && !turns.hasNext()) {
-        turns = held.copysets.iterator();
-      }
-      copysets.add(placed == null ? turns.next() : placed.copyset());
+      copysets.add(placed == null ? fallback.get(i % fallback.size()) : placed.copyset());
     }
     return new SegmentRecord(new SegmentMap(volume, segment, firstChunk, copysets));
   }

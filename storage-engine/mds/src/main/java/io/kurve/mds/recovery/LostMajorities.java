@@ -49,6 +49,7 @@ import org.slf4j.LoggerFactory;
  *   order     one transaction: the next generation, of which the best replica that is left is the
  *             only member; tombstones for all others
  *   succeed   that replica is told so until it reports in the new generation
+ *   audit     the snapshots that the replica missed are marked ({@link SnapshotAudits})
  *   then      the copyset serves; what it lacks is rebuilt as on any other day
  * </pre>
  *
@@ -77,11 +78,16 @@ public final class LostMajorities {
   private final VolumeTable volumeTable;
   private final FailureDetector detector;
   private final ChunkserverCommands commands;
+  private final SnapshotAudits audits;
   private final Set<CopysetId> told = new TreeSet<>();
   private boolean looking;
 
   public LostMajorities(
-      LeaderContext context, FailureDetector detector, ChunkserverCommands commands) {
+      LeaderContext context,
+      FailureDetector detector,
+      ChunkserverCommands commands,
+      SnapshotAudits audits) {
+    this.audits = audits;
     this.context = context;
     this.repairTable = context.table(RepairTable.class);
     this.topologyTable = context.table(TopologyTable.class);
@@ -101,6 +107,7 @@ public final class LostMajorities {
   private void look() {
     if (!context.gate().ended()) {
       topologyTable.copysets().values().forEach(this::tell);
+      audits.resume();
       EventLoop.Timer _ = context.loop().schedule(LOOK, this::look);
     }
   }
@@ -247,7 +254,9 @@ public final class LostMajorities {
     return volumeTable.volumes().values().stream()
         .map(Versioned::record)
         .filter(volume -> volumeTable.everGranted(volume.id()).stream().anyMatch(ids::contains))
+        .filter(volume -> !volume.isReader() && !volume.isUnfinishedClone())
         .map(VolumeRecord::name)
+        .distinct()
         .toList();
   }
 
@@ -352,6 +361,7 @@ public final class LostMajorities {
                 copyset.epoch() + 1)));
     others(copyset, best)
         .forEach(given -> changes.add(new Change.Put(new RetiredRecord(old, given))));
+    audits.request(old.id()).ifPresent(changes::add);
     MoveRecord move = repairTable.moves().get(old.id());
     if (move != null) {
       changes.add(new Change.Remove(move));

@@ -18,6 +18,7 @@ import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.cluster.FormatRecord;
 import io.kurve.mds.cluster.IdCounterRecord;
 import io.kurve.mds.cluster.IdKind;
+import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.cluster.RecoveryRecord;
 import io.kurve.mds.cluster.RevisionsRecord;
 import io.kurve.mds.leadership.Decision;
@@ -51,6 +52,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.IntToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -451,7 +453,14 @@ public final class Recovery {
     RecoveryRecord before = clusterTable.recovery().orElseThrow();
     List<String> findings = new ArrayList<>(before.findings());
     List<Change> changes = new ArrayList<>();
-    for (Step step : new Comparison(context.image(), contents, context.now()).steps()) {
+    Deque<Change> counters = new ArrayDeque<>();
+    IntToLongFunction newIds =
+        count -> {
+          Ids.Taken taken = context.ids().take(IdKind.GENERAL, count);
+          counters.addAll(taken.changes());
+          return taken.first();
+        };
+    for (Step step : new Comparison(context.image(), contents, context.now(), newIds).steps()) {
       if (changes.size() < AT_ONCE) {
         changes.addAll(step.changes());
         step.finding()
@@ -463,6 +472,8 @@ public final class Recovery {
       }
     }
     boolean whole = changes.isEmpty();
+    // The last value of the counter covers all ids that were taken.
+    Optional.ofNullable(counters.peekLast()).ifPresent(changes::add);
     changes.add(
         new Change.Put(new RecoveryRecord(before.highestId(), before.since(), whole, findings)));
     return new Decision<>(changes, () -> whole);

@@ -92,6 +92,9 @@ final class Cuts {
   }
 
   private List<SnapshotRecord> takenBefore(Order order) {
+    if (order.isHidden()) {
+      return List.of();
+    }
     List<SnapshotRecord> taken =
         catalog
             .listed()

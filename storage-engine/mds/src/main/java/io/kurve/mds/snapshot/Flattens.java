@@ -166,8 +166,7 @@ final class Flattens {
             .asClone(volume)
             .filter(clone -> clone.phase() == Phase.FLATTENING)
             .isPresent()
-        && (volumeTable.volume(volume).orElseThrow().state() != Volume.State.DELETING
-            || snapshotTable.hasSnapshots(volume));
+        && !snapshotTable.isPurgeable(volumeTable.volume(volume).orElseThrow());
   }
 
   private void pump() {

@@ -3,7 +3,6 @@ package io.kurve.mds.volume;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands;
-import io.kurve.core.metadata.Volume;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
@@ -87,8 +86,7 @@ public final class Purge {
   private List<VolumeId> waiting() {
     return volumeTable.volumes().values().stream()
         .map(Versioned::record)
-        .filter(volume -> volume.state() == Volume.State.DELETING)
-        .filter(volume -> !snapshotTable.retains(volume))
+        .filter(snapshotTable::isPurgeable)
         .map(VolumeRecord::id)
         .filter(volume -> !running.containsKey(volume))
         .sorted(Comparator.comparingInt(volume -> gaveWay.getOrDefault(volume, 0)))

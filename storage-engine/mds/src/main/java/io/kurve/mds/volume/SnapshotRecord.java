@@ -80,6 +80,23 @@ public record SnapshotRecord(
     }
   }
 
+  /** A snapshot that only copysets know. Whether the volume was formatted then is not known. */
+  public static SnapshotRecord found(SnapshotId id, VolumeRecord volume, long epoch, Instant now) {
+    return new SnapshotRecord(
+        id,
+        volume.id(),
+        epoch,
+        new Request("", "recovered-" + id.value(), Optional.empty(), now),
+        new Content(
+            volume.sizeBytes(),
+            volume.logicalBlockBytes(),
+            volume.shared(),
+            Optional.empty(),
+            false),
+        State.READY,
+        Optional.empty());
+  }
+
   public String name() {
     return request.name();
   }

@@ -125,6 +125,11 @@ public final class SnapshotTable implements Table {
     return volume.state() == Volume.State.DELETING && hasSnapshots(volume.id());
   }
 
+  /** Whether the volume is destroyed and nothing needs its chunks. */
+  public boolean isPurgeable(VolumeRecord volume) {
+    return volume.state() == Volume.State.DELETING && !hasSnapshots(volume.id());
+  }
+
   public boolean isBeingCut(VolumeId volume) {
     return snapshotsOf(volume).stream().anyMatch(snapshot -> snapshot.state() == State.TAKING);
   }

@@ -95,6 +95,10 @@ public record VolumeRecord(
     return name.startsWith(READER_PREFIX);
   }
 
+  public boolean isUnfinishedClone() {
+    return name.startsWith(UNFINISHED_PREFIX);
+  }
+
   /** Whether it is a file system's volume, a reader or an unfinished clone, which no list shows. */
   public boolean isInternal() {
     return name.contains("/");
