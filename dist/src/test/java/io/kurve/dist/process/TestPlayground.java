@@ -108,6 +108,13 @@ final class TestPlayground implements AutoCloseable {
             .toArray(String[]::new));
   }
 
+  /** The command must fail with one line that contains the text. */
+  void assertRefused(int exit, String text, String... command) throws Exception {
+    Result result = kurve(command);
+    assertThat(result.exit()).as(result.err()).isEqualTo(exit);
+    assertThat(result.err().lines()).singleElement().asString().contains(text);
+  }
+
   private String[] here(String... arguments) {
     return Stream.concat(Stream.of(arguments), Stream.of("--dir", directory.toString()))
         .toArray(String[]::new);
