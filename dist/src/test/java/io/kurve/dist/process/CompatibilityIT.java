@@ -34,6 +34,10 @@ final class CompatibilityIT {
   private static final int MIB = 1 << 20;
   private static final List<String> CHUNKSERVERS =
       List.of("chunkserver-1", "chunkserver-2", "chunkserver-3");
+  private static final List<String> SERVERS =
+      Stream.concat(Stream.of("mds-1"), CHUNKSERVERS.stream()).toList();
+  private static final Release OF_FORMAT_ONE =
+      new Release("d82261be0ffaa241b165dbe32dd46d6fa2f513fe");
 
   private final SplittableRandom random = new SplittableRandom(1);
 
@@ -69,6 +73,78 @@ final class CompatibilityIT {
   @MethodSource(RELEASES)
   void aClusterWithMetadataInEtcdIsUpgraded(Release release) throws Exception {
     upgrade(release.build(), "etcd-1/data", "--etcd");
+  }
+
+  @Test
+  void rule50TheFormatRisesInARollingUpgradeUnderIoAndNotBefore() throws Exception {
+    Path old = OF_FORMAT_ONE.build();
+    try (TestPlayground playground =
+        TestPlayground.upWithBuild(old, folder, "--size", "64MiB", "--disk-size", "1GiB")) {
+      new OldCluster(playground, old).create("data", 48, "--block-size=512");
+      write("data", 15 * MIB + 512, 2 * MIB);
+      try (SteadyFio _ = SteadyFio.gentle("/dev/kurve/demo")) {
+        replace(playground, Shell.ROOT, List.of("mds-1", "chunkserver-1"));
+        Deadline.await(
+            "the upgrade is refused for a disk with the old release",
+            () -> upgradeRefusal(playground).matches("(?s).*chunkserver-2.*older software.*"));
+        replace(playground, Shell.ROOT, List.of("chunkserver-2", "chunkserver-3"));
+        Shell.Result refused = playground.kurve("snapshot", "create", "data@early");
+        assertThat(refused.exit()).isNotZero();
+        assertThat(refused.err()).contains("kurve cluster upgrade");
+
+        replace(playground, old, SERVERS.reversed());
+        assertSameBytes("data");
+
+        replace(playground, Shell.ROOT, SERVERS);
+        assertThat(playground.json("cluster", "upgrade").get("previous_format").asInt())
+            .isEqualTo(1);
+        replace(playground, Shell.ROOT, SERVERS);
+        playground.json("snapshot", "create", "demo@busy");
+        playground.json("snapshot", "create", "data@upgraded");
+        Files.copy(folder.resolve("data"), folder.resolve("clone"));
+        write("data", 14 * MIB, 4 * MIB);
+        assertOldServerRefuses(playground, old, "chunkserver-3");
+        assertOldServerRefuses(playground, old, "mds-1");
+      }
+      playground.json("volume", "create", "clone", "--from", "data@upgraded");
+      playground.json("volume", "attach", "clone");
+      assertSameBytes("clone");
+      assertSameBytes("data");
+    }
+  }
+
+  private static String upgradeRefusal(TestPlayground playground) throws Exception {
+    Shell.Result result = playground.kurve("cluster", "upgrade");
+    assertThat(result.exit()).isNotZero();
+    return result.err();
+  }
+
+  /** Kills each server in turn, and starts it from a build. Meanwhile it misses a write. */
+  private void replace(TestPlayground playground, Path build, List<String> servers)
+      throws Exception {
+    for (String server : servers) {
+      playground.kill9(server);
+      write("data", 512 * random.nextInt(47 * MIB / 512), 512 * random.nextInt(1, 2048));
+      playground.kurveOf(build, "playground", "up", "--yes").ok();
+      assertThat(TestPlayground.commandLine(playground.handle(server).pid()))
+          .contains(build.toRealPath() + "/dist/");
+      playground.awaitHealth("ok");
+    }
+  }
+
+  private static void assertOldServerRefuses(TestPlayground playground, Path old, String server)
+      throws Exception {
+    playground.kill9(server);
+    int logged = playground.log(server).length();
+    Shell.Result up = playground.kurveOf(old, "playground", "up", "--yes");
+    assertThat(up.exit()).as(up.out()).isNotZero();
+    assertThat(playground.log(server).substring(logged)).contains("newer version");
+    // An MDS stays, so that it can tell its callers why it does not serve.
+    if (playground.process(server).get("pid").isNumber()) {
+      playground.kill9(server);
+    }
+    playground.upAgain();
+    playground.awaitHealth("ok");
   }
 
   private void upgrade(Path old, String metadataFolder, String... options) throws Exception {

@@ -32,7 +32,9 @@ import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.mds.repair.StopPermits;
 import io.kurve.mds.snapshot.SnapshotService;
+import io.kurve.mds.space.EmptySegments;
 import io.kurve.mds.space.SpareSlots;
+import io.kurve.mds.space.UsageSurvey;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.Drains;
@@ -88,6 +90,7 @@ final class LeaderServices {
   private final StopPermits permits;
   private final Assignments assignments;
   private final SnapshotService snapshots;
+  private final EmptySegments emptySegments;
   private final MdsServices services;
   private boolean loaded;
   private boolean lookingForOlderCopy;
@@ -172,6 +175,7 @@ final class LeaderServices {
             detector,
             new SnapshotService.VolumeServices(volumes, grants, purge, this::allocator),
             this::isNewestForMost);
+    this.emptySegments = new EmptySegments(context, detector, this::isNewestForMost);
     this.services =
         new MdsServices(
             attachments,
@@ -199,7 +203,7 @@ final class LeaderServices {
             new MetaserverService(context, fileSystems),
             snapshots,
             new FormatService(context, detector),
-            Pending.spaceUsage());
+            new UsageSurvey(context, detector));
   }
 
   interface Listener {
@@ -334,6 +338,7 @@ final class LeaderServices {
       permits.resume();
       assignments.resume();
       snapshots.resume();
+      emptySegments.resume();
       listener.loaded();
     }
 

@@ -10,6 +10,7 @@ import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.Lineage.Origin;
 import io.kurve.core.metadata.SnapshotStep;
+import io.kurve.core.metadata.VolumeUsage;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -97,6 +98,11 @@ final class CutCommands implements ChunkserverCommands {
   public CompletionStage<List<Long>> chunksOf(
       ReplicaId target, CopysetKey copyset, VolumeId volume) {
     return unlessCut(() -> chunkservers.chunksOf(target, copyset, volume));
+  }
+
+  @Override
+  public CompletionStage<List<VolumeUsage>> usage(ReplicaId target, CopysetKey copyset) {
+    return unlessCut(() -> chunkservers.usage(target, copyset));
   }
 
   private <T> CompletionStage<T> unlessCut(Supplier<CompletionStage<T>> send) {

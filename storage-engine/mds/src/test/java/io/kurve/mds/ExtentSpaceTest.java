@@ -4,10 +4,14 @@ import static io.kurve.mds.TestCluster.GIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.unit.Geometry;
 import io.kurve.mds.FakeChunkservers.FakeCopyset;
 import java.time.Duration;
 import java.util.Collection;
@@ -96,7 +100,83 @@ class ExtentSpaceTest {
 
     copyset().extentSlots--;
     cluster.run(HEARTBEATS);
-    assertThat(cluster.await(metadata.segment(other.id(), attachment, 0, true)).segment()).isPresent();
+    assertThat(cluster.await(metadata.segment(other.id(), attachment, 0, true)).segment())
+        .isPresent();
+  }
+
+  @Test
+  void atEightyPercentSnapshotsAreRefusedAndAtTheLimitHealthSaysThatWritesWait() {
+    Volume volume = mapped("v", 1);
+    SnapshotUser user = new SnapshotUser(cluster);
+    copyset().extentSlots = 351;
+    cluster.run(HEARTBEATS);
+    Snapshot first = user.snapshot(volume, "first");
+    assertThat(reasons()).extracting(Reason::code).doesNotContain("SNAPSHOT_SPACE_LOW");
+
+    copyset().extentSlots = 352; // 80 % of the 440 unreserved slots
+    assertThat(reasons()).extracting(Reason::code).contains("SNAPSHOT_SPACE_LOW");
+    KurveException refusal = cluster.refusal(user.startSnapshot(volume, "second"));
+    assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(refusal.oneLine()).contains("volume v", "disk-1", "delete snapshots");
+
+    copyset().extentSlots = 440;
+    assertThat(reasons())
+        .extracting(Reason::code)
+        .contains("SNAPSHOT_SPACE_FULL")
+        .doesNotContain("SNAPSHOT_SPACE_LOW");
+
+    user.delete(first);
+    copyset().extentSlots = 0;
+    assertThat(reasons()).noneMatch(reason -> reason.code().startsWith("SNAPSHOT_SPACE"));
+    assertThat(user.snapshot(volume, "second").name()).isEqualTo("second");
+  }
+
+  @Test
+  void aFullControlAreaIsNamedWithItsOwnRemedy() {
+    new SnapshotUser(cluster).snapshot(mapped("v", 1), "s");
+    cluster.disk(2).describableSlots = 10;
+    copyset().extentSlots = 10;
+
+    assertThat(reasons())
+        .singleElement()
+        .satisfies(reason -> {
+          assertThat(reason.code()).isEqualTo("SNAPSHOT_SPACE_FULL");
+          assertThat(reason.text()).contains("disk-2", "control area");
+          assertThat(reason.cure()).contains("reformat");
+        });
+  }
+
+  @Test
+  void aSnapshotNeedsAFifthOfItsVolumeInUnreservedSpace() {
+    Volume large = mapped("large", 6);
+    Volume small = mapped("small", 1);
+    SnapshotUser user = new SnapshotUser(cluster);
+
+    assertThat(cluster.refusal(user.startSnapshot(large, "s")).code())
+        .isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(user.snapshot(small, "s").volume()).isEqualTo(small.id());
+  }
+
+  @Test
+  void aFullDiskWithoutSnapshotsIsNoShortageOfSnapshotSpace() {
+    mapped("v", 1);
+    cluster.disk(1).slotsUsed = 504;
+    assertThat(reasons())
+        .extracting(Reason::code)
+        .contains("DISK_FULL")
+        .doesNotContain("SNAPSHOT_SPACE_FULL");
+  }
+
+  @Test
+  void snapshotsCountAgainstThePoolWithTheirExtentsAndAtLeastAFifthOfTheirVolume() {
+    new SnapshotUser(cluster).snapshot(mapped("v", 1), "s");
+    Provisioning provisioning = cluster.mds.services().provisioning();
+    assertThat(cluster.await(provisioning.room())).isEqualTo((440L - 13) * Geometry.CHUNK_BYTES);
+
+    copyset().extentSlots = 100;
+    cluster.run(HEARTBEATS);
+
+    assertThat(cluster.await(provisioning.room())).isEqualTo((440L - 100) * Geometry.CHUNK_BYTES);
   }
 
   @Test

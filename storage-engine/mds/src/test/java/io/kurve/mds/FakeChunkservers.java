@@ -17,6 +17,7 @@ import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.Lineage.Origin;
 import io.kurve.core.metadata.SnapshotStep;
+import io.kurve.core.metadata.VolumeUsage;
 import io.kurve.core.time.EventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,6 +48,11 @@ final class FakeChunkservers implements ChunkserverCommands {
 
   /** Changes of whose members happen and are not told. */
   Predicate<CopysetId> unheard = _ -> false;
+
+  boolean grantsFail;
+
+  /** The answers of {@link #chunksOf} are on their way until this ends. */
+  CompletableFuture<Boolean> chunkListsArrive = CompletableFuture.completedFuture(true);
 
   private final EventLoop loop;
   private MdsTerm highestTerm = new MdsTerm(0);
@@ -80,6 +86,7 @@ final class FakeChunkservers implements ChunkserverCommands {
 
     boolean mute;
     int extentSlots;
+    Supplier<List<VolumeUsage>> usage = List::of;
 
     /** Who was named to lead; as long as it is up it does. */
     Optional<ReplicaId> heir = Optional.empty();
@@ -147,6 +154,9 @@ final class FakeChunkservers implements ChunkserverCommands {
         authority,
         () -> {
           FakeCopyset found = leading(target, copyset);
+          if (grantsFail) {
+            throw new KurveException(ErrorCode.OVERLOAD, "the log is full", "");
+          }
           Grant before = found.grants.get(grant.volume());
           if (before != null && before.revision() > grant.revision()) {
             throw refused("a newer grant is applied");
@@ -309,7 +319,19 @@ final class FakeChunkservers implements ChunkserverCommands {
   @Override
   public CompletionStage<List<Long>> chunksOf(
       ReplicaId target, CopysetKey copyset, VolumeId volume) {
-    throw new AssertionError("the MDS does not ask for it yet");
+    return CompletableFuture.supplyAsync(
+            () ->
+                leading(target, copyset).chunks.stream()
+                    .filter(chunk -> chunk.volume().equals(volume))
+                    .map(chunk -> chunk.chunk().value())
+                    .toList(),
+            loop)
+        .thenCompose(chunks -> chunkListsArrive.thenApply(_ -> chunks));
+  }
+
+  @Override
+  public CompletionStage<List<VolumeUsage>> usage(ReplicaId target, CopysetKey copyset) {
+    return CompletableFuture.supplyAsync(() -> leading(target, copyset).usage.get(), loop);
   }
 
   private FakeCopyset leading(ReplicaId target, CopysetKey key) {

@@ -90,6 +90,51 @@ class RecoveryTest {
     assertThat(now.fileSystemBegun()).isFalse();
   }
 
+  @Test
+  void rule50TheFormatComesBackWithTheLineagesOfTheCopysets() {
+    cluster = TestCluster.startedInFormatOne(3, 4);
+    Volume volume = cluster.create("v", GIB);
+    MetadataCopy copy = cluster.exportMetadata();
+    cluster.await(cluster.mds.services().formatUpgrade().upgradeFormat(2));
+    write(volume, cluster.open("v", "host"), 0);
+    goBackTo(copy);
+
+    cluster.recoverMetadata();
+
+    assertThat(cluster.await(cluster.mds.services().formatUpgrade().format()).version())
+        .isEqualTo(2);
+  }
+
+  @Test
+  void rule50ARecoveryDoesNotUpgradeAClusterOfFormatOne() {
+    cluster = TestCluster.startedInFormatOne(3, 4);
+    Volume volume = cluster.create("v", GIB);
+    MetadataCopy copy = cluster.exportMetadata();
+    write(volume, cluster.open("v", "host"), 0);
+    goBackTo(copy);
+
+    cluster.recoverMetadata();
+
+    assertThat(cluster.await(cluster.mds.services().formatUpgrade().format()).version())
+        .isEqualTo(1);
+  }
+
+  @Test
+  void rule23ASegmentThatWasReturnedAndMappedAgainAfterTheCopyIsFound() {
+    SnapshotUser user = new SnapshotUser(cluster);
+    Volume volume = user.volume("v", GIB, "old", 0);
+    MetadataCopy copy = cluster.exportMetadata();
+    cluster.chunkservers.copysets.values().forEach(copyset -> copyset.chunks.clear());
+    cluster.until(() -> user.records("segment") == 0);
+    SegmentMap remapped = write(volume, cluster.open("v", "host"), 0);
+    goBackTo(copy);
+
+    cluster.recoverMetadata();
+
+    assertSameWhereWritten(
+        user.segment(cluster.open("v", "host"), 0, false).orElseThrow(), remapped);
+  }
+
   /** Begins a recovery that has to wait for something. */
   private void order(ChunkserverId... lost) {
     CompletableFuture<Progress> order =

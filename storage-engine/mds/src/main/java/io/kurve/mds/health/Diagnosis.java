@@ -15,6 +15,7 @@ import io.kurve.core.unit.ByteSize;
 import io.kurve.mds.filesystem.FileSystemFaults;
 import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.StopPermits;
+import io.kurve.mds.space.ExtentSpace;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.CopysetRecord;
@@ -90,6 +91,7 @@ final class Diagnosis {
         .filter(disk -> !detector.isForgotten(disk))
         .filter(disk -> !detector.outdated().contains(disk.replica().store()))
         .forEach(this::disk);
+    extentSpace();
     pool();
     copysets();
     sharedServers();
@@ -324,6 +326,19 @@ final class Diagnosis {
           "%s is full: all of its %d chunks of 16 MiB are in use or reserved for volumes, except %d held as spare; segments that are already mapped remain writable"
               .formatted(Names.of(disk), disk.slots(), PoolCapacity.reserve(disk.slots())),
           FREE_SPACE_REMEDY);
+    }
+  }
+
+  private void extentSpace() {
+    ExtentSpace space = new ExtentSpace(image, detector.slotUse());
+    for (ChunkserverRecord disk : space.shortOfSpace()) {
+      boolean full = space.spareSlots(disk) == 0;
+      add(
+          full ? ReasonCode.SNAPSHOT_SPACE_FULL : ReasonCode.SNAPSHOT_SPACE_LOW,
+          Names.of(disk),
+          (full ? "writes to volumes with snapshots may wait: " : "new snapshots are refused: ")
+              + space.describe(disk),
+          space.remedy(disk));
     }
   }
 

@@ -64,6 +64,10 @@ public enum ReasonCode {
   DISK_TOO_SMALL(Health.DEGRADED),
   /** A disk whose room is all in use or promised: no new chunk goes there. */
   DISK_FULL(Health.DEGRADED),
+  /** A disk has little space for what is written after snapshots: new snapshots are refused. */
+  SNAPSHOT_SPACE_LOW(Health.DEGRADED),
+  /** A disk has no such space: some writes wait. Not STALLED: volumes without snapshots work. */
+  SNAPSHOT_SPACE_FULL(Health.DEGRADED),
   /** At least three quarters of what the pool holds are in use or promised. */
   CAPACITY_75(Health.DEGRADED),
   CAPACITY_85(Health.DEGRADED),

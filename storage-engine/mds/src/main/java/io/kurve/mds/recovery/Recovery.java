@@ -403,8 +403,8 @@ public final class Recovery {
     return context
         .gate()
         .write(() -> some(holders(admitting.keySet())))
-        .thenCompose(
-            left -> left ? done() : admitting.isEmpty() ? compare(contents) : fence(admitting));
+        .thenCompose(left ->
+            left ? done() : admitting.isEmpty() ? unmapAndCompare(contents) : fence(admitting));
   }
 
   private List<Change> holders(Collection<VolumeId> admitted) {
@@ -434,6 +434,16 @@ public final class Recovery {
             .map(volume -> grants.ensureSoon(volume.getKey(), volume.getValue()))
             .map(CompletionStage::toCompletableFuture)
             .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private CompletionStage<Void> unmapAndCompare(Map<CopysetId, CopysetContents> contents) {
+    if (clusterTable.format() < ClusterFormat.WITH_SNAPSHOTS) {
+      return compare(contents);
+    }
+    return context
+        .gate()
+        .write(() -> some(RemappedSegments.unmapping(volumeTable, contents.values())))
+        .thenCompose(left -> left ? unmapAndCompare(contents) : compare(contents));
   }
 
   private CompletionStage<Void> compare(Map<CopysetId, CopysetContents> contents) {

@@ -17,8 +17,8 @@ import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.SnapshotTable;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeRules;
-import io.kurve.mds.volume.VolumeSpace;
 import io.kurve.mds.volume.VolumeTable;
+import io.kurve.mds.volume.Volumes;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -34,8 +34,15 @@ final class Clones {
   private final Turns turns;
   private final Cuts cuts;
   private final CloneBuilder builder;
+  private final Volumes volumes;
 
-  Clones(LeaderContext context, Catalog catalog, Turns turns, Cuts cuts, CloneBuilder builder) {
+  Clones(
+      LeaderContext context,
+      Catalog catalog,
+      Turns turns,
+      Cuts cuts,
+      CloneBuilder builder,
+      Volumes volumes) {
     this.context = context;
     this.snapshotTable = context.table(SnapshotTable.class);
     this.volumeTable = context.table(VolumeTable.class);
@@ -43,6 +50,7 @@ final class Clones {
     this.turns = turns;
     this.cuts = cuts;
     this.builder = builder;
+    this.volumes = volumes;
   }
 
   CompletionStage<Volume> create(String requestId, NewClone clone) {
@@ -141,7 +149,7 @@ final class Clones {
           "ask for at least " + new ByteSize(source.sizeBytes()).toArgument());
     }
     volumeTable.requireFreeName(clone.name());
-    VolumeSpace.refuseTooMuch(context.image(), clone.name(), volume.sizeBytes(), 0);
+    volumes.space().refuseTooMuch(clone.name(), volume.sizeBytes(), 0);
     return volume;
   }
 

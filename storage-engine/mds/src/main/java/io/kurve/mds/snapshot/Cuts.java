@@ -12,7 +12,9 @@ import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.space.ExtentSpace;
 import io.kurve.mds.state.Change;
+import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.volume.AttachmentTable;
 import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.SnapshotRecord.State;
@@ -57,8 +59,15 @@ final class Cuts {
   private final CopysetCalls calls;
   private final Turns turns;
   private final Drops drops;
+  private final FailureDetector detector;
 
-  Cuts(LeaderContext context, Catalog catalog, CopysetCalls calls, Turns turns, Drops drops) {
+  Cuts(
+      LeaderContext context,
+      Catalog catalog,
+      CopysetCalls calls,
+      Turns turns,
+      Drops drops,
+      FailureDetector detector) {
     this.context = context;
     this.attachmentTable = context.table(AttachmentTable.class);
     this.snapshotTable = context.table(SnapshotTable.class);
@@ -67,6 +76,7 @@ final class Cuts {
     this.calls = calls;
     this.turns = turns;
     this.drops = drops;
+    this.detector = detector;
   }
 
   /**
@@ -181,6 +191,7 @@ final class Cuts {
           "a volume is named twice in the group " + names(order), "name each volume once");
     }
     volumes.forEach(volume -> check(volume, order));
+    volumes.forEach(new ExtentSpace(context.image(), detector.slotUse())::requireSpaceForSnapshot);
 
     Ids.Taken ids = context.ids().take(IdKind.GENERAL, volumes.size());
     SnapshotRecord.Request request =

@@ -14,7 +14,6 @@ import io.kurve.mds.volume.SegmentRecord;
 import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.SnapshotTable;
 import io.kurve.mds.volume.VolumeRecord;
-import io.kurve.mds.volume.VolumeSpace;
 import io.kurve.mds.volume.VolumeTable;
 import io.kurve.mds.volume.Volumes;
 import java.util.List;
@@ -92,8 +91,7 @@ final class Rollbacks {
       if (snapshotTable.hasSnapshots(old.id())) {
         // The replaced volume goes on counting with what it has mapped.
         long keptBytes = volumeTable.describe(old).mappedBytes();
-        VolumeSpace.refuseTooMuch(
-            context.image(), old.name(), old.sizeBytes(), old.sizeBytes() - keptBytes);
+        volumes.space().refuseTooMuch(old.name(), old.sizeBytes(), old.sizeBytes() - keptBytes);
       }
       return VolumeRecord.unfinishedClone(
           id, origin.content(), old.sizeBytes(), old.shared(), old.created());

@@ -65,10 +65,10 @@ public final class SnapshotService implements Snapshots {
     this.turns = new Turns(context);
     CopysetCalls calls = new CopysetCalls(context, detector);
     this.drops = new Drops(context, calls, purge, metadataIsCurrent);
-    this.cuts = new Cuts(context, catalog, calls, turns, drops);
+    this.cuts = new Cuts(context, catalog, calls, turns, drops, detector);
     CloneBuilder builder =
         new CloneBuilder(context, catalog, calls, services.grants(), services.allocators());
-    this.clones = new Clones(context, catalog, turns, cuts, builder);
+    this.clones = new Clones(context, catalog, turns, cuts, builder, services.volumes());
     this.readers = new Readers(context, catalog, turns, builder, services.volumes());
     this.rollbacks = new Rollbacks(context, catalog, turns, builder, services.volumes());
     this.flattens = new Flattens(context, catalog, calls);

@@ -1,11 +1,29 @@
 package io.kurve.mds.space;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.ChunkserverId;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Geometry;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.CopysetRecord;
+import io.kurve.mds.topology.Names;
 import io.kurve.mds.topology.SlotUse;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.SegmentAllocator;
+import io.kurve.mds.volume.SnapshotTable;
+import io.kurve.mds.volume.VolumeRecord;
+import io.kurve.mds.volume.VolumeSpace;
+import io.kurve.mds.volume.VolumeTable;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -16,25 +34,107 @@ import java.util.stream.Stream;
  *   spare(copyset) = the least spare of its members
  * </pre>
  *
- * An instance describes the moment of its creation.
+ * A disk is nearly full when extents take 80 % of what they can get there. An instance describes
+ * the moment of its creation.
  */
 public final class ExtentSpace {
+  private static final int NEARLY_FULL_PERCENT = 80;
+
+  private final SnapshotTable snapshotTable;
+  private final VolumeTable volumeTable;
   private final TopologyTable topologyTable;
   private final SlotUse use;
   private final SegmentAllocator allocator;
 
   public ExtentSpace(Image image, SlotUse use) {
+    this.snapshotTable = image.table(SnapshotTable.class);
+    this.volumeTable = image.table(VolumeTable.class);
     this.topologyTable = image.table(TopologyTable.class);
     this.use = use;
     this.allocator = new SegmentAllocator(image, _ -> true, use);
   }
 
-  public int spareSlots(CopysetRecord copyset) {
+  int spareSlots(CopysetRecord copyset) {
     return (int) disks(copyset).mapToLong(this::spareSlots).min().orElse(0);
   }
 
   public long spareSlots(ChunkserverRecord disk) {
     return Math.min(allocator.left(disk), use.describableSlots(disk.id()));
+  }
+
+  private boolean isNearlyFull(ChunkserverRecord disk) {
+    long extents = use.extentSlots(disk.id());
+    return extents * 100 >= (extents + spareSlots(disk)) * NEARLY_FULL_PERCENT;
+  }
+
+  /** The nearly full disks that hold a part of a volume with snapshots. */
+  public List<ChunkserverRecord> shortOfSpace() {
+    List<ChunkserverRecord> nearlyFull =
+        topologyTable.chunkservers().values().stream().filter(this::isNearlyFull).toList();
+    if (nearlyFull.isEmpty()) {
+      return nearlyFull;
+    }
+    Set<ChunkserverId> inUse =
+        volumeTable.volumes().keySet().stream()
+            .filter(snapshotTable::hasSnapshots)
+            .flatMap(volume -> chunksByDisk(volume).keySet().stream())
+            .collect(Collectors.toCollection(TreeSet::new));
+    return nearlyFull.stream().filter(disk -> inUse.contains(disk.id())).toList();
+  }
+
+  /**
+   * Refuses a snapshot after which the volume's writes would soon have to wait.
+   *
+   * @throws KurveException NO_SPACE
+   */
+  public void requireSpaceForSnapshot(VolumeRecord volume) {
+    chunksByDisk(volume.id())
+        .forEach((id, chunks) -> {
+          ChunkserverRecord disk = topologyTable.chunkserver(id).orElseThrow();
+          if (isNearlyFull(disk)
+              || allocator.left(disk) + use.extentSlots(id) < VolumeSpace.headroom(chunks)) {
+            throw new KurveException(
+                ErrorCode.NO_SPACE,
+                "volume " + volume.name() + " can't be snapshotted: " + describe(disk),
+                remedy(disk));
+          }
+        });
+  }
+
+  public String describe(ChunkserverRecord disk) {
+    return "%s has %s left for what is written after snapshots, and holds %s of such data%s"
+        .formatted(
+            Names.of(disk),
+            size(spareSlots(disk)),
+            size(use.extentSlots(disk.id())),
+            isLimitedByControlArea(disk) ? "; its control area is the limit" : "");
+  }
+
+  public String remedy(ChunkserverRecord disk) {
+    return isLimitedByControlArea(disk)
+        ? "delete snapshots (`kurve snapshot list` shows their space) or add disks; if the disk was"
+            + " formatted before the upgrade to format 2, drain and reformat it for a larger control area"
+        : "delete snapshots (`kurve snapshot list` shows their space), delete or purge volumes, or add disks";
+  }
+
+  private boolean isLimitedByControlArea(ChunkserverRecord disk) {
+    return use.describableSlots(disk.id()) < allocator.left(disk);
+  }
+
+  private static String size(long slots) {
+    return new ByteSize(slots * Geometry.CHUNK_BYTES).toHuman();
+  }
+
+  /** How many of the volume's mapped chunks each disk stores. */
+  private Map<ChunkserverId, Long> chunksByDisk(VolumeId volume) {
+    Map<ChunkserverId, Long> chunks = new TreeMap<>();
+    volumeTable
+        .reservedChunksOf(volume)
+        .forEach((id, count) ->
+            Optional.ofNullable(topologyTable.copysets().get(id)).stream()
+                .flatMap(this::disks)
+                .forEach(disk -> chunks.merge(disk.id(), count, Long::sum)));
+    return chunks;
   }
 
   private Stream<ChunkserverRecord> disks(CopysetRecord copyset) {

@@ -45,7 +45,7 @@ public final class BackingVolumes {
           "there is no space for a file system yet: the pool is waiting for its disks to register",
           "see `kurve cluster status`");
     }
-    return Math.min(VolumeSpace.availableBytes(context.image()), VolumeRules.MAX_BYTES);
+    return Math.min(volumes.space().availableBytes(), VolumeRules.MAX_BYTES);
   }
 
   /** A new epoch keeps out every host without a publication. */

@@ -80,7 +80,7 @@ public final class Publications implements Provisioning {
 
   @Override
   public CompletionStage<Long> room() {
-    return context.gate().read(() -> VolumeSpace.availableBytes(context.image()));
+    return context.gate().read(() -> volumes.space().availableBytes());
   }
 
   @Override

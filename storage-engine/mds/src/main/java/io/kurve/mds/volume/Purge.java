@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *   ACTIVE --delete: one transaction--> DELETING (the tombstone; its revision is in every command)
  *     -> its last snapshot is dropped                            (rule 47)
- *     -> purge committed in every copyset that a segment names   (repeated until each confirms)
+ *     -> purge committed in every copyset that was ever granted  (repeated until each confirms)
  *     -> segment records removed, some at a time, then the volume's
  * </pre>
  *
@@ -207,6 +207,9 @@ public final class Purge {
     if (last) {
       changes.add(new Change.Remove(attachmentTable.attachments(volume).record()));
       changes.add(new Change.Remove(record.get()));
+      volumeTable
+          .formerCopysets(volume)
+          .ifPresent(former -> changes.add(new Change.Remove(former)));
       Optional.ofNullable(attachmentTable.provisions().get(volume))
           .ifPresent(provision -> changes.add(new Change.Remove(provision)));
       snapshotTable.asClone(volume).ifPresent(clone -> changes.add(new Change.Remove(clone)));

@@ -46,6 +46,7 @@ import java.util.stream.Collectors;
 public final class SegmentAllocator {
   private final Image image;
   private final Predicate<CopysetRecord> usable;
+  private final SlotUse use;
   private final Map<ChunkserverId, Long> free = new TreeMap<>();
 
   /**
@@ -54,6 +55,7 @@ public final class SegmentAllocator {
   public SegmentAllocator(Image image, Predicate<CopysetRecord> usable, SlotUse use) {
     this.image = image;
     this.usable = usable;
+    this.use = use;
     Map<ChunkserverId, Long> reserved = reservedSlots(image);
     for (ChunkserverRecord disk : image.table(TopologyTable.class).chunkservers().values()) {
       long needed = reserved.getOrDefault(disk.id(), 0L) + use.extentSlots(disk.id());
@@ -65,6 +67,10 @@ public final class SegmentAllocator {
   /** What the pool holds, with all its disks there; empty before it is founded. */
   public static Optional<ByteSize> capacity(Image image) {
     return fits(image, disk -> PoolCapacity.usableSlots(disk.slots()));
+  }
+
+  VolumeSpace volumeSpace() {
+    return new VolumeSpace(image, use.extentSlots() * Geometry.CHUNK_BYTES);
   }
 
   /** What can still be mapped; empty before the pool is founded. */

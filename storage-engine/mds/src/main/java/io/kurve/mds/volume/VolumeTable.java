@@ -8,8 +8,10 @@ import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.unit.Geometry;
+import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Table;
 import io.kurve.mds.state.Versioned;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +31,7 @@ public final class VolumeTable implements Table {
   private final NavigableMap<VolumeId, Versioned<VolumeRecord>> volumes = new TreeMap<>();
   private final Map<String, VolumeId> activeNames = new TreeMap<>();
   private final Map<VolumeId, NavigableMap<Long, SegmentRecord>> segments = new TreeMap<>();
+  private final Map<VolumeId, FormerCopysetsRecord> formerCopysets = new TreeMap<>();
   private final Map<CopysetId, Long> reservedChunks = new TreeMap<>();
   private final Map<CopysetId, Long> mappedChunks = new TreeMap<>();
 
@@ -44,7 +47,11 @@ public final class VolumeTable implements Table {
             (record, _) -> retentionClock = record,
             _ -> retentionClock = RetentionClockRecord.START),
         new Handler<>(VolumeRecord.KIND, this::putVolume, this::removeVolume),
-        new Handler<>(SegmentRecord.KIND, (record, _) -> putSegment(record), this::removeSegment));
+        new Handler<>(SegmentRecord.KIND, (record, _) -> putSegment(record), this::removeSegment),
+        new Handler<>(
+            FormerCopysetsRecord.KIND,
+            (record, _) -> formerCopysets.put(record.volume(), record),
+            record -> formerCopysets.remove(record.volume())));
   }
 
   @Override
@@ -54,6 +61,7 @@ public final class VolumeTable implements Table {
     volumes.clear();
     activeNames.clear();
     segments.clear();
+    formerCopysets.clear();
     reservedChunks.clear();
     mappedChunks.clear();
   }
@@ -181,19 +189,48 @@ public final class VolumeTable implements Table {
   }
 
   /**
-   * Every copyset that a grant of this volume may ever have been sent to: grants go only to
-   * copysets that a segment names, and segments stay until the volume is purged.
+   * Every copyset that a grant of this volume may ever have been sent to: those that a segment
+   * names or has named.
    */
   public NavigableSet<CopysetId> everGranted(VolumeId volume) {
-    return segmentsOf(volume).values().stream()
-        .flatMap(segment -> segment.map().copysets().stream())
-        .collect(Collectors.toCollection(TreeSet::new));
+    return grantedCopysets(volume).collect(Collectors.toCollection(TreeSet::new));
   }
 
   /** Whether a grant of this volume may ever have been sent there. */
   public boolean mayHaveGrant(VolumeId volume, CopysetId copyset) {
+    return grantedCopysets(volume).anyMatch(copyset::equals);
+  }
+
+  private Stream<CopysetId> grantedCopysets(VolumeId volume) {
+    return Stream.concat(
+        segmentsOf(volume).values().stream().flatMap(segment -> segment.map().copysets().stream()),
+        formerCopysets(volume).stream().flatMap(former -> former.copysets().stream()));
+  }
+
+  Optional<FormerCopysetsRecord> formerCopysets(VolumeId volume) {
+    return Optional.ofNullable(formerCopysets.get(volume));
+  }
+
+  /** The changes that take segments from a volume and keep {@link #everGranted} as it is. */
+  public List<Change> unmapping(VolumeId volume, List<SegmentRecord> unmapped) {
+    List<CopysetId> former = new ArrayList<>();
+    formerCopysets(volume).ifPresent(before -> former.addAll(before.copysets()));
+    unmapped.forEach(segment -> former.addAll(segment.map().copysets()));
+    List<Change> changes = new ArrayList<>();
+    changes.add(new Change.Put(new FormerCopysetsRecord(volume, former)));
+    unmapped.forEach(segment -> changes.add(new Change.Remove(segment)));
+    return changes;
+  }
+
+  /** How many chunks the volume has reserved in each copyset. */
+  public Map<CopysetId, Long> reservedChunksOf(VolumeId volume) {
+    long end = chunksOf(volume);
     return segmentsOf(volume).values().stream()
-        .anyMatch(segment -> segment.map().copysets().contains(copyset));
+        .map(SegmentRecord::map)
+        .flatMap(map ->
+            map.copysets().stream()
+                .limit(Math.max(0, end - map.index() * Geometry.CHUNKS_PER_SEGMENT)))
+        .collect(Collectors.groupingBy(copyset -> copyset, TreeMap::new, Collectors.counting()));
   }
 
   /** The copyset's chunks that lie before their volume's end, whether written yet or not. */

@@ -243,7 +243,7 @@ public final class Volumes implements VolumeAdmin {
       return Decision.reply(volumeTable.describe(sameOrRefuse(same.get(), wanted)));
     }
     volumeTable.requireFreeName(wanted.name());
-    VolumeSpace.refuseTooMuch(context.image(), wanted.name(), wanted.sizeBytes(), 0);
+    space().refuseTooMuch(wanted.name(), wanted.sizeBytes(), 0);
     Ids.Taken id = context.ids().take(IdKind.GENERAL, 1);
     VolumeRecord record =
         VolumeRecord.create(new VolumeId(id.first()), requestId, wanted, context.now());
@@ -277,13 +277,17 @@ public final class Volumes implements VolumeAdmin {
               + new ByteSize(sizeBytes).toExact(),
           "volumes can only grow; create a smaller volume and copy the data");
     }
-    VolumeSpace.refuseTooMuch(context.image(), name, sizeBytes, volume.sizeBytes());
+    space().refuseTooMuch(name, sizeBytes, volume.sizeBytes());
     List<CopysetId> reached = newlyReached(volume, sizeBytes);
     if (!reached.isEmpty()) {
       allocators.get().reserve("growing volume " + name, reached);
     }
     VolumeRecord grown = volume.withSize(sizeBytes);
     return new Decision<>(List.of(new Change.Put(grown)), () -> volumeTable.describe(grown));
+  }
+
+  public VolumeSpace space() {
+    return allocators.get().volumeSpace();
   }
 
   /** Copysets of the chunks that are mapped already and come to lie before the volume's end. */

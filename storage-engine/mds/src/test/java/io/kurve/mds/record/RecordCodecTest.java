@@ -51,6 +51,7 @@ import io.kurve.mds.topology.DurableRecord;
 import io.kurve.mds.volume.AttachmentsRecord;
 import io.kurve.mds.volume.Binned;
 import io.kurve.mds.volume.CloneRecord;
+import io.kurve.mds.volume.FormerCopysetsRecord;
 import io.kurve.mds.volume.Holding;
 import io.kurve.mds.volume.PolicyRecord;
 import io.kurve.mds.volume.ProvisionRecord;
@@ -119,7 +120,12 @@ public class RecordCodecTest {
             fixedLayouts(),
             fileSystems(),
             snapshots(),
-            Stream.of(Arguments.of("format-v1.hex", new FormatRecord(2))))
+            Stream.of(
+                Arguments.of("format-v1.hex", new FormatRecord(2)),
+                Arguments.of(
+                    "former-copysets-v1.hex",
+                    new FormerCopysetsRecord(
+                        new VolumeId(20), List.of(new CopysetId(5), new CopysetId(4))))))
         .flatMap(records -> records);
   }
 
