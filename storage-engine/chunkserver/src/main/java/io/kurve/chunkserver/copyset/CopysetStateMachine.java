@@ -33,6 +33,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -85,6 +86,10 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
 
   private ChunkList chunks = new ChunkList();
   private Set<Slot> dropped = new LinkedHashSet<>();
+
+  /** Allocated since the last capture: no checkpoint names them, so they need not wait for one. */
+  private final Set<Slot> uncaptured = new HashSet<>();
+
   private CopysetControl persisted;
 
   private volatile LogPosition position;
@@ -215,6 +220,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
                   controlLock,
                   () -> {
                     fresh.forEach(chunks::add);
+                    uncaptured.addAll(fresh);
                     return edit.applyTo(control.layers(), at.index());
                   });
           for (SlotEdit next : edits) {
@@ -235,11 +241,22 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
         }
       }
       case SlotEdit.Drop _ -> {
-        if (slot != null) {
+        if (slot != null && lock(controlLock, () -> takeIfUncaptured(slot))) {
+          store.free(slot);
+        } else if (slot != null) {
           lock(controlLock, () -> drop(slot));
         }
       }
     }
+  }
+
+  /** Otherwise writing and discarding one block in turn would use up the disk's free slots. */
+  private boolean takeIfUncaptured(Slot slot) {
+    boolean taken = uncaptured.remove(slot);
+    if (taken) {
+      chunks.remove(slot);
+    }
+    return taken;
   }
 
   /** All or none. The caller lists them afterwards: an allocation may take a checkpoint. */
@@ -391,6 +408,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
         return ControlImages.refused(persisted);
       }
       CopysetControl image = ControlImages.of(copyset, position, members, chunks, control);
+      uncaptured.clear();
       List<Slot> releasedBefore = List.copyOf(dropped);
       return ControlImages.persistedBy(image, () -> persist(image, releasedBefore));
     } finally {
@@ -489,6 +507,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     try {
       installing = true;
       own = chunks.slots();
+      uncaptured.clear();
       gone = List.copyOf(dropped);
       dropped = new LinkedHashSet<>();
     } finally {

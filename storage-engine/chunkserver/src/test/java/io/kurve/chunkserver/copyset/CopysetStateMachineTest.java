@@ -271,6 +271,7 @@ class CopysetStateMachineTest {
     assertThat(replica.read(101, 1, 2)).as("zeroed and discarded").isEqualTo(new byte[8192]);
     assertThat(replica.read(101, 0, 1)).isEqualTo(Samples.filled(1, 1).array());
     assertThat(replica.read(101, 3, 1)).isEqualTo(Samples.filled(1, 4).array());
+    replica.checkpoint();
     replica.apply(
         new Discard(Samples.origin(10, 4), Samples.chunk(101), 0, Geometry.BLOCKS_PER_CHUNK));
     assertThat(replica.read(101, 0, 4)).isEqualTo(new byte[4 * 4096]);

@@ -199,6 +199,20 @@ class SnapshotLayersTest {
   }
 
   @Test
+  void writingAndDiscardingInTurnDoesNotUseUpSlots() {
+    layers.write(volume, 0, 0, 1, 10);
+    layers.snapshot(volume);
+    for (int round = 0; round < 50; round++) {
+      for (int index = 0; index < 2; index++) {
+        layers.write(volume, index, 0, 1, 20);
+        layers.discard(volume, index, 0, Pieces.BLOCKS);
+      }
+    }
+    assertThat(replica.store.slotsUsed()).isEqualTo(1);
+    assertThat(replica.store.checkpoints()).isZero();
+  }
+
+  @Test
   void aSnapshotShowsTheSpaceThatItsDeletionFrees() throws IOException {
     layers.write(volume, 0, 0, 3 * Pieces.BLOCKS, 10);
     long first = layers.snapshot(volume);

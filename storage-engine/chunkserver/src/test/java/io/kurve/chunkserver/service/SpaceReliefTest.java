@@ -133,6 +133,7 @@ class SpaceReliefTest {
           if (number[0] > world.store.slotCount() + 1) {
             apply(
                 other, Samples.write(Samples.origin(10, ++number[0]), Samples.chunk(101), 0, 1, 5));
+            var _ = other.capture(ServiceWorld.MEMBERS);
             discard(++number[0], 101);
           } else {
             discard(++number[0], 102);
