@@ -5,7 +5,6 @@ import io.kurve.core.failure.Stages;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.SnapshotHandle;
-import io.kurve.core.metadata.SnapshotHandle.Kind;
 import io.kurve.core.metadata.Snapshots.Source;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeHandle;
@@ -35,16 +34,7 @@ record CloneSource(
       requireIn(cluster, volume.cluster(), "volume " + volume);
       return new Source.OfVolume(volume.volume());
     }
-    String text = source.getSnapshot().getHandle();
-    CsiException.require(!text.isEmpty(), "snapshot id or volume id in its content source");
-    SnapshotHandle snapshot =
-        Kind.SNAPSHOT
-            .parse(text)
-            .orElseThrow(() ->
-                new CsiException(
-                    Status.Code.NOT_FOUND,
-                    "no Kurve snapshot has the handle " + text,
-                    "check the handle in the VolumeSnapshotContent"));
+    SnapshotHandle snapshot = SnapshotCalls.snapshot(source.getSnapshot().getHandle());
     requireIn(cluster, snapshot.cluster(), "snapshot " + snapshot);
     return new Source.OfSnapshot(snapshot.id());
   }

@@ -116,6 +116,11 @@ public final class ControllerDispatch extends ControllerGrpc.ControllerImplBase 
   }
 
   @Override
+  public void getSnapshot(OneSnapshot request, StreamObserver<SnapshotEntry> out) {
+    Calls.answer(out, () -> snapshots.get(request));
+  }
+
+  @Override
   public void listSnapshots(SnapshotQuery request, StreamObserver<SnapshotPage> out) {
     Calls.answer(out, () -> snapshots.list(request));
   }

@@ -68,6 +68,7 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
   private static final int LIST_VOLUMES_PUBLISHED_NODES = 10;
   private static final int GET_VOLUME = 12;
   private static final int SINGLE_NODE_MULTI_WRITER = 13;
+  private static final int GET_SNAPSHOT = 15;
 
   private final Clusters clusters;
   private final int volumesPerNode;
@@ -95,7 +96,8 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
                 EXPAND_VOLUME,
                 LIST_VOLUMES_PUBLISHED_NODES,
                 GET_VOLUME,
-                SINGLE_NODE_MULTI_WRITER));
+                SINGLE_NODE_MULTI_WRITER,
+                GET_SNAPSHOT));
   }
 
   @Override

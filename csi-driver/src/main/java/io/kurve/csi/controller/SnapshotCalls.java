@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.SnapshotHandle;
 import io.kurve.core.metadata.SnapshotHandle.Kind;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.csi.call.Calls;
@@ -35,6 +36,20 @@ final class SnapshotCalls {
           "copy its files instead: see \"Shared file systems\" in docs/how-to/snapshots-kubernetes.md");
     }
     return Driver.handle(handle);
+  }
+
+  /**
+   * @throws CsiException INVALID_ARGUMENT for an empty handle, NOT_FOUND for one of another form
+   */
+  static SnapshotHandle snapshot(String handle) {
+    CsiException.require(!handle.isEmpty(), "snapshot id");
+    return Kind.SNAPSHOT
+        .parse(handle)
+        .orElseThrow(() ->
+            new CsiException(
+                Status.Code.NOT_FOUND,
+                "no Kurve snapshot has the handle " + handle,
+                "check the handle in the VolumeSnapshotContent"));
   }
 
   /** Kubernetes' own parameters have a slash in their names. */

@@ -72,6 +72,13 @@ final class SnapshotController {
     LOG.info("snapshot {} is deleted", snapshot.fullName());
   }
 
+  SnapshotEntry get(OneSnapshot request) throws IOException {
+    SnapshotHandle handle = SnapshotCalls.snapshot(request.getHandle());
+    Cluster cluster = clusters.of(handle);
+    return entry(
+        SnapshotCalls.facts(cluster, Stages.await(cluster.snapshots().snapshotById(handle.id()))));
+  }
+
   SnapshotPage list(SnapshotQuery query) throws IOException {
     Paging paging =
         Paging.of(

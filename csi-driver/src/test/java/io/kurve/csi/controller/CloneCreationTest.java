@@ -155,7 +155,7 @@ class CloneCreationTest {
     restore(request -> request.putParameters("fsType", "kurvefs"))
         .is(Code.INVALID_ARGUMENT, "can't be created from a snapshot");
     restore(request -> request.setSource(ContentSource.getDefaultInstance()))
-        .is(Code.INVALID_ARGUMENT, "content source");
+        .is(Code.INVALID_ARGUMENT, "no snapshot id");
     assertThat(mds.clones).isEmpty();
   }
 }

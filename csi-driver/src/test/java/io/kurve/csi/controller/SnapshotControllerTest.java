@@ -119,6 +119,18 @@ class SnapshotControllerTest {
   }
 
   @Test
+  void aSnapshotIsFoundUntilItIsDeleted() {
+    SnapshotEntry entry = create("s", volume).ok();
+    OneSnapshot request =
+        OneSnapshot.newBuilder().setHandle(entry.getSnapshot().getHandle()).build();
+    assertThat(Answer.of(controller::getSnapshot, request).ok()).isEqualTo(entry);
+
+    delete(request.getHandle()).ok();
+
+    Answer.of(controller::getSnapshot, request).is(Code.NOT_FOUND, "does not exist");
+  }
+
+  @Test
   void aListIsFilteredAndItsTokenOutlivesItsSnapshot() {
     String other = mds.volume();
     String first = create("a", volume).ok().getSnapshot().getHandle();
