@@ -24,3 +24,4 @@ DriverInfo:
     snapshotDataSource: true
     pvcDataSource: true
     groupSnapshot: true
+    capReadOnlyMany: true
