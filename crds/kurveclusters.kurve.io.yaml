@@ -410,6 +410,66 @@ spec:
                 description: "Resources, placement and patches for the pods of each\
                   \ role."
                 properties:
+                  backup:
+                    properties:
+                      placement:
+                        properties:
+                          affinity:
+                            type: "object"
+                            x-kubernetes-preserve-unknown-fields: true
+                          nodeSelector:
+                            additionalProperties:
+                              type: "string"
+                            type: "object"
+                          tolerations:
+                            items:
+                              properties:
+                                effect:
+                                  type: "string"
+                                key:
+                                  type: "string"
+                                operator:
+                                  type: "string"
+                                tolerationSeconds:
+                                  type: "integer"
+                                value:
+                                  type: "string"
+                              type: "object"
+                            type: "array"
+                        type: "object"
+                      podTemplatePatch:
+                        description: "A partial pod template that is merged into the\
+                          \ role's pods. Lists of named items are merged by name;\
+                          \ the container is named kurve."
+                        type: "object"
+                        x-kubernetes-preserve-unknown-fields: true
+                      resources:
+                        properties:
+                          claims:
+                            items:
+                              properties:
+                                name:
+                                  type: "string"
+                                request:
+                                  type: "string"
+                              type: "object"
+                            type: "array"
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: "integer"
+                              - type: "string"
+                              x-kubernetes-int-or-string: true
+                            type: "object"
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: "integer"
+                              - type: "string"
+                              x-kubernetes-int-or-string: true
+                            type: "object"
+                        type: "object"
+                    type: "object"
                   chunkserver:
                     properties:
                       placement:
@@ -856,6 +916,8 @@ spec:
                     reason:
                       enum:
                       - "AsWanted"
+                      - "BackedUp"
+                      - "BackupFailed"
                       - "ClusterNotReady"
                       - "Degraded"
                       - "DiskFailed"
@@ -878,6 +940,7 @@ spec:
                       - "Joining"
                       - "Lvm"
                       - "MdsUnreachable"
+                      - "MetadataCopyFailed"
                       - "MetaserversStarting"
                       - "MetastoreLost"
                       - "Mounted"
@@ -888,6 +951,7 @@ spec:
                       - "NodeFenced"
                       - "NodeReturned"
                       - "NodeTainted"
+                      - "NotBackedUp"
                       - "NotSelected"
                       - "ObjectStoreRemoved"
                       - "ObjectStoreUnusable"
@@ -899,11 +963,19 @@ spec:
                       - "PodNotReady"
                       - "ReadOnly"
                       - "Refused"
+                      - "RestoreFailed"
+                      - "RestoreWaits"
+                      - "Restoring"
+                      - "RetentionFailed"
                       - "RollWaits"
                       - "Rolling"
                       - "SecretLost"
+                      - "SnapshotFailed"
+                      - "SnapshotNotPublished"
+                      - "SnapshotTaken"
                       - "Stalled"
                       - "Stopping"
+                      - "Suspended"
                       - "TooFewNodes"
                       - "TooSmall"
                       - "Unreadable"

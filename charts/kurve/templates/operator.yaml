@@ -16,6 +16,21 @@ rules:
   # Failover taints a dead node, deletes its pods, and takes their volumes out of its status.
   - {apiGroups: [""], resources: [nodes, nodes/status], verbs: [get, list, watch, update, patch]}
   - {apiGroups: [""], resources: [pods], verbs: [get, list, delete]}
+  # Schedules show their snapshots in the claims' namespaces, and restores create claims there.
+  - {apiGroups: [kurve.io], resources: [kurveschedules, kurverestores], verbs: [get, list]}
+  - {apiGroups: [kurve.io], resources: [kurveschedules/status, kurverestores/status], verbs: [update]}
+  - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots, volumesnapshotcontents], verbs: [get, list, create, delete]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [create, delete]}
+  - {apiGroups: [""], resources: [namespaces], verbs: [get]}
+---
+# Whoever may create claims in a namespace may restore that namespace's backups.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: kurve-restores
+  labels: {rbac.authorization.k8s.io/aggregate-to-edit: "true"}
+rules:
+  - {apiGroups: [kurve.io], resources: [kurverestores], verbs: [get, list, watch, create, update, patch, delete]}
 ---
 # The kubelets' Leases show which nodes are alive.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -37,9 +52,10 @@ rules:
   - {apiGroups: [""], resources: [secrets], verbs: [get, create, update, patch, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [watch]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
-  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [create, patch, delete]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [patch]}
   - {apiGroups: [""], resources: [services], verbs: [list, create, patch, delete]}
   - {apiGroups: [apps], resources: [statefulsets, daemonsets, deployments], verbs: [list, create, patch, delete]}
+  - {apiGroups: [batch], resources: [jobs, cronjobs], verbs: [get, list, create, patch, delete]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, create, patch, delete]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update, patch]}
 ---

@@ -18,7 +18,8 @@ spec:
         apiGroups: [apiextensions.k8s.io]
         apiVersions: [v1]
         resources: [customresourcedefinitions]
-        resourceNames: [kurveclusters.kurve.io, kurvedisks.kurve.io, kurvepools.kurve.io, kurvevolumes.kurve.io]
+        resourceNames: [kurveclusters.kurve.io, kurvedisks.kurve.io, kurvepools.kurve.io, kurvevolumes.kurve.io,
+                        kurveschedules.kurve.io, kurverestores.kurve.io]
   validations:
     - expression: "false"
       reason: Forbidden

@@ -9,6 +9,8 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.option.CommandLine;
 import io.kurve.core.option.Option;
 import io.kurve.core.option.Syntax;
+import io.kurve.operator.backup.Restores;
+import io.kurve.operator.backup.Schedules;
 import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.cluster.EtcdCertificate;
 import io.kurve.operator.cluster.OperatorContext;
@@ -46,12 +48,14 @@ public final class OperatorMain {
       new Syntax(
           "operator",
           """
-          Reconciles the KurveCluster and KurveVolume resources of the Kubernetes cluster that it runs in.
+          Reconciles Kurve's resources in the Kubernetes cluster that it runs in.
           If several operators run, they elect a leader.
           """,
           List.of(NAMESPACE, IMAGE, PULL_SECRETS, METRICS));
 
   private static final int PASSES_AT_ONCE = 4;
+  private static final Duration FAILOVER_PAUSE = Duration.ofSeconds(2);
+  private static final Duration BACKUP_PAUSE = Duration.ofSeconds(5);
 
   private OperatorMain() {}
 
@@ -78,11 +82,19 @@ public final class OperatorMain {
     Clusters clusters = new Clusters(context);
     // A standby observes too, so that it can act as soon as it leads.
     KubeletLeases leases = new KubeletLeases(client, () -> Duration.ofNanos(System.nanoTime()));
-    Repeater.start("observing kubelet leases", leases::observe);
+    Repeater.start("observing kubelet leases", FAILOVER_PAUSE, leases::observe);
     Failover failover = new Failover(client, InstantSource.system(), leases, clusters::connect);
     LeaderCallbacks leadership =
         new LeaderCallbacks(
-            () -> Repeater.start("failover", failover::reconcile), () -> {}, _ -> {});
+            () -> {
+              Repeater.start("failover", FAILOVER_PAUSE, failover::reconcile);
+              // Not informers, which would keep the operator from starting without the definitions.
+              Repeater.start(
+                  "schedules", BACKUP_PAUSE, new Schedules(context, clusters)::reconcile);
+              Repeater.start("restores", BACKUP_PAUSE, new Restores(context, clusters)::reconcile);
+            },
+            () -> {},
+            _ -> {});
     Operator operator =
         new Operator(settings ->
             settings

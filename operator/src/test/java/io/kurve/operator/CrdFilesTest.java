@@ -13,6 +13,8 @@ import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurvePool;
+import io.kurve.operator.api.KurveRestore;
+import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveVolume;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,7 +37,13 @@ class CrdFilesTest {
       List.of(Path.of("../crds"), Path.of("../charts/kurve/crds"));
 
   private static final List<Class<? extends HasMetadata>> KINDS =
-      List.of(KurveCluster.class, KurveDisk.class, KurvePool.class, KurveVolume.class);
+      List.of(
+          KurveCluster.class,
+          KurveDisk.class,
+          KurvePool.class,
+          KurveVolume.class,
+          KurveSchedule.class,
+          KurveRestore.class);
 
   private final KubernetesSerialization yaml = new KubernetesSerialization();
 
@@ -46,7 +54,7 @@ class CrdFilesTest {
     for (Map.Entry<String, String> file : files(generated).entrySet()) {
       wanted.put(file.getKey().replace("-v1.yml", ".yaml"), finished(file.getValue()));
     }
-    assertThat(wanted).hasSize(4);
+    assertThat(wanted.keySet()).hasSameSizeAs(KINDS);
     for (Path folder : FOLDERS) {
       if (Boolean.getBoolean("kurve.crds.write")) {
         for (Map.Entry<String, String> file : wanted.entrySet()) {

@@ -207,7 +207,8 @@ public record ClusterSpec(
       @Nullable RoleSpec metaserver,
       @Nullable RoleSpec diskAgent,
       @Nullable RoleSpec volumeHost,
-      @Nullable RoleSpec keeper) {}
+      @Nullable RoleSpec keeper,
+      @Nullable RoleSpec backup) {}
 
   /** Laid over what the operator would make, in this order. */
   @JsonInclude(JsonInclude.Include.NON_NULL)

@@ -62,7 +62,19 @@ public enum Reason {
   GrowthWaits(true),
   FileSystemFailed(true),
   OldKernel(true),
-  HostSilent(true);
+  HostSilent(true),
+  Suspended(false),
+  SnapshotTaken(false),
+  SnapshotFailed(true),
+  SnapshotNotPublished(true),
+  BackedUp(false),
+  BackupFailed(true),
+  NotBackedUp(true),
+  RetentionFailed(true),
+  MetadataCopyFailed(true),
+  RestoreWaits(true),
+  Restoring(false),
+  RestoreFailed(true);
 
   private final boolean warns;
 

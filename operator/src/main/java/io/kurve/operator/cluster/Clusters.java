@@ -105,6 +105,11 @@ public final class Clusters {
     return open(name).map(Reconciliation::engine);
   }
 
+  /** The caller closes the result. Empty when there is no such cluster yet. */
+  public Optional<ClusterAccess> access(String name) {
+    return open(name).map(ClusterAccess::new);
+  }
+
   /** For who wants its servers; he closes the engine. Empty when there is no such cluster yet. */
   Optional<Reconciliation> open(String name) {
     return Optional.ofNullable(read(name))

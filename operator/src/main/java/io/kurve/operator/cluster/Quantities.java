@@ -5,7 +5,7 @@ import java.math.BigDecimal;
 import java.util.List;
 
 /** Sizes as Kubernetes writes them. */
-final class Quantities {
+public final class Quantities {
 
   private static final List<String> UNITS = List.of("Mi", "Gi", "Ti");
 
@@ -32,7 +32,7 @@ final class Quantities {
   }
 
   /** Rounded down to mebibytes, or to gibibytes where that would take too many digits. */
-  static String of(long bytes) {
+  public static String of(long bytes) {
     long amount = bytes >> 20;
     int unit = 0;
     while (amount > 0

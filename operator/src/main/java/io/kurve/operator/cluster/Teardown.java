@@ -8,10 +8,13 @@ import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.DaemonSet;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.batch.v1.CronJob;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.api.model.storage.VolumeAttachment;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.DiskAgent;
@@ -26,6 +29,7 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.VolumeSnapshots;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,8 +40,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes a deleted cluster away: never under a bound volume; chunkservers first; and its disks,
- * metadata and key only if it says Wipe.
+ * Takes a deleted cluster away: never under a bound volume or snapshot; chunkservers first; and its
+ * disks, metadata and key only if it says Wipe.
  */
 final class Teardown {
 
@@ -95,13 +99,25 @@ final class Teardown {
   static Optional<Finding> blocked(KubernetesClient client, String clusterId) {
     List<String> bound = boundVolumes(client, handle -> handle.startsWith(clusterId + ":"));
     return bound.isEmpty()
-        ? Optional.empty()
+        ? boundSnapshots(client, ClusterId.parse(clusterId))
         : Optional.of(
             new Finding(
                 true,
                 Reason.VolumesBound,
                 "the cluster is still serving %d PersistentVolumes — delete their claims, and wait until they are detached; %s. The volumes: %s"
                     .formatted(bound.size(), WITHOUT_THE_DRIVER, String.join(", ", bound))));
+  }
+
+  private static Optional<Finding> boundSnapshots(KubernetesClient client, ClusterId cluster) {
+    List<String> bound = new VolumeSnapshots(client).bound(cluster);
+    return bound.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new Finding(
+                true,
+                Reason.VolumesBound,
+                "the cluster still has %d VolumeSnapshotContents — delete their VolumeSnapshots; to keep the data, or if the cluster is broken, first set each content's deletionPolicy to Retain. The contents: %s"
+                    .formatted(bound.size(), String.join(", ", bound))));
   }
 
   /**
@@ -155,6 +171,8 @@ final class Teardown {
   Optional<Finding> step(Optional<ClusterSecret> secret) {
     ClusterSecret.tellDriver(reconciliation.context(), reconciliation.name(), Optional.empty());
     ObjectStores.tellDriver(reconciliation, List.of());
+    owned.all(CronJob.class).forEach(owned::delete);
+    owned.all(Job.class).forEach(owned::delete);
     owned.all(Deployment.class).forEach(owned::delete);
     owned.all(StatefulSet.class).forEach(owned::delete);
     Stream.of(PodRole.VOLUME_HOST, PodRole.KEEPER)

@@ -106,7 +106,8 @@ final class Verdicts {
     Map<String, List<String>> versions = new TreeMap<>();
     // These run only for a moment.
     for (PodRole role :
-        EnumSet.complementOf(EnumSet.of(PodRole.CLAIM_AGENT, PodRole.CACHE_CLEANER))) {
+        EnumSet.complementOf(
+            EnumSet.of(PodRole.CLAIM_AGENT, PodRole.CACHE_CLEANER, PodRole.BACKUP))) {
       versions.put(
           role.label(),
           reconciliation.owned().of(Pod.class, role).stream()

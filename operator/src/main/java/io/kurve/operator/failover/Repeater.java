@@ -9,15 +9,13 @@ public final class Repeater {
 
   private static final Logger LOG = LoggerFactory.getLogger(Repeater.class);
 
-  private static final Duration PERIOD = Duration.ofSeconds(2);
-
   private Repeater() {}
 
-  public static void start(String name, Runnable task) {
-    Thread.ofVirtual().name(name).start(() -> repeat(name, task));
+  public static void start(String name, Duration pause, Runnable task) {
+    Thread.ofVirtual().name(name).start(() -> repeat(name, pause, task));
   }
 
-  private static void repeat(String name, Runnable task) {
+  private static void repeat(String name, Duration pause, Runnable task) {
     while (true) {
       try {
         task.run();
@@ -25,7 +23,7 @@ public final class Repeater {
         LOG.warn("{} failed and will be retried", name, e);
       }
       try {
-        Thread.sleep(PERIOD);
+        Thread.sleep(pause);
       } catch (InterruptedException _) {
         return;
       }

@@ -271,23 +271,29 @@ public final class Manifests {
         Map.of("staying", staying, "unready", unreadyMayGo ? "AlwaysAllow" : "IfHealthyBudget"));
   }
 
-  /** Its pod is what all have, then the layers, then the role's own, then the user's changes. */
   private ObjectNode workload(PodRole role, Map<String, ?> more, List<String> layers) {
+    ObjectNode workload = withPod(role, more, layers, role == PodRole.MDS);
+    workload
+        .withObject("/spec/selector/matchLabels")
+        .put(Owned.CLUSTER, cluster)
+        .put(Owned.ROLE, role.label());
+    return workload;
+  }
+
+  /** Its pod is what all have, then the layers, then the role's own, then the user's changes. */
+  ObjectNode withPod(
+      PodRole role, Map<String, ?> more, List<String> layers, boolean usesMetastore) {
     ObjectNode workload = fill(role.label(), role, more);
     ObjectNode pod = fill("pod", role, more);
     layers.forEach(layer -> Templates.merge(pod, fill(layer, role, more)));
     Templates.merge(pod, workload.at("/spec/template"));
-    if (role == PodRole.MDS) {
+    if (usesMetastore) {
       metastoreAccess().addTo(pod);
     }
     role.changes(spec).ifPresent(changes -> change(pod, role, changes));
     Placing.addFixedRules(pod, templates);
     workload.withObject("/spec").set("template", pod);
     workload.withObject("/metadata/labels").put(Owned.ROLE, role.label());
-    workload
-        .withObject("/spec/selector/matchLabels")
-        .put(Owned.CLUSTER, cluster)
-        .put(Owned.ROLE, role.label());
     return workload;
   }
 
@@ -314,7 +320,7 @@ public final class Manifests {
     }
   }
 
-  private ObjectNode fill(String template, PodRole role, Map<String, ?> more) {
+  ObjectNode fill(String template, PodRole role, Map<String, ?> more) {
     Map<String, Object> all = new HashMap<>(values);
     all.put("role", role.label());
     all.putAll(more);

@@ -17,7 +17,9 @@ public enum PodRole {
   VOLUME_HOST("volume-host", ClusterSpec.Roles::volumeHost),
   /** Empties the cache of a volume host, so it runs where that one did. */
   CACHE_CLEANER("cache-cleaner", ClusterSpec.Roles::volumeHost),
-  KEEPER("keeper", ClusterSpec.Roles::keeper);
+  KEEPER("keeper", ClusterSpec.Roles::keeper),
+  /** The Jobs of schedules and restores. */
+  BACKUP("backup", ClusterSpec.Roles::backup);
 
   private final String label;
   private final Function<ClusterSpec.Roles, ClusterSpec.@Nullable RoleSpec> changes;

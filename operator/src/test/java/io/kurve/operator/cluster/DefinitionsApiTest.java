@@ -26,7 +26,9 @@ class DefinitionsApiTest {
           "KurveCluster", "{chunkservers: {devices: [{serial: a}]}}",
           "KurveDisk", "{node: one, identity: S1}",
           "KurvePool", "{cluster: one}",
-          "KurveVolume", "{pool: one, size: 1Gi}");
+          "KurveVolume", "{pool: one, size: 1Gi}",
+          "KurveSchedule", "{schedule: '@daily', claimSelector: {}}",
+          "KurveRestore", "{objectStore: main, source: {claim: data}}");
 
   private final KubernetesClient client = new KubernetesClientBuilder().build();
   private final String name = "d" + UUID.randomUUID().toString().substring(0, 8);
@@ -39,7 +41,7 @@ class DefinitionsApiTest {
   private HasMetadata create(String kind, String object) {
     return client
         .resource(
-            "---\n{apiVersion: kurve.io/v1alpha1, kind: %s, metadata: {name: %s}, spec: %s}"
+            "---\n{apiVersion: kurve.io/v1alpha1, kind: %s, metadata: {name: %s, namespace: default}, spec: %s}"
                 .formatted(kind, object, LEAST.get(kind)))
         .create();
   }
@@ -80,6 +82,11 @@ class DefinitionsApiTest {
           KurveVolume  | {"pool":"two"}                                            | pool can't be changed
           KurveVolume  | {"size":"1023Mi"}                                         | can only grow
           KurveVolume  | {"shared":true}                                           | shared can't be changed
+          KurveSchedule | {"cluster":"two"}                                        | cluster can't be changed
+          KurveSchedule | {"keepSnapshots":0}                                      | greater than or equal to 1
+          KurveSchedule | {"backups":{"objectStore":"main","keep":0}}              | greater than or equal to 1
+          KurveRestore | {"source":{"claim":"$(POD_IP); data"}}                    | should match
+          KurveRestore | {"source":{"asOf":"yesterday"}}                           | should match
           """)
   void whatMustNotBeIsRefused(String kind, String spec, String why) {
     HasMetadata object = create(kind, name);
@@ -99,5 +106,7 @@ class DefinitionsApiTest {
         .hasMessageContaining("at most 24");
     assertThatThrownBy(() -> create("KurveVolume", "a".repeat(64)))
         .hasMessageContaining("at most 63");
+    assertThatThrownBy(() -> create("KurveSchedule", "a".repeat(41)))
+        .hasMessageContaining("at most 40");
   }
 }

@@ -5,6 +5,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.ReplicaId;
+import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
@@ -27,6 +28,7 @@ import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.Volume;
@@ -82,6 +84,10 @@ final class FakeEngine implements Engine {
 
   /** Whether the MDS is of a release without file systems. */
   BooleanSupplier mdsIsOld = () -> false;
+
+  final List<Snapshot> snapshots = new ArrayList<>();
+  private long lastSnapshot;
+  boolean poolIsFull;
 
   int format = ClusterFormat.NEWEST;
 
@@ -246,6 +252,12 @@ final class FakeEngine implements Engine {
                         (first, _) -> first)),
             Map.of());
       }
+      case "createSnapshots" ->
+          List.of(snapshot((VolumeId) ((List<?>) arguments[1]).getFirst(), (String) arguments[2]));
+      case "listSnapshots" ->
+          snapshots.stream().filter(one -> Optional.of(one.volume()).equals(arguments[0])).toList();
+      case "deleteSnapshot" -> snapshots.removeIf(one -> one.id().equals(arguments[0]));
+      case "list" -> volumes.values().stream().map(Provisioned::use).toList();
       case "upgradeFormat" -> upgradeFormat((Integer) arguments[0]);
       case "fileSystemById" -> Objects.requireNonNull(fileSystems.get((Long) arguments[0]));
       case "deleteFileSystem" -> fileSystems.remove((Long) arguments[0]) != null;
@@ -274,6 +286,30 @@ final class FakeEngine implements Engine {
       case "endStop" -> orders.add("end " + arguments[0]);
       default -> throw new AssertionError(call + " is not expected");
     };
+  }
+
+  /** Of a volume whose name is {@code v} and its id. */
+  Snapshot snapshot(VolumeId volume, String name) {
+    if (poolIsFull) {
+      throw new KurveException(ErrorCode.NO_SPACE, "the pool is full", "add a disk");
+    }
+    return snapshots.stream()
+        .filter(one -> one.volume().equals(volume) && one.name().equals(name))
+        .findFirst()
+        .orElseGet(() -> {
+          snapshots.add(
+              new Snapshot(
+                  new SnapshotId(++lastSnapshot),
+                  volume,
+                  "v" + volume.value(),
+                  name,
+                  1L << 30,
+                  512,
+                  Optional.empty(),
+                  Instant.EPOCH,
+                  Optional.empty()));
+          return snapshots.getLast();
+        });
   }
 
   private void requireNewMds() {

@@ -28,6 +28,8 @@ import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurvePool;
 import io.kurve.operator.api.KurveVolume;
+import io.kurve.operator.backup.Restores;
+import io.kurve.operator.backup.Schedules;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
@@ -214,6 +216,20 @@ final class World implements AutoCloseable {
 
   UserVolumes userVolumes() {
     return new UserVolumes(context, clusters);
+  }
+
+  /** One pass over all schedules, and one over all restores. */
+  void backupPass() {
+    // A pass logs a failed request and goes on, so a death must be looked for.
+    boolean died;
+    do {
+      died =
+          surviving(_ -> {
+            new Schedules(context, clusters).reconcile();
+            new Restores(context, clusters).reconcile();
+            return dead;
+          });
+    } while (died);
   }
 
   /** One whole pass; a new process makes it again for as long as one dies. */

@@ -1,0 +1,223 @@
+# Generated from io.kurve.operator.api: change it there.
+---
+apiVersion: "apiextensions.k8s.io/v1"
+kind: "CustomResourceDefinition"
+metadata:
+  name: "kurverestores.kurve.io"
+spec:
+  group: "kurve.io"
+  names:
+    kind: "KurveRestore"
+    categories:
+    - "kurve"
+    plural: "kurverestores"
+    shortNames:
+    - "kvr"
+    singular: "kurverestore"
+  scope: "Namespaced"
+  versions:
+  - additionalPrinterColumns:
+    - jsonPath: ".status.phase"
+      name: "Phase"
+      type: "string"
+    - jsonPath: ".status.taken"
+      name: "Taken"
+      type: "string"
+    - jsonPath: ".status.conditions[?(@.type==\"Ready\")].message"
+      name: "Message"
+      type: "string"
+    - jsonPath: ".status.backup"
+      name: "Backup"
+      priority: 1
+      type: "string"
+    name: "v1alpha1"
+    schema:
+      openAPIV3Schema:
+        properties:
+          spec:
+            properties:
+              cluster:
+                default: "kurve"
+                description: "The KurveCluster that gets the new volume."
+                pattern: "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"
+                type: "string"
+              encryptionKeySecret:
+                description: "A Secret in the operator's namespace whose encryption-key\
+                  \ decrypts the backup."
+                pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
+                type: "string"
+              objectStore:
+                description: "The entry of the cluster's spec.objectStores that has\
+                  \ the backup."
+                pattern: "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"
+                type: "string"
+              source:
+                properties:
+                  asOf:
+                    description: "Restores the newest backup whose snapshot was taken\
+                      \ at or before this time, such as 2030-01-31T12:00:00Z. Defaults\
+                      \ to the newest backup."
+                    pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(Z|[-+][0-9]{2}:[0-9]{2})$"
+                    type: "string"
+                  claim:
+                    description: "The name of the claim that was backed up."
+                    pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
+                    type: "string"
+                  namespace:
+                    description: "The namespace of that claim. Defaults to the namespace\
+                      \ of this object. Only a restore in the operator's namespace\
+                      \ may name another."
+                    pattern: "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"
+                    type: "string"
+                required:
+                - "claim"
+                type: "object"
+              target:
+                description: "The claim to create. It must not exist."
+                properties:
+                  claim:
+                    description: "The name of the new claim. Defaults to source.claim."
+                    pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
+                    type: "string"
+                  namespace:
+                    description: "The namespace of the new claim. Defaults to the\
+                      \ namespace of this object. Only a restore in the operator's\
+                      \ namespace may name another."
+                    pattern: "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"
+                    type: "string"
+                  storageClassName:
+                    description: "A class of Kurve's block volumes. Defaults to the\
+                      \ class of the old claim."
+                    pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
+                    type: "string"
+                type: "object"
+            required:
+            - "objectStore"
+            - "source"
+            type: "object"
+          status:
+            properties:
+              backup:
+                description: "The chosen backup, as VOLUME@NAME."
+                type: "string"
+              conditions:
+                items:
+                  properties:
+                    lastTransitionTime:
+                      type: "string"
+                    message:
+                      description: "The cause and, if action is needed, the remedy."
+                      type: "string"
+                    observedGeneration:
+                      type: "integer"
+                    reason:
+                      enum:
+                      - "AsWanted"
+                      - "BackedUp"
+                      - "BackupFailed"
+                      - "ClusterNotReady"
+                      - "Degraded"
+                      - "DiskFailed"
+                      - "DiskMissing"
+                      - "DiskOffline"
+                      - "DuplicateIdentity"
+                      - "EtcdDegraded"
+                      - "EtcdSecretUnusable"
+                      - "EtcdStarting"
+                      - "EtcdVolumeNotDurable"
+                      - "FailoverSkipped"
+                      - "FailoverWaits"
+                      - "FileSystem"
+                      - "FileSystemFailed"
+                      - "ForeignSignature"
+                      - "Formatting"
+                      - "GrowthWaits"
+                      - "HostSilent"
+                      - "ImageTooOld"
+                      - "Joining"
+                      - "Lvm"
+                      - "MdsUnreachable"
+                      - "MetadataCopyFailed"
+                      - "MetaserversStarting"
+                      - "MetastoreLost"
+                      - "Mounted"
+                      - "NoFailureDomain"
+                      - "NoStableName"
+                      - "NoSuchCluster"
+                      - "NoSuchDisk"
+                      - "NodeFenced"
+                      - "NodeReturned"
+                      - "NodeTainted"
+                      - "NotBackedUp"
+                      - "NotSelected"
+                      - "ObjectStoreRemoved"
+                      - "ObjectStoreUnusable"
+                      - "OldKernel"
+                      - "OnePoolOnly"
+                      - "OnlyShown"
+                      - "PartitionTable"
+                      - "PodDeleted"
+                      - "PodNotReady"
+                      - "ReadOnly"
+                      - "Refused"
+                      - "RestoreFailed"
+                      - "RestoreWaits"
+                      - "Restoring"
+                      - "RetentionFailed"
+                      - "RollWaits"
+                      - "Rolling"
+                      - "SecretLost"
+                      - "SnapshotFailed"
+                      - "SnapshotNotPublished"
+                      - "SnapshotTaken"
+                      - "Stalled"
+                      - "Stopping"
+                      - "Suspended"
+                      - "TooFewNodes"
+                      - "TooSmall"
+                      - "Unreadable"
+                      - "VolumeClaimWaits"
+                      - "VolumeGone"
+                      - "VolumeHostsStarting"
+                      - "VolumesBound"
+                      - "VolumesReleased"
+                      - "WaitingForDisks"
+                      - "WaitingForMetaserver"
+                      - "Wiping"
+                      - "WrongContent"
+                      type: "string"
+                    status:
+                      pattern: "^(True|False|Unknown)$"
+                      type: "string"
+                    type:
+                      type: "string"
+                  required:
+                  - "reason"
+                  - "status"
+                  - "type"
+                  type: "object"
+                type: "array"
+                x-kubernetes-list-type: "map"
+                x-kubernetes-list-map-keys:
+                - "type"
+              phase:
+                enum:
+                - "Completed"
+                - "Failed"
+                - "Restoring"
+                - "Waiting"
+                type: "string"
+              taken:
+                description: "When the backup's snapshot was taken."
+                type: "string"
+            type: "object"
+        type: "object"
+        x-kubernetes-validations:
+        - message: "a restore can't be changed: delete it, and create another"
+          rule: "self.spec == oldSelf.spec"
+        required:
+        - "spec"
+    served: true
+    storage: true
+    subresources:
+      status: {}

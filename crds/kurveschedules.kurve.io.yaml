@@ -1,0 +1,274 @@
+# Generated from io.kurve.operator.api: change it there.
+---
+apiVersion: "apiextensions.k8s.io/v1"
+kind: "CustomResourceDefinition"
+metadata:
+  name: "kurveschedules.kurve.io"
+spec:
+  group: "kurve.io"
+  names:
+    kind: "KurveSchedule"
+    categories:
+    - "kurve"
+    plural: "kurveschedules"
+    shortNames:
+    - "kvs"
+    singular: "kurveschedule"
+  scope: "Cluster"
+  versions:
+  - additionalPrinterColumns:
+    - jsonPath: ".spec.schedule"
+      name: "Schedule"
+      type: "string"
+    - jsonPath: ".status.conditions[?(@.type==\"Ready\")].status"
+      name: "Ready"
+      type: "string"
+    - jsonPath: ".status.lastRun"
+      name: "Last run"
+      type: "date"
+    - jsonPath: ".status.conditions[?(@.type==\"Ready\")].message"
+      name: "Message"
+      type: "string"
+    name: "v1alpha1"
+    schema:
+      openAPIV3Schema:
+        properties:
+          spec:
+            properties:
+              backups:
+                description: "Backs up each snapshot, and the cluster's metadata.\
+                  \ If unset, the schedule only takes snapshots."
+                properties:
+                  encryptionKeySecret:
+                    description: "A Secret in the operator's namespace whose encryption-key\
+                      \ encrypts the backups."
+                    pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
+                    type: "string"
+                  keep:
+                    default: 30
+                    description: "The number of complete backups to keep for each\
+                      \ claim, and of copies of the metadata."
+                    minimum: 1.0
+                    type: "integer"
+                  objectStore:
+                    description: "An entry of the cluster's spec.objectStores."
+                    pattern: "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"
+                    type: "string"
+                required:
+                - "objectStore"
+                type: "object"
+              claimSelector:
+                additionalProperties:
+                  type: "string"
+                description: "The labels that a claim must have. An empty map selects\
+                  \ every bound claim."
+                type: "object"
+              cluster:
+                default: "kurve"
+                description: "The name of the KurveCluster."
+                maxLength: 63
+                pattern: "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"
+                type: "string"
+                x-kubernetes-validations:
+                - message: "a schedule's cluster can't be changed"
+                  rule: "self == oldSelf"
+              keepSnapshots:
+                default: 7
+                description: "The number of snapshots to keep for each claim. The\
+                  \ snapshots of the last backup and of a running one are kept in\
+                  \ addition."
+                maximum: 250.0
+                minimum: 1.0
+                type: "integer"
+              namespaces:
+                description: "The namespaces of the claims. Defaults to all namespaces."
+                items:
+                  type: "string"
+                minItems: 1
+                type: "array"
+              schedule:
+                description: "When to run, in the syntax of a CronJob, such as '0\
+                  \ 2 * * *'."
+                type: "string"
+              suspend:
+                default: false
+                description: "Starts no more runs. A run that has started is completed."
+                type: "boolean"
+              timeZone:
+                default: "Etc/UTC"
+                description: "The time zone of the schedule, such as Europe/Berlin."
+                type: "string"
+            required:
+            - "claimSelector"
+            - "schedule"
+            type: "object"
+          status:
+            properties:
+              claims:
+                description: "The bound claims that the last run matched."
+                items:
+                  properties:
+                    handle:
+                      description: "The volumeHandle of the claim's block volume."
+                      type: "string"
+                    lastFailure:
+                      properties:
+                        message:
+                          type: "string"
+                        time:
+                          type: "string"
+                      type: "object"
+                    lastSnapshot:
+                      description: "The newest snapshot, as VOLUME@NAME."
+                      type: "string"
+                    lastSuccess:
+                      description: "The last backup; or the last snapshot, if the\
+                        \ schedule has no backups."
+                      properties:
+                        snapshot:
+                          type: "string"
+                        time:
+                          type: "string"
+                      type: "object"
+                    name:
+                      type: "string"
+                    namespace:
+                      type: "string"
+                    problem:
+                      description: "What is wrong. The next success clears it."
+                      type: "string"
+                    runningBackup:
+                      description: "The snapshot that is being backed up."
+                      type: "string"
+                    state:
+                      enum:
+                      - "BackingUp"
+                      - "BackupDue"
+                      - "Failed"
+                      - "NotBackedUp"
+                      - "SnapshotDue"
+                      - "Succeeded"
+                      type: "string"
+                  type: "object"
+                type: "array"
+              conditions:
+                items:
+                  properties:
+                    lastTransitionTime:
+                      type: "string"
+                    message:
+                      description: "The cause and, if action is needed, the remedy."
+                      type: "string"
+                    observedGeneration:
+                      type: "integer"
+                    reason:
+                      enum:
+                      - "AsWanted"
+                      - "BackedUp"
+                      - "BackupFailed"
+                      - "ClusterNotReady"
+                      - "Degraded"
+                      - "DiskFailed"
+                      - "DiskMissing"
+                      - "DiskOffline"
+                      - "DuplicateIdentity"
+                      - "EtcdDegraded"
+                      - "EtcdSecretUnusable"
+                      - "EtcdStarting"
+                      - "EtcdVolumeNotDurable"
+                      - "FailoverSkipped"
+                      - "FailoverWaits"
+                      - "FileSystem"
+                      - "FileSystemFailed"
+                      - "ForeignSignature"
+                      - "Formatting"
+                      - "GrowthWaits"
+                      - "HostSilent"
+                      - "ImageTooOld"
+                      - "Joining"
+                      - "Lvm"
+                      - "MdsUnreachable"
+                      - "MetadataCopyFailed"
+                      - "MetaserversStarting"
+                      - "MetastoreLost"
+                      - "Mounted"
+                      - "NoFailureDomain"
+                      - "NoStableName"
+                      - "NoSuchCluster"
+                      - "NoSuchDisk"
+                      - "NodeFenced"
+                      - "NodeReturned"
+                      - "NodeTainted"
+                      - "NotBackedUp"
+                      - "NotSelected"
+                      - "ObjectStoreRemoved"
+                      - "ObjectStoreUnusable"
+                      - "OldKernel"
+                      - "OnePoolOnly"
+                      - "OnlyShown"
+                      - "PartitionTable"
+                      - "PodDeleted"
+                      - "PodNotReady"
+                      - "ReadOnly"
+                      - "Refused"
+                      - "RestoreFailed"
+                      - "RestoreWaits"
+                      - "Restoring"
+                      - "RetentionFailed"
+                      - "RollWaits"
+                      - "Rolling"
+                      - "SecretLost"
+                      - "SnapshotFailed"
+                      - "SnapshotNotPublished"
+                      - "SnapshotTaken"
+                      - "Stalled"
+                      - "Stopping"
+                      - "Suspended"
+                      - "TooFewNodes"
+                      - "TooSmall"
+                      - "Unreadable"
+                      - "VolumeClaimWaits"
+                      - "VolumeGone"
+                      - "VolumeHostsStarting"
+                      - "VolumesBound"
+                      - "VolumesReleased"
+                      - "WaitingForDisks"
+                      - "WaitingForMetaserver"
+                      - "Wiping"
+                      - "WrongContent"
+                      type: "string"
+                    status:
+                      pattern: "^(True|False|Unknown)$"
+                      type: "string"
+                    type:
+                      type: "string"
+                  required:
+                  - "reason"
+                  - "status"
+                  - "type"
+                  type: "object"
+                type: "array"
+                x-kubernetes-list-type: "map"
+                x-kubernetes-list-map-keys:
+                - "type"
+              lastMetadataCopy:
+                description: "When the metadata was last copied to the bucket."
+                type: "string"
+              lastRun:
+                description: "When the last run started."
+                type: "string"
+              metadataProblem:
+                description: "Why the last attempt to copy the metadata failed."
+                type: "string"
+            type: "object"
+        type: "object"
+        x-kubernetes-validations:
+        - message: "the name is the prefix of snapshot names: use at most 40 lower-case\
+            \ letters, digits and dashes"
+          rule: "self.metadata.name.matches('^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$')"
+        required:
+        - "spec"
+    served: true
+    storage: true
+    subresources:
+      status: {}

@@ -1,0 +1,197 @@
+package io.kurve.operator.backup;
+
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.operator.api.KurveSchedule.ClaimState;
+import io.kurve.operator.api.KurveSchedule.ClaimStatus;
+import io.kurve.operator.api.KurveSchedule.Failure;
+import io.kurve.operator.api.KurveSchedule.Success;
+import io.kurve.operator.kubernetes.Owned;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One claim's entry in a schedule's status, while a pass changes it.
+ *
+ * <pre>
+ *   a run starts ─> SnapshotDue ─> BackupDue ─> BackingUp ─> Succeeded
+ *                        └───────> Failed <─────────┘
+ * </pre>
+ *
+ * The state is that of the newest run. A backup of an earlier run goes on meanwhile, and its end
+ * leaves the state alone.
+ */
+final class ClaimProgress {
+  final String namespace;
+  final String name;
+  final Optional<VolumeHandle> handle;
+
+  private ClaimState state;
+  private @Nullable String problem;
+  private @Nullable String lastSnapshot;
+  private @Nullable String runningBackup;
+  private @Nullable Success lastSuccess;
+  private @Nullable Failure lastFailure;
+
+  ClaimProgress(ClaimStatus status) {
+    namespace = status.namespace();
+    name = status.name();
+    handle = Optional.ofNullable(status.handle()).flatMap(VolumeHandle::parse);
+    state = status.state();
+    problem = status.problem();
+    lastSnapshot = status.lastSnapshot();
+    runningBackup = status.runningBackup();
+    lastSuccess = status.lastSuccess();
+    lastFailure = status.lastFailure();
+  }
+
+  static ClaimProgress due(PersistentVolumeClaim claim, VolumeHandle handle) {
+    return first(claim, handle.toString(), ClaimState.SnapshotDue, null);
+  }
+
+  static ClaimProgress notBackedUp(PersistentVolumeClaim claim, String cause) {
+    return first(claim, null, ClaimState.NotBackedUp, cause);
+  }
+
+  private static ClaimProgress first(
+      PersistentVolumeClaim claim,
+      @Nullable String handle,
+      ClaimState state,
+      @Nullable String problem) {
+    return new ClaimProgress(
+        new ClaimStatus(
+            claim.getMetadata().getNamespace(),
+            Owned.name(claim),
+            handle,
+            state,
+            problem,
+            null,
+            null,
+            null,
+            null));
+  }
+
+  ClaimStatus status() {
+    return new ClaimStatus(
+        namespace,
+        name,
+        handle.map(VolumeHandle::toString).orElse(null),
+        state,
+        problem,
+        lastSnapshot,
+        runningBackup,
+        lastSuccess,
+        lastFailure);
+  }
+
+  String title() {
+    return namespace + "/" + name;
+  }
+
+  boolean isSameAs(ClaimProgress other) {
+    return title().equals(other.title()) && handle.equals(other.handle);
+  }
+
+  boolean is(ClaimState wanted) {
+    return state == wanted;
+  }
+
+  boolean isUnfinished() {
+    return is(ClaimState.SnapshotDue) || awaitsBackup();
+  }
+
+  boolean awaitsBackup() {
+    return is(ClaimState.BackupDue) || is(ClaimState.BackingUp);
+  }
+
+  Optional<String> problem() {
+    return Optional.ofNullable(problem);
+  }
+
+  Optional<String> runningBackup() {
+    return Optional.ofNullable(runningBackup);
+  }
+
+  /** Sorts a claim without any success first. */
+  String lastSuccessTime() {
+    return lastSuccess == null ? "" : lastSuccess.time();
+  }
+
+  /**
+   * The snapshots that retention must keep: the base of the next incremental backup, and those
+   * whose backup is running or due. Empty until the first outcome, because the base may then be a
+   * snapshot of an earlier schedule with the same name.
+   */
+  Optional<Set<String>> neededSnapshots() {
+    if (lastSuccess == null && lastFailure == null) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Stream.of(
+                Optional.ofNullable(lastSuccess).map(Success::snapshot),
+                runningBackup(),
+                Optional.ofNullable(lastSnapshot))
+            .flatMap(Optional::stream)
+            .collect(Collectors.toSet()));
+  }
+
+  void startRun() {
+    state = ClaimState.SnapshotDue;
+  }
+
+  void snapshotTaken(String snapshot) {
+    lastSnapshot = snapshot;
+    state = ClaimState.BackupDue;
+  }
+
+  /** Ends the run of a schedule without backups. */
+  void finishWithSnapshot(String time) {
+    runningBackup = null;
+    state = ClaimState.Succeeded;
+    succeed(time, Objects.requireNonNull(lastSnapshot));
+  }
+
+  void failRun(String time, String message) {
+    state = ClaimState.Failed;
+    recordFailure(time, message);
+  }
+
+  void startBackup() {
+    runningBackup = lastSnapshot;
+    state = ClaimState.BackingUp;
+  }
+
+  void backupSucceeded(String time) {
+    String snapshot = Objects.requireNonNull(runningBackup);
+    endBackup(ClaimState.Succeeded);
+    succeed(time, snapshot);
+  }
+
+  void backupFailed(String time, String message) {
+    endBackup(ClaimState.Failed);
+    recordFailure(time, message);
+  }
+
+  void recordFailure(String time, String message) {
+    problem = message;
+    lastFailure = new Failure(time, message);
+  }
+
+  private void endBackup(ClaimState outcome) {
+    runningBackup = null;
+    if (is(ClaimState.BackingUp)) {
+      state = outcome;
+    }
+  }
+
+  private void succeed(String time, String snapshot) {
+    lastSuccess = new Success(time, snapshot);
+    if (!is(ClaimState.Failed)) {
+      problem = null;
+    }
+  }
+}

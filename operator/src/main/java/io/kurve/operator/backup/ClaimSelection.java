@@ -1,0 +1,90 @@
+package io.kurve.operator.backup;
+
+import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.operator.api.KurveSchedule;
+import io.kurve.operator.api.KurveSchedule.ClaimState;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Owned;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Starts a run: finds the claims that a schedule matches, and marks their snapshots as due. */
+final class ClaimSelection {
+  private ClaimSelection() {}
+
+  static void startRun(
+      KubernetesClient client, KurveSchedule.Spec spec, ClusterId cluster, ScheduleReport report) {
+    Map<String, PersistentVolume> volumes =
+        client.persistentVolumes().list().getItems().stream()
+            .collect(Collectors.toMap(Owned::name, volume -> volume));
+    List<ClaimProgress> next = new ArrayList<>();
+    for (PersistentVolumeClaim claim :
+        client.persistentVolumeClaims().inAnyNamespace().list().getItems()) {
+      PersistentVolume volume = volumes.get(claim.getSpec().getVolumeName());
+      if (volume != null && matches(spec, claim) && isBound(claim, volume)) {
+        next.add(withHistory(describe(claim, volume, cluster), report));
+      }
+    }
+    // A backup that is running may be the last one of a deleted claim.
+    report.claims.stream()
+        .filter(old -> old.runningBackup().isPresent() && next.stream().noneMatch(old::isSameAs))
+        .toList()
+        .forEach(next::add);
+    report.claims = List.copyOf(next);
+  }
+
+  private static boolean matches(KurveSchedule.Spec spec, PersistentVolumeClaim claim) {
+    List<String> namespaces = spec.namespaces();
+    return (namespaces == null || namespaces.contains(claim.getMetadata().getNamespace()))
+        && claim.getMetadata().getLabels().entrySet().containsAll(spec.claimSelector().entrySet());
+  }
+
+  /** Anyone can write another's volume into a claim. Only the volume says whose it is. */
+  private static boolean isBound(PersistentVolumeClaim claim, PersistentVolume volume) {
+    return volume.getSpec().getClaimRef() != null
+        && claim.getMetadata().getUid().equals(volume.getSpec().getClaimRef().getUid());
+  }
+
+  private static ClaimProgress describe(
+      PersistentVolumeClaim claim, PersistentVolume volume, ClusterId cluster) {
+    String handle =
+        Optional.ofNullable(volume.getSpec().getCsi())
+            .filter(csi -> VolumeHandle.CSI_DRIVER.equals(csi.getDriver()))
+            .map(csi -> csi.getVolumeHandle())
+            .orElse("");
+    String cause =
+        FileSystemHandle.parse(handle).isPresent()
+            ? "a shared file system has no snapshots, and is not backed up — copy its files instead, and remove the claim's label"
+            : "the volume is not one of this KurveCluster, and is not backed up — remove the claim's label";
+    return VolumeHandle.parse(handle)
+        .filter(block -> block.cluster().equals(cluster))
+        .map(block -> ClaimProgress.due(claim, block))
+        .orElseGet(() -> ClaimProgress.notBackedUp(claim, cause));
+  }
+
+  private static ClaimProgress withHistory(ClaimProgress found, ScheduleReport report) {
+    if (found.is(ClaimState.NotBackedUp)) {
+      report.note(found, Reason.NotBackedUp, found.problem().orElseThrow());
+      return found;
+    }
+    Optional<ClaimProgress> known = report.claims.stream().filter(found::isSameAs).findFirst();
+    known
+        .filter(ClaimProgress::isUnfinished)
+        .ifPresent(late -> {
+          String message =
+              "the previous run had not finished when the next one started — see the schedule's events and Jobs, or run it less often";
+          late.recordFailure(report.now(), message);
+          report.note(late, Reason.BackupFailed, message);
+        });
+    known.ifPresent(ClaimProgress::startRun);
+    return known.orElse(found);
+  }
+}

@@ -1,0 +1,109 @@
+package io.kurve.operator.backup;
+
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.object.Bucket;
+import io.kurve.operator.cluster.ClusterAccess;
+import io.kurve.operator.kubernetes.JobManifests.Command;
+import io.kurve.operator.kubernetes.Owned;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** The command lines of schedules and restores, for one bucket. */
+record Commands(Bucket bucket, Optional<String> keySecret) {
+
+  /** Labels of a backup. They are stored in buckets, so they never change. */
+  static final String SCHEDULE = "kurve.io/schedule";
+
+  static final String NAMESPACE = "kurve.io/namespace";
+  static final String CLAIM = "kurve.io/claim";
+  static final String STORAGE_CLASS = "kurve.io/storage-class";
+  static final String VOLUME_MODE = "kurve.io/volume-mode";
+  static final String ACCESS_MODES = "kurve.io/access-modes";
+
+  /** Separates the access modes, because a label can't have a comma. */
+  static final String MODE_SEPARATOR = ":";
+
+  /**
+   * @throws KurveException if the store or the key is missing
+   */
+  static Commands of(ClusterAccess cluster, String objectStore, @Nullable String keySecret) {
+    Bucket bucket = cluster.objectStore(objectStore);
+    Optional<String> key = Optional.ofNullable(keySecret);
+    key.ifPresent(cluster::requireEncryptionKey);
+    return new Commands(bucket, key);
+  }
+
+  Command create(String snapshot, String schedule, PersistentVolumeClaim claim) {
+    return new Command(
+        List.of(
+            "backup",
+            "create",
+            snapshot,
+            s3(),
+            label(SCHEDULE, schedule),
+            label(NAMESPACE, claim.getMetadata().getNamespace()),
+            label(CLAIM, Owned.name(claim)),
+            label(
+                STORAGE_CLASS,
+                Objects.requireNonNullElse(claim.getSpec().getStorageClassName(), "")),
+            label(VOLUME_MODE, claim.getSpec().getVolumeMode()),
+            label(ACCESS_MODES, String.join(MODE_SEPARATOR, claim.getSpec().getAccessModes()))),
+        keySecret);
+  }
+
+  /**
+   * Counts only this volume's complete backups, so neither failures nor a namesake push one out.
+   */
+  List<String> prune(String snapshot, String schedule, int keep) {
+    String volume = snapshot.substring(0, snapshot.indexOf('@'));
+    return List.of("backup", "prune", volume, s3(), label(SCHEDULE, schedule), "--keep=" + keep);
+  }
+
+  Command exportMetadata(ClusterId cluster, int keep) {
+    return new Command(
+        List.of("metadata", "export", s3(), "--keep=" + keep, "--cluster-id=" + cluster),
+        keySecret);
+  }
+
+  Command find(String namespace, String claim, Optional<String> asOf) {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "backup",
+                "list",
+                s3(),
+                label(NAMESPACE, namespace),
+                label(CLAIM, claim),
+                "--newest",
+                "--output=json"));
+    asOf.ifPresent(time -> arguments.add("--as-of=" + time));
+    return new Command(arguments, Optional.empty());
+  }
+
+  Command restore(FoundBackup backup, String volume) {
+    // The name comes from the bucket, so it must not be taken for an option.
+    if (!Character.isLetterOrDigit(backup.name().charAt(0))) {
+      throw new KurveException(
+          ErrorCode.BAD_STORE,
+          "a backup has the invalid name " + backup.name(),
+          "choose another with source.asOf");
+    }
+    return new Command(
+        List.of("backup", "restore", backup.name(), volume, s3(), "--id=" + backup.id()),
+        keySecret);
+  }
+
+  private String s3() {
+    return "--s3=" + bucket.url();
+  }
+
+  private static String label(String key, String value) {
+    return "--label=" + key + "=" + value;
+  }
+}

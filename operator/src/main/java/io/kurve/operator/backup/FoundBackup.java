@@ -1,0 +1,37 @@
+package io.kurve.operator.backup;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** A backup, as {@code kurve backup list --output json} describes it. */
+@JsonIgnoreProperties(ignoreUnknown = true)
+record FoundBackup(
+    String id,
+    String name,
+    String taken,
+    @JsonProperty("size_bytes") long sizeBytes,
+    @JsonProperty("file_system") @Nullable String fileSystem,
+    Map<String, String> labels) {
+
+  /** The command's whole output. */
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  record Listing(List<FoundBackup> backups) {}
+
+  /** Empty also for a claim that had no class. */
+  Optional<String> storageClass() {
+    return Optional.ofNullable(labels.get(Commands.STORAGE_CLASS)).filter(name -> !name.isEmpty());
+  }
+
+  String volumeMode() {
+    return labels.getOrDefault(Commands.VOLUME_MODE, fileSystem == null ? "Block" : "Filesystem");
+  }
+
+  List<String> accessModes() {
+    return List.of(
+        labels.getOrDefault(Commands.ACCESS_MODES, "ReadWriteOnce").split(Commands.MODE_SEPARATOR));
+  }
+}

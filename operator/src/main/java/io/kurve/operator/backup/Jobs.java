@@ -1,0 +1,136 @@
+package io.kurve.operator.backup;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
+import io.fabric8.kubernetes.api.model.ContainerStatus;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.api.model.batch.v1.JobCondition;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pods;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Reads how Jobs have ended. */
+final class Jobs {
+  private final KubernetesClient client;
+
+  Jobs(KubernetesClient client) {
+    this.client = client;
+  }
+
+  static boolean hasSucceeded(Job job) {
+    return condition(job, "Complete").isPresent();
+  }
+
+  static boolean hasEnded(Job job) {
+    return hasSucceeded(job) || condition(job, "Failed").isPresent();
+  }
+
+  private static Optional<JobCondition> condition(Job job, String type) {
+    return job.getStatus().getConditions().stream()
+        .filter(one -> one.getType().equals(type) && one.getStatus().equals("True"))
+        .findFirst();
+  }
+
+  /** The last line of the newest command that failed, or else what Kubernetes says. */
+  String failure(Job job) {
+    return ends(job)
+        .filter(end -> end.getExitCode() != 0)
+        .findFirst()
+        .map(this::finalLine)
+        .or(() -> condition(job, "Failed").map(JobCondition::getMessage))
+        .orElse("Job " + Owned.name(job) + " has failed");
+  }
+
+  private String finalLine(ContainerStateTerminated end) {
+    String line =
+        Objects.requireNonNullElse(end.getMessage(), "")
+            .strip()
+            .lines()
+            .reduce("", (_, last) -> last);
+    if (line.startsWith("{\"error\"") && line.endsWith("}")) {
+      JsonNode error =
+          client.getKubernetesSerialization().unmarshal(line, JsonNode.class).path("error");
+      return error.path("text").asText() + " — " + error.path("cure").asText();
+    }
+    return line.startsWith("kurve: ")
+        ? line.substring("kurve: ".length())
+        : "the command ended with status %d (%s) %s"
+            .formatted(end.getExitCode(), end.getReason(), line)
+            .strip();
+  }
+
+  /** What a query has printed. Empty if its pod is gone. */
+  Optional<String> result(Job job) {
+    return ends(job)
+        .filter(end -> end.getExitCode() == 0)
+        .findFirst()
+        .map(ContainerStateTerminated::getMessage);
+  }
+
+  /** Whether a sequence has come as far as its second command. */
+  boolean hasPassedFirstCommand(Job job) {
+    return pods(job).stream()
+        .map(pod -> pod.getStatus().getInitContainerStatuses())
+        .anyMatch(
+            all -> !all.isEmpty() && ends(all.getLast()).anyMatch(end -> end.getExitCode() == 0));
+  }
+
+  /** Why the Job's pod has not started, if that is so. */
+  Optional<String> delay(Job job) {
+    return pods(job).stream()
+        .filter(pod -> "Pending".equals(pod.getStatus().getPhase()))
+        .findFirst()
+        .map(Pods::trouble);
+  }
+
+  /** Returns whether none of the Job's commands runs any more. */
+  boolean stop(Job job) {
+    if (!hasEnded(job) && !Boolean.TRUE.equals(job.getSpec().getSuspend())) {
+      client
+          .resource(job)
+          .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"suspend\":true}}");
+    }
+    return pods(job).stream()
+        .allMatch(pod -> List.of("Succeeded", "Failed").contains(pod.getStatus().getPhase()));
+  }
+
+  private Stream<ContainerStateTerminated> ends(Job job) {
+    return pods(job).stream()
+        .flatMap(pod ->
+            Stream.concat(
+                pod.getStatus().getInitContainerStatuses().stream(),
+                pod.getStatus().getContainerStatuses().stream()))
+        .flatMap(Jobs::ends);
+  }
+
+  private static Stream<ContainerStateTerminated> ends(ContainerStatus container) {
+    return Stream.ofNullable(container.getState().getTerminated());
+  }
+
+  /** Newest first. */
+  private List<Pod> pods(Job job) {
+    return client
+        .pods()
+        .inNamespace(job.getMetadata().getNamespace())
+        .withLabels(job.getSpec().getSelector().getMatchLabels())
+        .list()
+        .getItems()
+        .stream()
+        .sorted(Comparator.comparing(Jobs::created).reversed())
+        .toList();
+  }
+
+  static Instant created(HasMetadata object) {
+    return Instant.parse(object.getMetadata().getCreationTimestamp());
+  }
+}

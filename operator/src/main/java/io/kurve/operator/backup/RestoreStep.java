@@ -1,0 +1,231 @@
+package io.kurve.operator.backup;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.operator.api.KurveRestore;
+import io.kurve.operator.api.KurveRestore.Phase;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.cluster.ClusterAccess;
+import io.kurve.operator.cluster.OperatorContext;
+import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.JobManifests.Command;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * Takes one restore one step further.
+ *
+ * <pre>
+ *   a Job finds the backup ─> a Pending claim ─> a Job fills the volume ─> PersistentVolume ─> Bound
+ * </pre>
+ *
+ * The claim comes before the data, so that the namespace's quota applies. The chosen backup is read
+ * only from the Jobs, which tenants can't change.
+ */
+final class RestoreStep {
+  private static final int MOST_JOBS = 4;
+  private static final String BACKUP = "kurve.io/backup";
+
+  /** What the status is to say. */
+  record Outcome(Phase phase, Finding finding) {
+    static Outcome waiting(String message) {
+      return new Outcome(Phase.Waiting, Finding.not(Reason.RestoreWaits, message));
+    }
+
+    static Outcome restoring(String message) {
+      return new Outcome(Phase.Restoring, Finding.not(Reason.Restoring, message));
+    }
+
+    static Outcome failed(String message) {
+      return new Outcome(Phase.Failed, Finding.not(Reason.RestoreFailed, message));
+    }
+  }
+
+  private final OperatorContext context;
+  private final KubernetesClient client;
+  private final KurveRestore restore;
+  private final ClusterAccess cluster;
+  private final RestoreTarget target;
+  private final Jobs jobs;
+  private Optional<FoundBackup> chosen = Optional.empty();
+
+  RestoreStep(OperatorContext context, KurveRestore restore, ClusterAccess cluster) {
+    this.context = context;
+    this.client = context.client();
+    this.restore = restore;
+    this.cluster = cluster;
+    this.target = RestoreTarget.of(restore);
+    this.jobs = new Jobs(client);
+  }
+
+  static String sourceNamespace(KurveRestore restore) {
+    return Objects.requireNonNullElse(
+        restore.getSpec().source().namespace(), restore.getMetadata().getNamespace());
+  }
+
+  /** The backup, if this step has seen it. */
+  Optional<FoundBackup> chosen() {
+    return chosen;
+  }
+
+  Outcome take() {
+    try {
+      if (target.hasPersistentVolume(client)) {
+        return binding();
+      }
+      return cluster
+          .owned()
+          .named(Job.class, target.volume())
+          .map(this::followCopy)
+          .orElseGet(this::find);
+    } catch (KurveException e) {
+      return Outcome.waiting(e.oneLine());
+    } catch (KubernetesClientException e) {
+      return Outcome.waiting("Kubernetes refused a request: " + Refusals.textOf(e));
+    }
+  }
+
+  private Outcome find() {
+    KurveRestore.Source source = restore.getSpec().source();
+    String name = target.volume() + "-find";
+    String looking = "looking for the backup";
+    Optional<Job> job = cluster.owned().named(Job.class, name);
+    if (job.isEmpty()) {
+      Command find =
+          commands()
+              .find(sourceNamespace(restore), source.claim(), Optional.ofNullable(source.asOf()));
+      return start(target.mark(cluster.jobs().query(find), name), looking);
+    }
+    if (!Jobs.hasSucceeded(job.get())) {
+      return unfinished(job.get(), looking);
+    }
+    Optional<String> result = jobs.result(job.get());
+    if (result.isEmpty()) {
+      cluster.owned().delete(job.get());
+      return Outcome.restoring(looking);
+    }
+    chosen =
+        client
+            .getKubernetesSerialization()
+            .unmarshal(result.get(), FoundBackup.Listing.class)
+            .backups()
+            .stream()
+            .findFirst();
+    return chosen
+        .map(this::startCopy)
+        .orElseGet(() ->
+            Outcome.failed(
+                "object store %s has no backup of claim %s/%s%s — check the names, and create a new restore"
+                    .formatted(
+                        restore.getSpec().objectStore(),
+                        sourceNamespace(restore),
+                        source.claim(),
+                        source.asOf() == null ? "" : " as of " + source.asOf())));
+  }
+
+  private Outcome startCopy(FoundBackup backup) {
+    RestoredClaim wanted = new RestoredClaim(client, restore, backup);
+    ObjectNode job =
+        target.mark(
+            cluster.jobs().job(commands().restore(backup, target.volume())), target.volume());
+    job.withObject("/metadata/annotations")
+        .put(BACKUP, client.getKubernetesSerialization().asJson(backup));
+    Optional<PersistentVolumeClaim> claim = target.findClaim(client);
+    if (claim.isEmpty()) {
+      if (client.namespaces().withName(target.namespace()).get() == null) {
+        return Outcome.waiting("there is no namespace " + target.namespace() + " — create it");
+      }
+      wanted.createClaim();
+    } else if (!wanted.isMetBy(claim.get())) {
+      return Outcome.waiting(
+          "claim "
+              + target.title()
+              + " exists, and is never overwritten — delete it, or create a new restore with target.claim");
+    }
+    return start(job, copying(backup));
+  }
+
+  private Outcome followCopy(Job job) {
+    FoundBackup backup =
+        client
+            .getKubernetesSerialization()
+            .unmarshal(job.getMetadata().getAnnotations().get(BACKUP), FoundBackup.class);
+    chosen = Optional.of(backup);
+    Optional<PersistentVolumeClaim> claim = target.findClaim(client).filter(target::owns);
+    if (claim.isEmpty()) {
+      return claimLost();
+    }
+    RestoredClaim wanted = new RestoredClaim(client, restore, backup);
+    if (!wanted.isMetBy(claim.get())) {
+      return claimLost();
+    }
+    if (!Jobs.hasEnded(job)) {
+      return unfinished(job, copying(backup));
+    }
+    // Also after a failure: a pod that is lost after its success is retried, and finds the name
+    // taken.
+    Optional<Volume> volume =
+        Stages.await(cluster.engine().volumes().list()).stream()
+            .map(VolumeUse::volume)
+            .filter(target::isComplete)
+            .findFirst();
+    if (volume.isEmpty()) {
+      return Outcome.failed(
+          Jobs.hasSucceeded(job)
+              ? "volume " + target.volume() + " was deleted — create a new restore"
+              : jobs.failure(job));
+    }
+    wanted.createVolume(new VolumeHandle(cluster.id(), volume.get().id()), claim.get());
+    return binding();
+  }
+
+  private Outcome binding() {
+    return target
+        .findClaim(client)
+        .filter(target::owns)
+        .map(claim ->
+            "Bound".equals(claim.getStatus().getPhase())
+                ? new Outcome(
+                    Phase.Completed,
+                    Finding.good("claim " + target.title() + " is restored and bound"))
+                : Outcome.restoring("waiting for Kubernetes to bind claim " + target.title()))
+        .orElseGet(this::claimLost);
+  }
+
+  private Outcome claimLost() {
+    return Outcome.failed(
+        "claim " + target.title() + " was deleted during the restore — create a new restore");
+  }
+
+  private Outcome start(ObjectNode job, String activity) {
+    if (RestoreTarget.jobs(context).stream().filter(other -> !Jobs.hasEnded(other)).count()
+        >= MOST_JOBS) {
+      return Outcome.restoring("waiting for one of " + MOST_JOBS + " other restores to end");
+    }
+    cluster.owned().apply(Job.class, job);
+    return Outcome.restoring(activity);
+  }
+
+  private Outcome unfinished(Job job, String activity) {
+    return Jobs.hasEnded(job)
+        ? Outcome.failed(jobs.failure(job))
+        : Outcome.restoring(activity + jobs.delay(job).map(cause -> "; " + cause).orElse(""));
+  }
+
+  private String copying(FoundBackup backup) {
+    return "restoring backup " + backup.name() + " into claim " + target.title();
+  }
+
+  private Commands commands() {
+    return Commands.of(
+        cluster, restore.getSpec().objectStore(), restore.getSpec().encryptionKeySecret());
+  }
+}

@@ -1,0 +1,88 @@
+package io.kurve.operator.backup;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.core.metadata.Volume;
+import io.kurve.operator.api.KurveRestore;
+import io.kurve.operator.cluster.OperatorContext;
+import io.kurve.operator.kubernetes.Owned;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * The claim and the volume that a restore creates.
+ *
+ * @param volume the name of the Kurve volume, of its PersistentVolume and of the Job that fills it
+ */
+record RestoreTarget(String volume, String namespace, String claim) {
+  private static final String VOLUME = "kurve.io/restore";
+
+  static RestoreTarget of(KurveRestore restore) {
+    Optional<KurveRestore.Target> target = Optional.ofNullable(restore.getSpec().target());
+    return new RestoreTarget(
+        "restore-" + Owned.digest(restore.getMetadata().getUid()),
+        target.map(KurveRestore.Target::namespace).orElse(restore.getMetadata().getNamespace()),
+        target.map(KurveRestore.Target::claim).orElse(restore.getSpec().source().claim()));
+  }
+
+  /** Reads what {@link #mark} has written. */
+  static RestoreTarget of(Job job) {
+    Map<String, String> annotations = job.getMetadata().getAnnotations();
+    return new RestoreTarget(
+        Owned.label(job, VOLUME),
+        Objects.requireNonNull(annotations.get(Commands.NAMESPACE)),
+        Objects.requireNonNull(annotations.get(Commands.CLAIM)));
+  }
+
+  /** The Jobs of all restores. */
+  static List<Job> jobs(OperatorContext context) {
+    return context
+        .client()
+        .resources(Job.class)
+        .inNamespace(context.namespace())
+        .withLabel(VOLUME)
+        .list()
+        .getItems();
+  }
+
+  /** Lets the operator clean up after the KurveRestore is gone. */
+  ObjectNode mark(ObjectNode job, String name) {
+    job.withObject("/metadata").put("name", name);
+    job.withObject("/metadata/labels").put(VOLUME, volume);
+    job.withObject("/metadata/annotations")
+        .put(Commands.NAMESPACE, namespace)
+        .put(Commands.CLAIM, claim);
+    return job;
+  }
+
+  String title() {
+    return namespace + "/" + claim;
+  }
+
+  /** Any claim of that name. */
+  Optional<PersistentVolumeClaim> findClaim(KubernetesClient client) {
+    return Optional.ofNullable(
+        client.persistentVolumeClaims().inNamespace(namespace).withName(claim).get());
+  }
+
+  boolean owns(PersistentVolumeClaim found) {
+    return volume.equals(found.getSpec().getVolumeName()) && !found.isMarkedForDeletion();
+  }
+
+  boolean hasPersistentVolume(KubernetesClient client) {
+    return client.persistentVolumes().withName(volume).get() != null;
+  }
+
+  /** {@code kurve backup restore} gives the volume its name only when it is complete. */
+  boolean isComplete(Volume found) {
+    return found.state() == Volume.State.ACTIVE && found.name().equals(volume);
+  }
+
+  boolean isPartial(Volume found) {
+    return found.state() == Volume.State.ACTIVE && found.name().startsWith("restoring-" + volume);
+  }
+}

@@ -1,0 +1,120 @@
+package io.kurve.operator.backup;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.kurve.operator.api.KurveSchedule;
+import io.kurve.operator.api.KurveSchedule.ClaimState;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.cluster.ClusterAccess;
+import io.kurve.operator.kubernetes.Owned;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Runs a Job for each backup of a schedule. A Job is created only after the status names its
+ * snapshot, and deleted only after the status has its outcome, so the operator can die at any step.
+ */
+final class ScheduledBackups {
+  private static final int MOST_AT_ONCE = 4;
+  private static final String PREFIX = "backup-";
+
+  private final KurveSchedule schedule;
+  private final ClusterAccess cluster;
+  private final ScheduleReport report;
+  private final Jobs jobs;
+
+  ScheduledBackups(
+      KurveSchedule schedule, ClusterAccess cluster, ScheduleReport report, Jobs jobs) {
+    this.schedule = schedule;
+    this.cluster = cluster;
+    this.report = report;
+    this.jobs = jobs;
+  }
+
+  void recordOutcomes() {
+    for (ClaimProgress claim : running()) {
+      String snapshot = claim.runningBackup().orElseThrow();
+      Optional<Job> job = jobOf(claim);
+      if (job.isEmpty() && report.objectOf(claim).isEmpty()) {
+        fail(claim, "backup " + snapshot + " was not started, because the claim is deleted");
+      }
+      job.filter(Jobs::hasEnded).ifPresent(ended -> recordOutcome(claim, snapshot, ended));
+    }
+  }
+
+  private void recordOutcome(ClaimProgress claim, String snapshot, Job job) {
+    if (!Jobs.hasSucceeded(job) && !jobs.hasPassedFirstCommand(job)) {
+      fail(claim, "backup " + snapshot + " failed: " + jobs.failure(job));
+      return;
+    }
+    claim.backupSucceeded(report.now());
+    report.note(claim, Reason.BackedUp, "backup " + snapshot + " is complete");
+    if (!Jobs.hasSucceeded(job)) {
+      String message = "old backups were not deleted: " + jobs.failure(job);
+      claim.recordFailure(report.now(), message);
+      report.note(claim, Reason.RetentionFailed, message);
+    }
+  }
+
+  private void fail(ClaimProgress claim, String message) {
+    claim.backupFailed(report.now(), message);
+    report.note(claim, Reason.BackupFailed, message);
+  }
+
+  /** The claim with the oldest backup goes first, so that none is left out run after run. */
+  void chooseNext() {
+    report.claims.stream()
+        .filter(claim -> claim.is(ClaimState.BackupDue) && claim.runningBackup().isEmpty())
+        .sorted(Comparator.comparing(ClaimProgress::lastSuccessTime))
+        .limit(Math.max(0, MOST_AT_ONCE - running().size()))
+        .toList()
+        .forEach(ClaimProgress::startBackup);
+  }
+
+  void createJobs(Commands commands, int keep) {
+    String name = Owned.name(schedule);
+    for (ClaimProgress claim : running()) {
+      if (jobOf(claim).isPresent()) {
+        continue;
+      }
+      String snapshot = claim.runningBackup().orElseThrow();
+      report
+          .objectOf(claim)
+          .ifPresent(object -> {
+            ObjectNode job =
+                cluster
+                    .jobs()
+                    .sequence(
+                        commands.create(snapshot, name, object),
+                        commands.prune(snapshot, name, keep));
+            job.withObject("/metadata").put("name", jobName(claim));
+            job.withObject("/metadata/annotations").put(Commands.CLAIM, claim.title());
+            cluster.owned().apply(Job.class, Ownership.give(job, schedule));
+          });
+    }
+  }
+
+  void deleteSpentJobs() {
+    List<String> wanted = running().stream().map(this::jobName).toList();
+    Ownership.jobsOf(schedule, cluster)
+        .filter(job -> job.getMetadata().getAnnotations().containsKey(Commands.CLAIM))
+        .filter(job -> !wanted.contains(Owned.name(job)))
+        .toList()
+        .forEach(cluster.owned()::delete);
+  }
+
+  private List<ClaimProgress> running() {
+    return report.claims.stream().filter(claim -> claim.runningBackup().isPresent()).toList();
+  }
+
+  private Optional<Job> jobOf(ClaimProgress claim) {
+    return cluster.owned().named(Job.class, jobName(claim));
+  }
+
+  private String jobName(ClaimProgress claim) {
+    return PREFIX
+        + Owned.digest(
+            schedule.getMetadata().getUid() + claim.title() + claim.runningBackup().orElseThrow());
+  }
+}

@@ -1,0 +1,145 @@
+package io.kurve.operator.backup;
+
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.ClusterFormat;
+import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.SnapshotHandle;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.operator.api.KurveSchedule;
+import io.kurve.operator.api.KurveSchedule.ClaimState;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.cluster.ClusterAccess;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.VolumeSnapshots;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** Takes and expires a schedule's snapshots, which are named {@code SCHEDULE-DATE-TIME} in UTC. */
+final class ScheduledSnapshots {
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss").withZone(ZoneOffset.UTC);
+
+  private final KurveSchedule schedule;
+  private final ClusterAccess cluster;
+  private final ScheduleReport report;
+  private final VolumeSnapshots volumeSnapshots;
+
+  ScheduledSnapshots(
+      KubernetesClient client,
+      KurveSchedule schedule,
+      ClusterAccess cluster,
+      ScheduleReport report) {
+    this.schedule = schedule;
+    this.cluster = cluster;
+    this.report = report;
+    this.volumeSnapshots = new VolumeSnapshots(client);
+  }
+
+  /** While the cluster can take no snapshots at all, they stay due. */
+  void takeDue() {
+    List<ClaimProgress> due =
+        report.claims.stream().filter(claim -> claim.is(ClaimState.SnapshotDue)).toList();
+    if (!due.isEmpty() && canTakeSnapshots()) {
+      due.forEach(this::take);
+    }
+  }
+
+  private boolean canTakeSnapshots() {
+    try {
+      int format = Stages.await(cluster.engine().formatUpgrade().format()).version();
+      if (format < ClusterFormat.WITH_SNAPSHOTS) {
+        report.obstruct(
+            Reason.ClusterNotReady,
+            "the cluster has format %d, which has no snapshots — set its spec.formatVersion to %d"
+                .formatted(format, ClusterFormat.WITH_SNAPSHOTS));
+      }
+      return format >= ClusterFormat.WITH_SNAPSHOTS;
+    } catch (KurveException e) {
+      report.obstruct(Reason.ClusterNotReady, e.oneLine());
+      return false;
+    }
+  }
+
+  private void take(ClaimProgress claim) {
+    String name = Owned.name(schedule) + "-" + TIME.format(report.lastRun.orElseThrow());
+    VolumeId volume = claim.handle.orElseThrow().volume();
+    String requestId = "schedule/" + volume.value() + "/" + name;
+    try {
+      Snapshot snapshot =
+          Stages.await(mds().createSnapshots(requestId, List.of(volume), name, false)).getFirst();
+      claim.snapshotTaken(snapshot.fullName());
+      report.note(claim, Reason.SnapshotTaken, "snapshot " + name + " is taken");
+      publish(claim, snapshot);
+    } catch (KurveException e) {
+      String message = "snapshot " + name + " was not taken: " + e.oneLine();
+      claim.failRun(report.now(), message);
+      report.note(claim, Reason.SnapshotFailed, message);
+    }
+  }
+
+  /** A refusal, as by a quota, must not cost the backup. */
+  private void publish(ClaimProgress claim, Snapshot snapshot) {
+    try {
+      report
+          .objectOf(claim)
+          .ifPresent(object ->
+              volumeSnapshots.publish(
+                  handle(snapshot),
+                  snapshot.name(),
+                  object,
+                  Map.of(Commands.SCHEDULE, Owned.name(schedule))));
+    } catch (KubernetesClientException e) {
+      report.note(
+          claim,
+          Reason.SnapshotNotPublished,
+          "snapshot " + snapshot.name() + " has no VolumeSnapshot: " + Refusals.textOf(e));
+    }
+  }
+
+  /** Only snapshots that exist are counted, so failed runs expire nothing. */
+  void expire(ClaimProgress claim) {
+    Optional<Set<String>> needed = claim.neededSnapshots();
+    if (needed.isEmpty()) {
+      return;
+    }
+    Pattern own = Pattern.compile(Pattern.quote(Owned.name(schedule)) + "-\\d{8}-\\d{6}");
+    try {
+      List<Snapshot> surplus =
+          Stages.await(mds().listSnapshots(claim.handle.map(VolumeHandle::volume)))
+              .reversed()
+              .stream()
+              .filter(snapshot -> own.matcher(snapshot.name()).matches())
+              .skip(schedule.getSpec().keepSnapshots())
+              // By the snapshot's own name, because the volume may have been renamed.
+              .filter(snapshot ->
+                  needed.get().stream().noneMatch(name -> name.endsWith("@" + snapshot.name())))
+              .toList();
+      for (Snapshot snapshot : surplus) {
+        if (volumeSnapshots.withdraw(handle(snapshot))) {
+          Stages.await(mds().deleteSnapshot(snapshot.id()));
+        }
+      }
+    } catch (KurveException e) {
+      report.note(
+          claim, Reason.RetentionFailed, "old snapshots stay until the next run: " + e.oneLine());
+    }
+  }
+
+  private SnapshotHandle handle(Snapshot snapshot) {
+    return SnapshotHandle.Kind.SNAPSHOT.of(cluster.id(), snapshot.id());
+  }
+
+  private Snapshots mds() {
+    return cluster.engine().snapshots();
+  }
+}

@@ -1,0 +1,77 @@
+package io.kurve.operator.cluster;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.object.Bucket;
+import io.kurve.operator.api.ObjectStoreSpec;
+import io.kurve.operator.kubernetes.JobManifests;
+import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.kubernetes.Owned;
+import java.util.Map;
+
+/** What one pass over a schedule or a restore needs of a cluster. */
+public final class ClusterAccess implements AutoCloseable {
+  private final Reconciliation reconciliation;
+
+  ClusterAccess(Reconciliation reconciliation) {
+    this.reconciliation = reconciliation;
+  }
+
+  public ClusterId id() {
+    return reconciliation.id();
+  }
+
+  public boolean isBeingDeleted() {
+    return reconciliation.cluster().isMarkedForDeletion();
+  }
+
+  public Engine engine() {
+    return reconciliation.engine();
+  }
+
+  public Owned owned() {
+    return reconciliation.owned();
+  }
+
+  public JobManifests jobs() {
+    return new JobManifests(reconciliation.manifests());
+  }
+
+  /**
+   * @throws KurveException NOT_FOUND unless the cluster's pods have the store and its keys
+   */
+  public Bucket objectStore(String name) {
+    return StoreCopy.fromFiles(secret(Manifests.objectStoresName(reconciliation.name()))).stream()
+        .filter(store -> store.name().equals(name) && !name.startsWith(ObjectStoreSpec.REMOVED))
+        .map(StoreCopy::bucket)
+        .findFirst()
+        .orElseThrow(() ->
+            new KurveException(
+                ErrorCode.NOT_FOUND,
+                "cluster %s has no usable object store %s".formatted(reconciliation.name(), name),
+                "add it to the cluster's spec.objectStores, and check the condition "
+                    + ObjectStores.CONDITION));
+  }
+
+  /**
+   * @throws KurveException NOT_FOUND if a pod could not mount the key
+   */
+  public void requireEncryptionKey(String secret) {
+    if (!secret(secret).containsKey(JobManifests.KEY_ITEM)) {
+      throw new KurveException(
+          ErrorCode.NOT_FOUND,
+          "there is no Secret %s with the key %s".formatted(secret, JobManifests.KEY_ITEM),
+          "create it in the namespace " + reconciliation.context().namespace());
+    }
+  }
+
+  private Map<String, String> secret(String name) {
+    return Secrets.find(reconciliation.context(), name).map(Secrets::texts).orElse(Map.of());
+  }
+
+  @Override
+  public void close() {
+    reconciliation.engine().close();
+  }
+}

@@ -1,0 +1,103 @@
+package io.kurve.operator.kubernetes;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kurve.operator.api.KurveSchedule;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The Jobs that run {@code kurve} for schedules and restores. They run in the operator's namespace,
+ * because they mount the cluster's key. The caller adds a name and labels.
+ */
+public final class JobManifests {
+
+  /** The item of a Secret that holds an encryption key. */
+  public static final String KEY_ITEM = "encryption-key";
+
+  private static final String KEY_FOLDER = "/etc/kurve-encryption";
+
+  /**
+   * @param arguments of {@code kurve}
+   * @param keySecret is passed as {@code --encryption-key-file}
+   */
+  public record Command(List<String> arguments, Optional<String> keySecret) {}
+
+  private final Manifests manifests;
+
+  public JobManifests(Manifests manifests) {
+    this.manifests = manifests;
+  }
+
+  public ObjectNode job(Command command) {
+    return job(command, List.of(), false);
+  }
+
+  /** The termination message of the Job's pod is what the command has printed, up to 4 KiB. */
+  public ObjectNode query(Command command) {
+    return job(command, List.of("result-as-message"), false);
+  }
+
+  /** Runs the first command in an init container, and the second only if the first succeeds. */
+  public ObjectNode sequence(Command first, List<String> second) {
+    ObjectNode job = job(first);
+    ObjectNode main = (ObjectNode) job.at("/spec/template/spec/containers/0");
+    job.withArray("/spec/template/spec/initContainers").add(main.deepCopy().put("name", "first"));
+    ArrayNode arguments = main.putArray("args");
+    literal(second).forEach(arguments::add);
+    return job;
+  }
+
+  /**
+   * @param export gets the options for the metadata store; if empty, the Jobs do nothing
+   */
+  public ObjectNode timer(
+      String name, KurveSchedule.Spec spec, Optional<Command> export, Map<String, String> labels) {
+    ObjectNode job =
+        export
+            .map(command -> job(command, List.of(), true))
+            .orElseGet(
+                () -> job(new Command(List.of(), Optional.empty()), List.of("no-command"), false));
+    job.remove(List.of("apiVersion", "kind"));
+    labels.forEach(job.withObject("/metadata/labels")::put);
+    ObjectNode timer =
+        manifests.fill(
+            "timer",
+            PodRole.BACKUP,
+            Map.of(
+                "name",
+                name,
+                "schedule",
+                spec.schedule(),
+                "timeZone",
+                spec.timeZone(),
+                "suspend",
+                spec.suspend()));
+    Templates.merge(timer.withObject("/spec/jobTemplate"), job);
+    return timer;
+  }
+
+  private ObjectNode job(Command command, List<String> ownLayers, boolean usesMetastore) {
+    List<String> layers = new ArrayList<>(ownLayers);
+    layers.add("object-stores");
+    List<String> arguments = new ArrayList<>(command.arguments());
+    Map<String, Object> values = new HashMap<>();
+    command
+        .keySecret()
+        .ifPresent(secret -> {
+          layers.add("encryption-key");
+          values.putAll(Map.of("keySecret", secret, "keyFolder", KEY_FOLDER, "keyItem", KEY_ITEM));
+          arguments.add("--encryption-key-file=" + KEY_FOLDER + "/" + KEY_ITEM);
+        });
+    values.put("arguments", literal(arguments));
+    return manifests.withPod(PodRole.BACKUP, values, layers, usesMetastore);
+  }
+
+  /** The kubelet would replace {@code $(NAME)} with a variable's value. */
+  private static List<String> literal(List<String> arguments) {
+    return arguments.stream().map(argument -> argument.replace("$", "$$")).toList();
+  }
+}

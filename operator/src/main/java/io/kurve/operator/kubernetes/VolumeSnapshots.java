@@ -1,0 +1,193 @@
+package io.kurve.operator.kubernetes;
+
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResourceList;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.MixedOperation;
+import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
+import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.SnapshotHandle;
+import io.kurve.core.metadata.VolumeHandle;
+import java.net.HttpURLConnection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/** Kubernetes' VolumeSnapshots and their contents. A cluster may lack their definitions. */
+public final class VolumeSnapshots {
+  private static final String GROUP = "snapshot.storage.k8s.io";
+  private static final String SNAPSHOT = "VolumeSnapshot";
+  private static final String CONTENT = "VolumeSnapshotContent";
+
+  /** Leaves space for a snapshot's name within the 253 characters of an object's name. */
+  private static final int LONGEST_PREFIX = 180;
+
+  private final KubernetesClient client;
+
+  public VolumeSnapshots(KubernetesClient client) {
+    this.client = client;
+  }
+
+  /**
+   * Shows an existing snapshot as {@code CLAIM-NAME} in the claim's namespace. Does nothing if the
+   * definitions are missing.
+   */
+  public void publish(
+      SnapshotHandle handle,
+      String snapshotName,
+      PersistentVolumeClaim claim,
+      Map<String, String> labels) {
+    String namespace = claim.getMetadata().getNamespace();
+    String claimName = Owned.name(claim);
+    String name =
+        (claimName.length() <= LONGEST_PREFIX ? claimName : Owned.digest(claimName))
+            + "-"
+            + snapshotName;
+    create(
+        kind(CONTENT),
+        object(
+            CONTENT,
+            contentName(handle),
+            labels,
+            Map.of(
+                "driver", VolumeHandle.CSI_DRIVER,
+                "deletionPolicy", "Delete",
+                "source", Map.of("snapshotHandle", handle.toString()),
+                "sourceVolumeMode", claim.getSpec().getVolumeMode(),
+                "volumeSnapshotRef", Map.of("namespace", namespace, "name", name))));
+    create(
+        kind(SNAPSHOT).inNamespace(namespace),
+        object(
+            SNAPSHOT,
+            name,
+            labels,
+            Map.of("source", Map.of("volumeSnapshotContentName", contentName(handle)))));
+  }
+
+  /**
+   * Deletes what {@link #publish} has created.
+   *
+   * @return false if nothing is deleted, because the content has been set to Retain
+   */
+  public boolean withdraw(SnapshotHandle handle) {
+    GenericKubernetesResource content = kind(CONTENT).withName(contentName(handle)).get();
+    if (content == null) {
+      return true;
+    }
+    if (isRetained(content)) {
+      return false;
+    }
+    snapshotOf(content)
+        .ifPresent(snapshot ->
+            kind(SNAPSHOT)
+                .inNamespace(snapshot.getMetadata().getNamespace())
+                .withName(Owned.name(snapshot))
+                .delete());
+    kind(CONTENT).withName(Owned.name(content)).delete();
+    return true;
+  }
+
+  /**
+   * The cluster's contents that a VolumeSnapshot has, or that the driver has yet to delete; each as
+   * "name (snapshot)".
+   */
+  public List<String> bound(ClusterId cluster) {
+    return OptionalKinds.list(kind(CONTENT)).orElse(List.of()).stream()
+        .filter(content -> text(content, "spec", "driver").equals(VolumeHandle.CSI_DRIVER))
+        .filter(content -> isOf(cluster, content))
+        .filter(content -> !isRetained(content) || snapshotOf(content).isPresent())
+        .map(content ->
+            "%s (%s/%s)"
+                .formatted(
+                    Owned.name(content),
+                    reference(content, "namespace"),
+                    reference(content, "name")))
+        .toList();
+  }
+
+  private static boolean isOf(ClusterId cluster, GenericKubernetesResource content) {
+    return text(content, "spec", "source", "snapshotHandle").startsWith(cluster + ":")
+        || text(content, "spec", "source", "volumeHandle").startsWith(cluster + ":");
+  }
+
+  private static boolean isRetained(GenericKubernetesResource content) {
+    return text(content, "spec", "deletionPolicy").equals("Retain");
+  }
+
+  /** A user's own VolumeSnapshot can have the name that the content refers to. */
+  private Optional<GenericKubernetesResource> snapshotOf(GenericKubernetesResource content) {
+    return Optional.ofNullable(
+            kind(SNAPSHOT)
+                .inNamespace(reference(content, "namespace"))
+                .withName(reference(content, "name"))
+                .get())
+        .filter(snapshot ->
+            text(snapshot, "spec", "source", "volumeSnapshotContentName")
+                    .equals(Owned.name(content))
+                || text(snapshot, "status", "boundVolumeSnapshotContentName")
+                    .equals(Owned.name(content)));
+  }
+
+  private static String reference(GenericKubernetesResource content, String field) {
+    return text(content, "spec", "volumeSnapshotRef", field);
+  }
+
+  private static String text(GenericKubernetesResource object, Object... path) {
+    return Optional.<String>ofNullable(object.get(path)).orElse("");
+  }
+
+  private static String contentName(SnapshotHandle handle) {
+    return "kurve-" + handle.cluster() + "-" + handle.id().value();
+  }
+
+  private static GenericKubernetesResource object(
+      String kind, String name, Map<String, String> labels, Map<String, Object> spec) {
+    GenericKubernetesResource object = new GenericKubernetesResource();
+    object.setApiVersion(GROUP + "/v1");
+    object.setKind(kind);
+    object.setMetadata(new ObjectMeta());
+    object.getMetadata().setName(name);
+    object.getMetadata().setLabels(labels);
+    object.setAdditionalProperty("spec", spec);
+    return object;
+  }
+
+  /** CONFLICT comes from an earlier attempt, and NOT_FOUND from a missing definition. */
+  private static void create(
+      NonNamespaceOperation<
+              GenericKubernetesResource,
+              GenericKubernetesResourceList,
+              Resource<GenericKubernetesResource>>
+          kind,
+      GenericKubernetesResource object) {
+    try {
+      kind.resource(object).create();
+    } catch (KubernetesClientException e) {
+      if (e.getCode() != HttpURLConnection.HTTP_CONFLICT
+          && e.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
+        throw e;
+      }
+    }
+  }
+
+  private MixedOperation<
+          GenericKubernetesResource,
+          GenericKubernetesResourceList,
+          Resource<GenericKubernetesResource>>
+      kind(String kind) {
+    return client.genericKubernetesResources(
+        new ResourceDefinitionContext.Builder()
+            .withGroup(GROUP)
+            .withVersion("v1")
+            .withKind(kind)
+            .withPlural(kind.toLowerCase(Locale.ROOT) + "s")
+            .withNamespaced(kind.equals(SNAPSHOT))
+            .build());
+  }
+}

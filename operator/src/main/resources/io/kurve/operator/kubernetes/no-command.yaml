@@ -1,0 +1,4 @@
+spec:
+  containers:
+    - name: kurve
+      command: ["true"]

@@ -1,0 +1,225 @@
+package io.kurve.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.operator.api.KurveRestore;
+import io.kurve.operator.api.KurveRestore.Phase;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A KurveRestore from its creation to a bound claim, and what it leaves when it ends earlier. */
+class RestoresApiTest extends BackupFixture {
+
+  @BeforeEach
+  void createClass() {
+    world.create(
+        "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: %s}, provisioner: csi.kurve.io, mountOptions: [noatime], parameters: {csi.storage.k8s.io/fstype: ext4}}"
+            .formatted(world.name));
+  }
+
+  @Test
+  void aRestoreEndsInABoundClaimAlthoughTheOperatorDiesAtEveryWrite() {
+    world.dying = true;
+    create(tenant, "encryptionKeySecret: key, source: {claim: data, asOf: '2030-01-31T12:00:00Z'}");
+    assertThat(arguments(job("list")))
+        .contains(
+            "--label=kurve.io/namespace=" + tenant,
+            "--label=kurve.io/claim=data",
+            "--as-of=2030-01-31T12:00:00Z");
+    find();
+    PersistentVolumeClaim claim = claim().orElseThrow();
+    String name = claim.getSpec().getVolumeName();
+    assertThat(claim.getSpec().getResources().getRequests().get("storage")).hasToString("2Gi");
+    assertThat(arguments(job("restore")))
+        .startsWith("backup", "restore", "old@nightly", name)
+        .contains("--id=0001", KEY_FILE);
+
+    addVolume(name);
+    succeed(job("restore"), "");
+    world.backupPass();
+    PersistentVolume volume = world.admin.persistentVolumes().withName(name).require();
+    assertThat(volume.getSpec().getClaimRef().getUid()).isEqualTo(claim.getMetadata().getUid());
+    assertThat(volume.getSpec().getCsi().getFsType()).isEqualTo("xfs");
+    assertThat(volume.getSpec().getMountOptions()).containsExactly("noatime");
+    assertThat(restore(tenant).getStatus().phase()).isEqualTo(Phase.Restoring);
+
+    claim.getStatus().setPhase("Bound");
+    world.admin.resource(claim).updateStatus();
+    world.backupPass();
+    assertThat(restore(tenant).getStatus().phase()).isEqualTo(Phase.Completed);
+    assertThat(restore(tenant).getStatus().backup()).isEqualTo("old@nightly");
+    assertThat(jobs()).isEmpty();
+
+    world.admin.resource(restore(tenant)).delete();
+    world.backupPass();
+    assertThat(claim()).isPresent();
+    assertThat(world.engine.volumes).containsOnlyKeys(name);
+  }
+
+  @Test
+  void onlyARestoreInTheOperatorsNamespaceMayNameAnother() {
+    for (String spec :
+        List.of(
+            "source: {claim: data, namespace: bank}",
+            "source: {claim: data}, target: {namespace: bank}")) {
+      create(tenant, spec);
+      assertThat(message(tenant, Phase.Failed)).contains("can't name another namespace");
+      assertThat(jobs()).isEmpty();
+      world.admin.resource(restore(tenant)).delete();
+    }
+
+    create(
+        world.name,
+        "source: {claim: data, namespace: bank}, target: {namespace: %s}".formatted(tenant));
+    assertThat(arguments(job("list"))).contains("--label=kurve.io/namespace=bank");
+    find();
+    assertThat(claim()).isPresent();
+  }
+
+  @Test
+  void theStatusDoesNotChooseTheBackupAndTheSpecCannotChange() {
+    create(tenant, "source: {claim: data}");
+    KurveRestore restore = restore(tenant);
+    restore.setStatus(new KurveRestore.Status(Phase.Restoring, "bank@nightly", null, List.of()));
+    world.admin.resource(restore).updateStatus();
+    find();
+
+    assertThat(arguments(job("restore"))).contains("old@nightly").doesNotContain("bank@nightly");
+    assertThatThrownBy(() -> patch(restore(tenant), "{'spec':{'source':{'namespace':'bank'}}}"))
+        .hasMessageContaining("can't be changed");
+  }
+
+  @Test
+  void anExistingClaimIsLeftAlone() {
+    world.create(
+        "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: %s}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}}}"
+            .formatted(tenant));
+    create(tenant, "source: {claim: data}");
+    find();
+    assertThat(message(tenant, Phase.Waiting)).contains("exists, and is never overwritten");
+    assertThat(jobs()).hasSize(1);
+
+    world.admin.resource(restore(tenant)).delete();
+    world.backupPass();
+    assertThat(claim()).isPresent();
+    assertThat(jobs()).isEmpty();
+  }
+
+  @Test
+  void aFailureIsReportedAndLeavesNoClaim() {
+    create(tenant, "source: {claim: data}");
+    succeed(job("list"), "{\"backups\":[]}");
+    world.backupPass();
+    assertThat(message(tenant, Phase.Failed)).contains("no backup of claim " + tenant + "/data");
+
+    world.admin.resource(restore(tenant)).delete();
+    create(tenant, "source: {claim: data}");
+    fail(
+        job("list"),
+        "{\"error\":{\"text\":\"S3 refuses\",\"cure\":\"check the keys\"},\"exit\":1}\n");
+    world.backupPass();
+    assertThat(message(tenant, Phase.Failed)).isEqualTo("S3 refuses — check the keys");
+
+    world.admin.resource(restore(tenant)).delete();
+    create(tenant, "source: {claim: data}");
+    find();
+    fail(job("restore"), "kurve: the backup is encrypted — name the key");
+    world.backupPass();
+    assertThat(message(tenant, Phase.Failed)).isEqualTo("the backup is encrypted — name the key");
+    assertThat(claim()).isEmpty();
+    assertThat(jobs()).isEmpty();
+  }
+
+  @Test
+  void aDeletedRestoreIsStoppedBeforeItsPartialVolumeIsRemoved() {
+    create(tenant, "source: {claim: data}");
+    find();
+    addVolume("bystander");
+    addVolume("restoring-" + claim().orElseThrow().getSpec().getVolumeName() + "-0123");
+    Pod pod = runPod(job("restore"), "phase: Running");
+
+    world.admin.resource(restore(tenant)).delete();
+    world.backupPass();
+    assertThat(job("restore").getSpec().getSuspend()).isTrue();
+    assertThat(world.engine.volumes).hasSize(2);
+
+    world.admin.resource(pod).withGracePeriod(0).delete();
+    world.backupPass();
+    assertThat(world.engine.volumes).containsOnlyKeys("bystander");
+    assertThat(claim()).isEmpty();
+    assertThat(jobs()).isEmpty();
+  }
+
+  @Test
+  void aRestoreWaitsForAClassOfKurvesBlockVolumes() {
+    create(tenant, "source: {claim: data}, target: {storageClassName: %s}".formatted(tenant));
+    find();
+    assertThat(message(tenant, Phase.Waiting)).contains("there is no StorageClass");
+
+    world.create(
+        "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: %s}, provisioner: other.test}"
+            .formatted(tenant));
+    world.backupPass();
+    assertThat(message(tenant, Phase.Waiting)).contains("is not for block volumes");
+    assertThat(claim()).isEmpty();
+  }
+
+  private void create(String namespace, String spec) {
+    world.create(
+        "{apiVersion: kurve.io/v1alpha1, kind: KurveRestore, metadata: {name: undo, namespace: %s}, spec: {cluster: %s, objectStore: main, %s}}"
+            .formatted(namespace, world.name, spec));
+    world.backupPass();
+  }
+
+  private void find() {
+    succeed(
+        job("list"),
+        """
+        {"backups":[{"id":"0001","name":"old@nightly","state":"complete","taken":"2030-01-30T02:00:00Z",\
+        "size_bytes":2147483648,"file_system":"xfs","labels":{"kurve.io/storage-class":"%s"}}]}
+        """
+            .formatted(world.name));
+    world.backupPass();
+  }
+
+  private Job job(String verb) {
+    return jobs().stream()
+        .filter(job -> arguments(job).get(1).equals(verb))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private void addVolume(String name) {
+    world.engine.volumes.put(name, world.engine.made(new NewVolume(name, 2L << 30, 512, false)));
+  }
+
+  private KurveRestore restore(String namespace) {
+    return world
+        .admin
+        .resources(KurveRestore.class)
+        .inNamespace(namespace)
+        .withName("undo")
+        .require();
+  }
+
+  private String message(String namespace, Phase expected) {
+    KurveRestore.Status status = restore(namespace).getStatus();
+    assertThat(status.phase()).as(status.toString()).isEqualTo(expected);
+    return status.conditions().getFirst().message();
+  }
+
+  /** No controller removes the finalizer of a deleted claim here. */
+  private Optional<PersistentVolumeClaim> claim() {
+    return Optional.ofNullable(
+            world.admin.persistentVolumeClaims().inNamespace(tenant).withName("data").get())
+        .filter(claim -> !claim.isMarkedForDeletion());
+  }
+}

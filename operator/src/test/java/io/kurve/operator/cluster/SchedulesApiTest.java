@@ -1,0 +1,363 @@
+package io.kurve.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.api.model.Namespace;
+import io.fabric8.kubernetes.api.model.batch.v1.CronJob;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Snapshot;
+import io.kurve.operator.api.Condition;
+import io.kurve.operator.api.KurveSchedule;
+import io.kurve.operator.api.KurveSchedule.ClaimState;
+import io.kurve.operator.api.KurveSchedule.ClaimStatus;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Owned;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Runs of a KurveSchedule: snapshots, backup Jobs, retention and the status. */
+class SchedulesApiTest extends BackupFixture {
+  private static final String BACKUPS =
+      "backups: {objectStore: main, encryptionKeySecret: key, keep: 3}, keepSnapshots: 1";
+  private static final List<String> SNAPSHOT_KINDS =
+      List.of("VolumeSnapshot", "VolumeSnapshotContent");
+
+  @Test
+  void aRunBacksUpTheMatchingClaimsAlthoughTheOperatorDiesAtEveryWrite() {
+    claim("data", handle("7"), "yes");
+    claim("other", handle("8"), "no");
+    world.dying = true;
+    schedule(BACKUPS);
+    Job timer = run();
+
+    String snapshot = world.engine.snapshots.getFirst().fullName();
+    assertThat(world.engine.snapshots).hasSize(1);
+    assertThat(snapshot).matches("v7@" + world.name + "-\\d{8}-\\d{6}");
+    Job job = backupJob();
+    assertThat(podOf(job).getInitContainers().getFirst().getArgs())
+        .startsWith("backup", "create", snapshot)
+        .contains("--label=kurve.io/namespace=" + tenant, "--label=kurve.io/claim=data", KEY_FILE)
+        .anyMatch(argument -> argument.startsWith(S3));
+    assertThat(arguments(job))
+        .startsWith("backup", "prune", "v7")
+        .contains("--label=kurve.io/schedule=" + world.name, "--keep=3");
+    assertThat(arguments(timer)).startsWith("metadata", "export").contains("--metastore", KEY_FILE);
+    assertThat(entry("data").state()).isEqualTo(ClaimState.BackingUp);
+
+    world.patch(
+        Namespace.class,
+        world.name,
+        "{'metadata':{'labels':{'pod-security.kubernetes.io/enforce':'restricted'}}}");
+    succeed(job, "");
+    succeed(timer, "");
+    world.backupPass();
+    assertThat(base()).isEqualTo(snapshot);
+    assertThat(schedule().getStatus().lastMetadataCopy()).isNotNull();
+    assertThat(readiness().message()).isEqualTo("1 of 1 claims are done");
+    assertThat(jobs()).map(Owned::name).containsExactly(Owned.name(timer));
+    assertThat(world.admin.secrets().inNamespace(tenant).list().getItems()).isEmpty();
+    world.dying = false;
+    assertThat(world.reconciliation()).as("healthy beside pods that have ended").isTrue();
+  }
+
+  @Test
+  void retentionKeepsTheBaseOfTheNextBackupWhileNewerBackupsFail() {
+    claim("data", handle("7"), "yes");
+    world.engine.snapshot(new VolumeId(7), "by-hand");
+    schedule(BACKUPS);
+    run();
+    succeed(backupJob(), "");
+    world.backupPass();
+    String base = base();
+
+    for (int failures = 0; failures < 2; failures++) {
+      run();
+      fail(backupJob(), "backing up\nkurve: the bucket is full — free space\n");
+      world.backupPass();
+    }
+    assertThat(snapshots()).containsExactly("v7@by-hand", base, entry("data").lastSnapshot());
+    assertThat(base()).isEqualTo(base);
+    assertThat(readiness().reason()).isEqualTo(Reason.BackupFailed);
+    assertThat(readiness().message())
+        .contains(tenant + "/data")
+        .endsWith("failed: the bucket is full — free space");
+    assertThat(events("data")).contains("BackedUp", "BackupFailed");
+
+    run();
+    succeed(backupJob(), "");
+    world.backupPass();
+    assertThat(snapshots()).containsExactly("v7@by-hand", base());
+    assertThat(readiness().holds()).isTrue();
+    assertThat(entry("data").lastFailure()).isNotNull();
+  }
+
+  @Test
+  void aSlowBackupKeepsItsSnapshotAndIsFollowedByTheNewest() {
+    claim("data", handle("7"), "yes");
+    schedule(BACKUPS);
+    run();
+    String slow = entry("data").runningBackup();
+    run();
+    run();
+    assertThat(snapshots()).containsExactly(slow, entry("data").lastSnapshot());
+    assertThat(readiness().message()).contains("had not finished");
+
+    end(
+        backupJob(),
+        false,
+        "initContainerStatuses: %s, containerStatuses: %s"
+            .formatted(ended(0, ""), ended(1, "kurve: no right to delete")));
+    world.backupPass();
+    assertThat(base()).as("a backup whose pruning has failed").isEqualTo(slow);
+    assertThat(readiness().message()).contains("old backups were not deleted: no right to delete");
+    assertThat(entry("data").runningBackup()).isEqualTo(entry("data").lastSnapshot());
+  }
+
+  @Test
+  void whatCannotBeBackedUpIsReported() {
+    claim("data", handle("7"), "yes");
+    claim("files", handle("fs:3"), "yes");
+    claim("foreign", "00000000-0000-0000-0000-000000000009:7", "yes");
+    world.create(claimText("pretender", tenant + "-data", "yes"));
+    schedule("keepSnapshots: 1");
+    run();
+    assertThat(schedule().getStatus().claims())
+        .map(ClaimStatus::name)
+        .containsExactly("data", "files", "foreign");
+    assertThat(entry("data").state()).isEqualTo(ClaimState.Succeeded);
+    assertThat(entry("foreign").state()).isEqualTo(ClaimState.NotBackedUp);
+    assertThat(readiness().reason()).isEqualTo(Reason.NotBackedUp);
+    assertThat(readiness().message()).contains("shared file system");
+    assertThat(events("files")).containsExactly("NotBackedUp");
+
+    world.engine.poolIsFull = true;
+    run();
+    assertThat(readiness().message()).contains("was not taken: the pool is full");
+    assertThat(snapshots()).containsExactly(base());
+  }
+
+  @Test
+  void theStatusNamesWhatHoldsUpTheSchedule() {
+    claim("data", handle("7"), "yes");
+    schedule("suspend: true, backups: {objectStore: main}");
+    assertThat(readiness().reason()).isEqualTo(Reason.Suspended);
+    assertThat(timer().getSpec().getSuspend()).isTrue();
+    assertThat(readinessWith("{'suspend':false,'schedule':'at noon'}")).contains("at noon");
+    assertThat(readinessWith("{'schedule':'@daily','backups':{'objectStore':'typo'}}"))
+        .contains("no usable object store typo");
+    assertThat(readinessWith("{'backups':{'objectStore':'main','encryptionKeySecret':'lost'}}"))
+        .contains("no Secret lost");
+    assertThat(readinessWith("{'backups':{'encryptionKeySecret':null}}")).contains("not run yet");
+
+    world.engine.format = 1;
+    Job timer = run();
+    assertThat(readiness().message()).contains("spec.formatVersion");
+    world.engine.format = 2;
+    fail(timer, "kurve: etcd does not answer");
+    world.backupPass();
+    assertThat(snapshots()).hasSize(1);
+    assertThat(readiness().message())
+        .isEqualTo("the metadata was not copied: etcd does not answer");
+  }
+
+  @Test
+  void snapshotsAreVolumeSnapshotsThatExpireAndHoldUpTheDeletionOfTheCluster() {
+    defineSnapshots();
+    claim("data", handle("7"), "yes");
+    schedule("keepSnapshots: 1");
+    run();
+    GenericKubernetesResource kept = objects("VolumeSnapshotContent").getFirst();
+    assertThat(kept.<String>get("spec", "source", "snapshotHandle"))
+        .isEqualTo(handle("snapshot:1"));
+    patch(kept, "{'spec':{'deletionPolicy':'Retain'}}");
+    run();
+    run();
+    assertThat(world.engine.snapshots)
+        .map(snapshot -> snapshot.id().value())
+        .containsExactly(1L, 3L);
+    assertThat(objects("VolumeSnapshot"))
+        .map(object -> object.getMetadata().getNamespace() + "/" + Owned.name(object))
+        .isEqualTo(
+            world.engine.snapshots.stream().map(one -> tenant + "/data-" + one.name()).toList());
+
+    world.admin.resource(world.cluster()).delete();
+    assertThat(world.reconciliation()).isFalse();
+    assertThat(world.cluster().getStatus().message())
+        .contains("2 VolumeSnapshotContents", Owned.name(kept));
+    objects("VolumeSnapshot").forEach(object -> world.admin.resource(object).delete());
+    assertThat(world.reconciliation())
+        .as("released before the driver has deleted a snapshot")
+        .isFalse();
+    world.admin.resource(objects("VolumeSnapshotContent").getLast()).delete();
+    world.settle();
+    assertThat(world.owned().all(CronJob.class)).isEmpty();
+    assertThat(jobs()).isEmpty();
+  }
+
+  @Test
+  void aPassDoesNothingWhileTheDefinitionsAreMissing() {
+    withoutDefinition(
+        "kurveschedules.kurve.io",
+        () ->
+            withoutDefinition(
+                "kurverestores.kurve.io",
+                () -> {
+                  world.backupPass();
+                  assertThat(world.reconciliation()).isTrue();
+                }));
+  }
+
+  @AfterEach
+  void removeSnapshotDefinitions() {
+    for (String kind : SNAPSHOT_KINDS) {
+      world
+          .admin
+          .apiextensions()
+          .v1()
+          .customResourceDefinitions()
+          .withName(definitionOf(kind))
+          .withTimeout(1, TimeUnit.MINUTES)
+          .delete();
+    }
+  }
+
+  private void defineSnapshots() {
+    for (String kind : SNAPSHOT_KINDS) {
+      world.create(
+          "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: %s, annotations: {api-approved.kubernetes.io: unapproved}}, spec: {group: snapshot.storage.k8s.io, scope: %s, names: {kind: %s, plural: %s}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}"
+              .formatted(
+                  definitionOf(kind),
+                  kind.endsWith("Content") ? "Cluster" : "Namespaced",
+                  kind,
+                  plural(kind)));
+      awaitEstablished(definitionOf(kind));
+    }
+  }
+
+  private static String plural(String kind) {
+    return kind.toLowerCase(Locale.ROOT) + "s";
+  }
+
+  private static String definitionOf(String kind) {
+    return plural(kind) + ".snapshot.storage.k8s.io";
+  }
+
+  private List<GenericKubernetesResource> objects(String kind) {
+    return world
+        .admin
+        .genericKubernetesResources("snapshot.storage.k8s.io/v1", kind)
+        .inAnyNamespace()
+        .list()
+        .getItems();
+  }
+
+  private void claim(String name, String handle, String label) {
+    String volume = tenant + "-" + name;
+    world.create(claimText(name, volume, label));
+    String uid =
+        world
+            .admin
+            .persistentVolumeClaims()
+            .inNamespace(tenant)
+            .withName(name)
+            .require()
+            .getMetadata()
+            .getUid();
+    world.create(
+        "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, claimRef: {namespace: %s, name: %s, uid: %s}, csi: {driver: csi.kurve.io, volumeHandle: '%s'}}}"
+            .formatted(volume, tenant, name, uid, handle));
+  }
+
+  private String claimText(String name, String volume, String label) {
+    return "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %s, namespace: %s, labels: {backup: '%s'}}, spec: {volumeName: %s, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}"
+        .formatted(name, tenant, label, volume);
+  }
+
+  private void schedule(String more) {
+    world.create(
+        "{apiVersion: kurve.io/v1alpha1, kind: KurveSchedule, metadata: {name: %1$s}, spec: {cluster: %1$s, schedule: '0 2 * * *', namespaces: [%2$s], claimSelector: {backup: 'yes'}, %3$s}}"
+            .formatted(world.name, tenant, more));
+    world.backupPass();
+  }
+
+  private KurveSchedule schedule() {
+    return world.admin.resources(KurveSchedule.class).withName(world.name).require();
+  }
+
+  private CronJob timer() {
+    return world.owned().all(CronJob.class).getFirst();
+  }
+
+  /**
+   * Creates a Job as the CronJob would. Runs are told apart by the second, so it may take several.
+   */
+  private Job run() {
+    String lastRun = schedule().getStatus().lastRun();
+    CronJob timer = timer();
+    Job job = new Job();
+    job.setMetadata(timer.getSpec().getJobTemplate().getMetadata());
+    job.getMetadata().setGenerateName("run-");
+    job.getMetadata().setNamespace(world.name);
+    job.setSpec(timer.getSpec().getJobTemplate().getSpec());
+    Job created = world.admin.resource(job).create();
+    while (created.getMetadata().getCreationTimestamp().equals(lastRun)) {
+      world.admin.resource(created).delete();
+      created = world.admin.resource(job).create();
+    }
+    world.backupPass();
+    world.backupPass();
+    return created;
+  }
+
+  private Job backupJob() {
+    List<Job> found = jobs().stream().filter(job -> Owned.name(job).startsWith("backup-")).toList();
+    assertThat(found).hasSize(1);
+    return found.getFirst();
+  }
+
+  private ClaimStatus entry(String claim) {
+    return schedule().getStatus().claims().stream()
+        .filter(one -> one.name().equals(claim))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private String base() {
+    return Objects.requireNonNull(entry("data").lastSuccess()).snapshot();
+  }
+
+  private Condition readiness() {
+    return schedule().getStatus().conditions().getFirst();
+  }
+
+  private String readinessWith(String spec) {
+    patch(schedule(), "{'spec':" + spec + "}");
+    world.backupPass();
+    return readiness().message();
+  }
+
+  private List<String> snapshots() {
+    return world.engine.snapshots.stream().map(Snapshot::fullName).toList();
+  }
+
+  private List<String> events(String claim) {
+    return world
+        .admin
+        .v1()
+        .events()
+        .inNamespace(tenant)
+        .withField("involvedObject.name", claim)
+        .list()
+        .getItems()
+        .stream()
+        .map(Event::getReason)
+        .toList();
+  }
+}
