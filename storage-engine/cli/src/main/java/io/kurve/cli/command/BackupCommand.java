@@ -189,11 +189,13 @@ public final class BackupCommand {
       @Parameters(paramLabel = "VOLUME", arity = "0..1", description = "only this volume's")
           @Nullable String volume,
       @Mixin LabelOptions labels,
+      @Mixin BackupTimeOptions time,
       @Mixin CommonOptions options)
       throws IOException {
     try (BackupBucket bucket = options.bucket()) {
       List<BackupView> backups =
-          views(new Backups(bucket.repository()).list(volumeName(volume), labels.labels()));
+          time.select(
+              views(new Backups(bucket.repository()).list(volumeName(volume), labels.labels())));
       return show(
           options,
           new ListView(backups),
