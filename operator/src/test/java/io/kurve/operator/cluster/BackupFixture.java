@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
@@ -135,7 +136,8 @@ abstract class BackupFixture extends WorldFixture {
         .withName(definition)
         .waitUntilCondition(
             found ->
-                found.getStatus().getConditions().stream()
+                Stream.ofNullable(found.getStatus().getConditions())
+                    .flatMap(List::stream)
                     .anyMatch(one ->
                         one.getType().equals("Established") && one.getStatus().equals("True")),
             1,
