@@ -6,10 +6,15 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.FileSystemAccess;
 import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Session;
+import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
+import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.FailoverSpec;
 import io.kurve.operator.cluster.Engine;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
@@ -42,6 +47,32 @@ class ClusterViewTest {
 
     assertThat(mounted.wasFenced(FILES, "a", view(BOTH).publication(FILES, "a"))).isFalse();
     assertThat(mounted.wasFenced(FILES, "a", view(Map.of()).publication(FILES, "a"))).isFalse();
+  }
+
+  @Test
+  void aVolumeThatWasRolledBackIsFoundByItsOldHandle() {
+    Provisioned volume =
+        new Provisioned(
+            new VolumeUse(
+                VolumeFixture.builder().id(new VolumeId(9)).build(),
+                List.of(),
+                Optional.empty(),
+                Optional.empty()),
+            Optional.empty(),
+            false,
+            4,
+            List.of(new Provisioning.Publication(4, "a", new Provisioning.Access(false, false))));
+    Provisioning mds = answering(Provisioning.class, CompletableFuture.completedFuture(volume));
+    ClusterView view =
+        new ClusterView(
+            FailoverSpec.DEFAULTS,
+            answering(Engine.class, mds),
+            List.of(volume),
+            List.of(),
+            Map.of());
+    Handle old = new Handle.Block(new VolumeHandle(new ClusterId(ID), new VolumeId(2)));
+
+    assertThat(view.publication(old, "a")).isEqualTo(4);
   }
 
   private static Session session(long id, String host) {
