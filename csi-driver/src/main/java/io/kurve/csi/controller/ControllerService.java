@@ -241,7 +241,7 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
 
   private static VolumeEntry entry(Cluster cluster, Provisioned volume) {
     VolumeEntry.Builder entry =
-        VolumeEntry.newBuilder().setVolume(Creations.facts(cluster, volume.volume()));
+        VolumeEntry.newBuilder().setVolume(Creations.facts(cluster, volume));
     entry
         .getStateBuilder()
         .addAllPublishedNodes(

@@ -80,9 +80,10 @@ final class Creations {
     Optional<Volume> existing =
         Lookups.find(cluster.volumes().info(creation.name)).map(VolumeUse::volume);
     Volume volume = request.hasSource() ? creation.cloned(existing) : creation.blank(existing);
-    creation.requireAsRequested(volume);
+    Provisioned made = Stages.await(cluster.provisioning().provisioned(volume.id()));
+    creation.requireAsRequested(made);
     VolumeFacts.Builder facts =
-        facts(cluster, volume).toBuilder().putAllContext(parameters.volumeContext());
+        facts(cluster, made).toBuilder().putAllContext(parameters.volumeContext());
     if (request.hasSource()) {
       facts.setSource(request.getSource());
     }
@@ -152,8 +153,8 @@ final class Creations {
     return sizeBytes;
   }
 
-  private void requireAsRequested(Volume volume) {
-    Provisioned made = Stages.await(cluster.provisioning().provisioned(volume.id()));
+  private void requireAsRequested(Provisioned made) {
+    Volume volume = made.volume();
     // An earlier release made all volumes of a class with allowSharedBlock shared.
     boolean sharingFits = volume.shared() ? shared || parameters.allowSharedBlock() : !shared;
     if (!Sizes.fits(volume.sizeBytes(), request.getSize())
@@ -171,10 +172,10 @@ final class Creations {
         "use another name");
   }
 
-  static VolumeFacts facts(Cluster cluster, Volume volume) {
+  static VolumeFacts facts(Cluster cluster, Provisioned volume) {
     return VolumeFacts.newBuilder()
-        .setHandle(new VolumeHandle(cluster.id(), volume.id()).toString())
-        .setSizeBytes(volume.sizeBytes())
+        .setHandle(new VolumeHandle(cluster.id(), volume.firstId()).toString())
+        .setSizeBytes(volume.volume().sizeBytes())
         .addReachableFrom(Driver.REACH)
         .build();
   }

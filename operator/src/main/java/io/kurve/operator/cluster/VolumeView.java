@@ -62,9 +62,9 @@ record VolumeView(
             .map(attachment -> silent(attachment.host(), "the volume attached"));
     return new VolumeView(
         KurveVolume.Kind.BlockVolume,
-        volume.id().value(),
+        provisioned.firstId().value(),
         volume.name(),
-        new VolumeHandle(cluster, volume.id()).toString(),
+        new VolumeHandle(cluster, provisioned.firstId()).toString(),
         volume.sizeBytes(),
         usage.map(report -> report.volumes().get(volume.id())).map(SpaceUsage.OfVolume::heldBytes),
         volume.shared(),

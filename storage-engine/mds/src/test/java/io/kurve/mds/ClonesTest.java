@@ -138,14 +138,7 @@ class ClonesTest {
 
   @Test
   void aCloneOfManySegmentsTakesSeveralTransactionsAndUniqueChunkIds() {
-    cluster
-        .disks
-        .values()
-        .forEach(disk -> {
-          disk.slots = 40_000;
-          cluster.restart(disk);
-        });
-    cluster.run(Duration.ofSeconds(3));
+    cluster.resizeDisks(40_000);
     long[] chunks = LongStream.range(0, 150).map(segment -> 64 * segment).toArray();
     Volume clone = user.clone(user.volume("db", 150 * GIB, "x", chunks), "copy");
     assertThat(user.read("copy", chunks)).containsOnly("x");

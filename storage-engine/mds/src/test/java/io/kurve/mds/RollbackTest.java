@@ -73,6 +73,7 @@ class RollbackTest {
         .isEqualTo(current);
     Provisioned provisioned = cluster.await(provisioning().provisioned(handle));
     assertThat(provisioned.retention()).isEqualTo(retention);
+    assertThat(provisioned.firstId()).isEqualTo(handle);
     assertThat(provisioned.epoch()).isEqualTo(2);
     assertThat(
             cluster

@@ -269,6 +269,15 @@ final class TestCluster {
     return disk;
   }
 
+  /** Restarts all disks with this many slots. */
+  void resizeDisks(int slots) {
+    for (Disk disk : disks.values()) {
+      disk.slots = slots;
+      restart(disk);
+    }
+    run(Duration.ofSeconds(3));
+  }
+
   void stop(Disk disk) {
     disk.stopped = true;
     chunkservers.down.add(disk.id.orElseThrow());

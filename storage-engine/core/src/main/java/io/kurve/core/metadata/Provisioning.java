@@ -97,6 +97,7 @@ public interface Provisioning {
    *     never mounted
    * @param epoch raised by each change of its publications; 0: it never had one
    * @param fileSystemFailure as a host that has the volume reports it, with the host's name
+   * @param firstId the id for handles: unlike the volume's current id, no rollback changes it
    */
   record Provisioned(
       VolumeAdmin.VolumeUse use,
@@ -104,10 +105,29 @@ public interface Provisioning {
       boolean fileSystemBegun,
       long epoch,
       List<Publication> publications,
-      Optional<String> fileSystemFailure) {
+      Optional<String> fileSystemFailure,
+      VolumeId firstId) {
 
     public Provisioned {
       publications = List.copyOf(publications);
+    }
+
+    /** Of a volume that was never rolled back. */
+    public Provisioned(
+        VolumeAdmin.VolumeUse use,
+        Optional<Duration> retention,
+        boolean fileSystemBegun,
+        long epoch,
+        List<Publication> publications,
+        Optional<String> fileSystemFailure) {
+      this(
+          use,
+          retention,
+          fileSystemBegun,
+          epoch,
+          publications,
+          fileSystemFailure,
+          use.volume().id());
     }
 
     public Provisioned(

@@ -126,7 +126,12 @@ public final class SnapshotAudits {
       return Decision.reply(false);
     }
     List<Change> changes = damage(copyset.id(), lineages).limit(CHANGES_AT_ONCE).toList();
-    if (changes.isEmpty()) {
+    if (!changes.isEmpty()) {
+      LOG.warn(
+          "{} lacks part of {} snapshots: they are marked as damaged",
+          copyset.id(),
+          changes.size());
+    } else {
       changes = readerFences().limit(CHANGES_AT_ONCE).toList();
     }
     // A recovery of the metadata makes these corrections itself, from all copysets.

@@ -266,6 +266,7 @@ public final class Publications implements Provisioning {
         record.publications(),
         holdings(volume.id()).stream()
             .flatMap(one -> reports.of(one.id()).map(text -> text + " on " + one.host()).stream())
-            .findFirst());
+            .findFirst(),
+        context.table(SnapshotTable.class).firstId(volume.id()));
   }
 }

@@ -4,6 +4,7 @@ import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.protocol.v1.AccessRecord;
 import io.kurve.protocol.v1.ProvisionRequest;
 import io.kurve.protocol.v1.ProvisionedRecord;
@@ -59,20 +60,25 @@ public final class ProvisionMessages {
             .setEpoch(volume.epoch());
     volume.retention().ifPresent(time -> record.setRetentionMillis(time.toMillis()));
     volume.fileSystemFailure().ifPresent(record::setFileSystemFailure);
+    if (!volume.firstId().equals(volume.volume().id())) {
+      record.setFirstVolumeId(volume.firstId().value());
+    }
     volume.publications().forEach(one -> record.addPublications(publication(one)));
     return record.build();
   }
 
   public static Provisioned provisioned(ProvisionedRecord record) {
+    VolumeUse use = VolumeMessages.use(record.getUse());
     return new Provisioned(
-        VolumeMessages.use(record.getUse()),
+        use,
         duration(record.hasRetentionMillis(), record.getRetentionMillis()),
         record.getFileSystemBegun(),
         record.getEpoch(),
         record.getPublicationsList().stream().map(ProvisionMessages::publication).toList(),
         record.hasFileSystemFailure()
             ? Optional.of(record.getFileSystemFailure())
-            : Optional.empty());
+            : Optional.empty(),
+        record.hasFirstVolumeId() ? Ids.volume(record.getFirstVolumeId()) : use.volume().id());
   }
 
   private static Optional<Duration> duration(boolean present, long millis) {

@@ -9,6 +9,7 @@ import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreGeneration;
 import io.kurve.core.id.StoreId;
+import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.metadata.ClusterInspection;
@@ -69,7 +70,8 @@ class ControlPlaneTest extends ControlFixture {
       get(mds.reportFileSystem(Samples.VOLUME_ID, Samples.ATTACHMENT_ID, failure));
       assertThat(last()).containsExactly(Samples.VOLUME_ID, Samples.ATTACHMENT_ID, failure);
       Provisioning.Provisioned volume =
-          new Provisioning.Provisioned(Samples.USE, Optional.empty(), false, 1, List.of(), failure);
+          new Provisioning.Provisioned(
+              Samples.USE, Optional.empty(), false, 1, List.of(), failure, new VolumeId(1));
       assertThat(ProvisionMessages.provisioned(ProvisionMessages.provisioned(volume)))
           .isEqualTo(volume);
     }
