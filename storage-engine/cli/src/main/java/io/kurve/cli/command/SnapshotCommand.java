@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "snapshot",
     description = "Takes, shows, compares and deletes snapshots, and rolls volumes back.",
-    footer = {"", "To read a snapshot, clone it: kurve volume create NEW --from VOLUME@NAME."},
+    footer = {"", "To read a snapshot, clone it: `kurve volume create NEW --from VOLUME@NAME`."},
     synopsisSubcommandLabel = "COMMAND",
     mixinStandardHelpOptions = true)
 public final class SnapshotCommand {
