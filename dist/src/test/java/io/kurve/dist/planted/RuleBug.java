@@ -330,6 +330,42 @@ enum RuleBug {
       "rule35OnlineIsNotEnough",
       "actual: Permitted"),
 
+  EXPIRED_HOLD_IGNORED(
+      "mds",
+      "snapshot/Cuts",
+      "release -> !release.value()",
+      "release -> false",
+      "SnapshotsTest",
+      "rule40ASnapshotIsAPrefixOfDependentWritesEvenIfAHoldExpires",
+      "[\"0\"] to contain exactly"),
+
+  SEGMENT_MAPPED_DURING_A_CUT(
+      "mds",
+      "volume/Attachments",
+      " || snapshotTable.isBeingCut(volumeId)",
+      "",
+      "SnapshotsTest",
+      "rule41NoSegmentIsMappedDuringACut",
+      "expected: 1L but was: 2L"),
+
+  ORIGIN_DROPPED_UNDER_ITS_CLONE(
+      "mds",
+      "snapshot/SnapshotService",
+      "snapshotTable.hasDependants(snapshot)",
+      "false",
+      "ClonesTest",
+      "rule47WhatHasDependantsStaysHiddenAndGoesWithTheLastOne",
+      "\"zeros\"] to contain only"),
+
+  EPOCH_NOT_RECOVERED(
+      "mds",
+      "recovery/LineageComparison",
+      "epoch > volume.sequence()",
+      "false",
+      "SnapshotRecoveryTest",
+      "rule48NewerSnapshotsAndClonesReturnAndNoEpochRepeats",
+      "request segment failed"),
+
   ANSWER_BEFORE_THE_JOURNAL(
       "metaserver",
       "tree/Answers",
