@@ -231,11 +231,7 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
         () -> {
           VolumeHandle handle = Driver.handle(request.getHandle());
           Cluster cluster = clusters.of(handle);
-          VolumeEntry.Builder entry =
-              entry(cluster, read(cluster.provisioning(), handle)).toBuilder();
-          // A rollback changes the volume's id, but not the handle that the caller has.
-          entry.getVolumeBuilder().setHandle(handle.toString());
-          return entry.build();
+          return entry(cluster, read(cluster.provisioning(), handle));
         });
   }
 

@@ -3,7 +3,6 @@ package io.kurve.operator.failover;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
-import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.Provisioning.Provisioned;
@@ -164,24 +163,9 @@ record ClusterView(
   }
 
   private Optional<Provisioned> volume(Handle.Block handle) {
-    VolumeId id = handle.volume().volume();
-    return volume(id).or(() -> currentId(id).flatMap(this::volume));
-  }
-
-  private Optional<Provisioned> volume(VolumeId id) {
-    return volumes.stream().filter(one -> one.volume().id().equals(id)).findFirst();
-  }
-
-  /** A rollback gives a volume a new id, while its PersistentVolume keeps the old one. */
-  private Optional<VolumeId> currentId(VolumeId id) {
-    try {
-      return Optional.of(Stages.await(engine.provisioning().provisioned(id)).volume().id());
-    } catch (KurveException e) {
-      if (e.code() != ErrorCode.NOT_FOUND) {
-        throw e;
-      }
-      return Optional.empty();
-    }
+    return volumes.stream()
+        .filter(one -> one.firstId().equals(handle.volume().volume()))
+        .findFirst();
   }
 
   private Optional<SharedFileSystem> fileSystem(Handle.Shared handle) {

@@ -61,12 +61,13 @@ class ClusterViewTest {
             Optional.empty(),
             false,
             4,
-            List.of(new Provisioning.Publication(4, "a", new Provisioning.Access(false, false))));
-    Provisioning mds = answering(Provisioning.class, CompletableFuture.completedFuture(volume));
+            List.of(new Provisioning.Publication(4, "a", new Provisioning.Access(false, false))),
+            Optional.empty(),
+            new VolumeId(2));
     ClusterView view =
         new ClusterView(
             FailoverSpec.DEFAULTS,
-            answering(Engine.class, mds),
+            answering(Engine.class, volume),
             List.of(volume),
             List.of(),
             Map.of());

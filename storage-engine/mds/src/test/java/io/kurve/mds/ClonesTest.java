@@ -299,4 +299,26 @@ class ClonesTest {
     user.destroy(volume);
     user.awaitEmptyCluster();
   }
+
+  @Test
+  void onlyAProvisionedCloneChangesItsBlockSizeToBeShared() {
+    Volume volume =
+        cluster.await(
+            user.volumes().create("source", new VolumeAdmin.NewVolume("db", GIB, 512, false)));
+    Source source = new Source.OfVolume(volume.id());
+    NewClone plain =
+        new NewClone("many", source, Optional.empty(), Optional.of(true), Optional.empty());
+    NewClone claimed =
+        new NewClone(
+            "many",
+            source,
+            Optional.empty(),
+            Optional.of(true),
+            Optional.of(new NewClone.Provisioned(Optional.empty())));
+
+    assertThat(cluster.refusal(user.service().cloneVolume("plain", plain)).code())
+        .isEqualTo(ErrorCode.INVALID_ARGUMENT);
+    assertThat(cluster.await(user.service().cloneVolume("claimed", claimed)).logicalBlockBytes())
+        .isEqualTo(4096);
+  }
 }

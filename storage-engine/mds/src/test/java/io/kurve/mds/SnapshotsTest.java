@@ -7,10 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.MetadataService.Opened;
+import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.Snapshot;
@@ -68,6 +70,26 @@ class SnapshotsTest {
     assertThat(cluster.await(user.service().listSnapshots(Optional.of(volume.id()))))
         .containsExactly(snapshot);
     assertThat(cluster.await(user.volumes().info("db")).volume().sequence()).isEqualTo(2);
+  }
+
+  @Test
+  void aCloneIsNotFormattedAgainIfMkfsEndedBeforeTheCut() {
+    Volume volume = user.volume("db", GIB, "mkfs", 0, 1, 2, 3);
+    Provisioning provisioning = cluster.mds.services().provisioning();
+    AttachmentId attachment = cluster.open("db", "writer").attachment();
+    Volume.Formatted ext4 = new Volume.Formatted("ext4", "uuid");
+    cluster.await(provisioning.recordFileSystem(volume.id(), attachment, ext4, false));
+    Volume unfinished = user.clone(volume, "unfinished");
+    delayFirstCut(lastCopyset(), Duration.ofSeconds(1));
+
+    CompletionStage<List<Snapshot>> taking = user.startSnapshot(volume, "s");
+    cluster.until(() -> user.records("snapshot") == 2);
+    cluster.await(provisioning.recordFileSystem(volume.id(), attachment, ext4, true));
+    Volume finished = user.clone(cluster.await(taking).getFirst(), "finished");
+
+    assertThat(cluster.await(provisioning.provisioned(unfinished.id())).fileSystemBegun()).isTrue();
+    assertThat(cluster.await(provisioning.provisioned(finished.id())).fileSystemBegun()).isFalse();
+    assertThat(finished.formatted()).contains(ext4);
   }
 
   @Test
