@@ -1,0 +1,344 @@
+package io.kurve.dist.process;
+
+import static io.kurve.core.failure.Stages.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kurve.cli.config.ClusterFile;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.object.Bucket;
+import io.kurve.dist.process.Shell.Result;
+import io.kurve.objectstore.S3ObjectStore;
+import io.kurve.protocol.control.MdsClient;
+import io.kurve.protocol.control.MdsClientConfig;
+import io.kurve.protocol.handshake.ClusterKey;
+import io.kurve.protocol.handshake.Identity;
+import io.kurve.protocol.handshake.Role;
+import io.kurve.testkit.object.S3TestServer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Backups on a real S3 server, from one playground to the next. */
+final class BackupIT {
+  private static final String[] SIZES = {"--size", "64MiB", "--disk-size", "1GiB"};
+  private static final int MIB = 1 << 20;
+  private static final int ALWAYS = Integer.MAX_VALUE;
+
+  /** The data objects from the 16th MiB of a segment on. */
+  private static final String LATER_RANGES = " \\S+/0[1-3]\\p{XDigit}\\.0\\.";
+
+  private final Random random = new Random(1);
+  private final byte[] content = new byte[64 * MIB];
+  private final Map<String, String> variables = new HashMap<>(S3TestServer.KEYS);
+  private Path folder;
+  private S3TestServer server;
+  private S3ObjectStore bucket;
+  private FaultyS3 proxy;
+  private TestPlayground playground;
+  private String url;
+  private String key;
+
+  @BeforeEach
+  void start(@TempDir Path temporary) throws Exception {
+    folder = temporary;
+    server = S3TestServer.start(folder);
+    url = server.createBucket("data") + "/backups";
+    bucket = new S3ObjectStore(Bucket.parse(url), S3TestServer.KEYS);
+    proxy = new FaultyS3(server.address(), folder.resolve("ca.pem"));
+    variables.put("AWS_CA_BUNDLE", folder.resolve("ca.pem").toString());
+    key =
+        "--encryption-key-file="
+            + Files.writeString(folder.resolve("key"), "0123456789abcdef0123456789abcdef\n");
+    playground = TestPlayground.upWithVariables(folder, variables, SIZES);
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    try (S3TestServer _ = server;
+        S3ObjectStore _ = bucket;
+        FaultyS3 _ = proxy) {
+      playground.close();
+    }
+  }
+
+  @Test
+  void anIncrementalBackupIsRestoredOnAClusterThatHasOnlyTheBucket() throws Exception {
+    write(0, 3 * MIB);
+    playground.json("snapshot", "create", "demo@monday");
+    Result full = run("backup", "create", "demo@monday", key, "--label", "schedule=daily").ok();
+    assertThat(full.err()).contains("backing up demo@monday: 3 MiB of 3 MiB (100 %)");
+    assertThat(full.out()).contains("is complete: full, encrypted, 3 MiB of data");
+    write(MIB + 4096, 4096);
+    write(63 * MIB, MIB);
+    playground.json("snapshot", "create", "demo@tuesday");
+    JsonNode second = json("backup", "create", "demo@tuesday", key, "--label", "schedule=daily");
+    assertThat(full.out()).contains(second.get("parent").asText());
+    assertThat(second.get("uploaded_bytes").asInt()).isBetween(2 * MIB, 2 * MIB + 4096);
+
+    playground.kurve("playground", "destroy", "--yes").ok();
+    assertThat(
+            json("backup", "prune", "--label", "schedule=daily", "--keep", "1")
+                .findValuesAsText("name"))
+        .containsExactly("demo@monday");
+    assertThat(json("backup", "list").get("backups")).containsExactly(second);
+    assertThat(run("backup", "verify", "demo@tuesday", key).ok().out()).contains("is intact");
+
+    playground.upAgain(SIZES);
+    assertThat(json("backup", "restore", "demo@tuesday", "copy", key).get("volume").asText())
+        .isEqualTo("copy");
+    assertHoldsContent("copy");
+
+    run("backup", "delete", "demo@tuesday").ok();
+    assertThat(keys("")).isEmpty();
+  }
+
+  @Test
+  @Tag("long")
+  void rule51KilledCommandsAreFinishedByTheSameCommands() throws Exception {
+    write(0, 40 * MIB);
+    playground.json("snapshot", "create", "demo@a");
+    url = proxy.endpoint() + "/data/backups";
+
+    kill("PUT" + LATER_RANGES, 16, "backup", "create", "demo@a", key);
+    assertThat(run("backup", "list").ok().out()).contains("demo@a", "incomplete");
+    assertFails(3, "has no manifest", "backup", "restore", "demo@a", "copy", key);
+    assertThat(json("backup", "create", "demo@a", key).get("uploaded_bytes").asInt())
+        .isLessThan(25 * MIB);
+
+    kill("GET" + LATER_RANGES, 16, "backup", "restore", "demo@a", "copy", key);
+    assertThat(volumeNames())
+        .doesNotContain("copy")
+        .anyMatch(name -> name.startsWith("restoring-copy-"));
+    run("backup", "restore", "demo@a", "copy", key).ok();
+    assertHoldsContent("copy");
+    Deadline.await(
+        "the interrupted restore's volume is gone",
+        () -> volumeNames().stream().noneMatch(name -> name.startsWith("restoring")));
+
+    kill("DELETE" + LATER_RANGES, 1, "backup", "delete", "demo@a");
+    assertThat(json("backup", "list").get("backups")).isEmpty();
+    run("backup", "delete", "demo@a").ok();
+    assertThat(keys("")).isEmpty();
+  }
+
+  @Test
+  @Tag("long")
+  void eachFailureIsOneErrorAndLeavesNoVolume() throws Exception {
+    write(0, 2 * MIB);
+    assertFails(3, "demo@a", "backup", "create", "demo@a");
+    playground.json("snapshot", "create", "demo@a");
+    run("backup", "create", "demo@a", key).ok();
+    String wrong =
+        "--encryption-key-file="
+            + Files.writeString(folder.resolve("wrong"), "this is not the right key");
+
+    assertFails(8, "no key is given", "backup", "restore", "demo@a", "copy");
+    assertFails(8, "but the given key is", "backup", "restore", "demo@a", "copy", wrong);
+    assertFails(4, "volume demo exists already", "backup", "restore", "demo@a", "demo", key);
+
+    String object = keys("backups/kurve-backups/data/demo/00000/001.0").getFirst();
+    await(bucket.put(object, ByteBuffer.allocate(100)));
+    assertFails(8, object + " does not match", "backup", "restore", "demo@a", "copy", key);
+    await(bucket.delete(object));
+    assertFails(8, object + " is missing", "backup", "verify", "demo@a", key);
+
+    playground.json("volume", "create", "large", "--size", "256MiB");
+    playground.json("snapshot", "create", "large@a");
+    run("backup", "create", "large@a").ok();
+    playground.json("volume", "create", "filler", "--size", "256MiB");
+    assertFails(6, "restoring-copy", "backup", "restore", "large@a", "copy");
+    assertThat(volumeNames()).doesNotContain("copy");
+
+    url = server.endpoint() + "/missing";
+    assertFails(8, "NoSuchBucket", "backup", "create", "demo@a");
+    server.close();
+    assertFails(7, "check the endpoint", "backup", "list");
+  }
+
+  @Test
+  @Tag("long")
+  void aRestoredVolumeKeepsItsBlockSizeAndItsFileSystemRecord() throws Exception {
+    playground.json("volume", "create", "db", "--size", "32MiB", "--block-size", "4096");
+    Volume.Formatted xfs = new Volume.Formatted("xfs", UUID.randomUUID().toString());
+    ClusterFile file = ClusterFile.read(playground.directory().resolve("kurve.yaml"));
+    Identity self = Identity.of(file.cluster(), ClusterKey.load(file.key()), Role.CLI);
+    try (MdsClient mds = new MdsClient(file.mds(), self, MdsClientConfig.defaults())) {
+      MetadataService.Opened opened =
+          await(mds.metadata().open("db", "test", "open", MetadataService.AccessMode.EXCLUSIVE));
+      await(
+          mds.provisioning()
+              .recordFileSystem(opened.volume().id(), opened.attachment(), xfs, true));
+      playground.json("snapshot", "create", "db@a");
+
+      // Without keys of its own, the command takes the playground's.
+      variables.clear();
+      run("backup", "create", "db@a").ok();
+      long id = json("backup", "restore", "db@a", "copy").get("volume_id").asLong();
+
+      Provisioning.Provisioned copy = await(mds.provisioning().provisioned(new VolumeId(id)));
+      assertThat(copy.fileSystemBegun()).isFalse();
+      assertThat(copy.volume().formatted()).contains(xfs);
+      assertThat(copy.volume().logicalBlockBytes()).isEqualTo(4096);
+      assertThat(copy.volume().sizeBytes()).isEqualTo(32 * MIB);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void lostMetadataIsImportedFromTheBucket() throws Exception {
+    write(0, MIB);
+    run("metadata", "export", key).ok();
+    playground.json("volume", "create", "newer", "--size", "16MiB");
+    String store = playground.process("mds-1").get("store").asText();
+    playground.kurve("playground", "down").ok();
+    String newest = json("metadata", "export", key, "--keep", "1").get("file").asText();
+    assertThat(keys("")).singleElement().matches(newest::endsWith);
+    Shell.run("rm", "-r", store).ok();
+
+    assertFails(8, "no key is given", "metadata", "import");
+    run("metadata", "import", key).ok();
+
+    playground.upAgain();
+    assertThat(volumeNames()).contains("newer");
+    assertHoldsContent("demo");
+  }
+
+  /** The steps of docs/how-to/shared-file-systems.md. */
+  @Test
+  @Tag("long")
+  void aSharedFileSystemIsBackedUpAndRestoredFileByFile() throws Exception {
+    Path files = folder.resolve("files");
+    Path restored = folder.resolve("restored");
+    Path archive = folder.resolve("files.tar");
+    playground.json("fs", "create", "files", "--size", "16MiB", "--s3", url);
+    playground.json("fs", "mount", "files", files.toString());
+    script(
+        """
+        cd "$1"; mkdir -p a/empty; head -c 3000000 /dev/urandom >a/data; ln a/data hard; ln -s a/data soft
+        chown 1000:2000 a/data; chmod 640 a/data; touch -d 2020-01-01 a/data
+        """,
+        files);
+    Files.setAttribute(files.resolve("a/data"), "user:colour", new byte[] {7});
+
+    script(
+        "tar --create --file \"$2\" --xattrs --numeric-owner --directory \"$1\" .", files, archive);
+    playground.json("fs", "create", "restored", "--size", "16MiB", "--s3", url);
+    playground.json("fs", "mount", "restored", restored.toString());
+    script(
+        """
+        tar --extract --file "$2" --xattrs --numeric-owner --directory "$1"
+        tar --compare --file "$2" --numeric-owner --directory "$1"
+        """,
+        restored,
+        archive);
+
+    assertThat(restored.resolve("soft"))
+        .isSymbolicLink()
+        .hasSameBinaryContentAs(files.resolve("hard"));
+    assertThat(restored.resolve("a/empty")).isEmptyDirectory();
+    assertThat(Files.getAttribute(restored.resolve("hard"), "unix:nlink")).isEqualTo(2);
+    assertThat(Files.getAttribute(restored.resolve("hard"), "unix:uid")).isEqualTo(1000);
+    assertThat((byte[]) Files.getAttribute(restored.resolve("hard"), "user:colour"))
+        .containsExactly(7);
+  }
+
+  private static void script(String lines, Path... paths) throws Exception {
+    Shell.await(Shell.script(lines, paths)).ok();
+  }
+
+  private void write(int offset, int length) throws Exception {
+    byte[] data = new byte[length];
+    random.nextBytes(data);
+    System.arraycopy(data, 0, content, offset, length);
+    Path file = Files.write(folder.resolve("data"), data);
+    Shell.run(
+            "dd",
+            "if=" + file,
+            "of=" + playground.device(),
+            "bs=1M",
+            "seek=" + offset,
+            "oflag=seek_bytes,direct",
+            "conv=fsync")
+        .ok();
+  }
+
+  private void assertHoldsContent(String volume) throws Exception {
+    String device =
+        volume.equals("demo")
+            ? playground.device()
+            : playground.json("volume", "attach", volume).get("device").asText();
+    Shell.run("cmp", Files.write(folder.resolve("expected"), content).toString(), device).ok();
+  }
+
+  private List<String> volumeNames() throws Exception {
+    return playground.json("volume", "list").findValuesAsText("name");
+  }
+
+  private List<String> keys(String prefix) {
+    return await(bucket.list(prefix, "", 1000));
+  }
+
+  /** Kills the command once this many of its requests hang. They reach the server afterwards. */
+  private void kill(String requests, int hanging, String... arguments) throws Exception {
+    proxy.plan(requests, FaultyS3.Fault.HOLD, ALWAYS);
+    Shell.Running running = launch(arguments);
+    Deadline.await(
+        "the command waits for S3",
+        () -> proxy.spoiled() >= hanging || !running.process().isAlive());
+    assertThat(running.process().isAlive()).as(Files.readString(running.err())).isTrue();
+    Shell.end(running);
+    proxy.heal();
+  }
+
+  private void assertFails(int exit, String text, String... arguments) throws Exception {
+    Result result = run(arguments);
+    assertThat(result.exit()).as(result.err()).isEqualTo(exit);
+    assertThat(result.err().lines().filter(line -> !line.endsWith("%)")))
+        .singleElement()
+        .asString()
+        .contains(text, " — ");
+  }
+
+  private JsonNode json(String... arguments) throws Exception {
+    return new ObjectMapper()
+        .readTree(
+            run(Stream.concat(Stream.of(arguments), Stream.of("-ojson")).toArray(String[]::new))
+                .ok()
+                .out());
+  }
+
+  private Result run(String... arguments) throws Exception {
+    return Shell.await(launch(arguments));
+  }
+
+  /** With the bucket, the playground, and no AWS_* variables but the test's. */
+  private Shell.Running launch(String... arguments) throws IOException {
+    List<String> command = new ArrayList<>(List.of("env"));
+    System.getenv().keySet().stream()
+        .filter(name -> name.startsWith("AWS_"))
+        .forEach(name -> command.add("--unset=" + name));
+    variables.forEach((name, value) -> command.add(name + "=" + value));
+    command.add(Shell.ROOT.resolve("kurve").toString());
+    command.addAll(List.of(arguments));
+    command.addAll(List.of("--s3", url, "--dir", playground.directory().toString()));
+    return Shell.start(command.toArray(String[]::new));
+  }
+}

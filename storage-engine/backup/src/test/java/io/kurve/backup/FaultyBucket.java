@@ -1,0 +1,98 @@
+package io.kurve.backup;
+
+import io.kurve.core.object.ObjectStore;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/** One process's view of a bucket, with a hook before each request. */
+final class FaultyBucket implements ObjectStore {
+  /** The process is dead: nothing that it asks for happens any more. */
+  static final class Killed extends Error {
+    private static final long serialVersionUID = 1;
+  }
+
+  private final ObjectStore bucket;
+  private final List<String> requests = Collections.synchronizedList(new ArrayList<>());
+  private Consumer<String> before = _ -> {};
+  private int pageKeys = Integer.MAX_VALUE;
+
+  FaultyBucket(ObjectStore bucket) {
+    this.bucket = bucket;
+  }
+
+  /** The hook gets the request, such as "PUT a/b". */
+  FaultyBucket before(Consumer<String> hook) {
+    before = hook;
+    return this;
+  }
+
+  /** Runs the action before the request with this number, counted from 0. */
+  FaultyBucket at(int number, Runnable action) {
+    return before(_ -> {
+      if (requests.size() == number) {
+        action.run();
+      }
+    });
+  }
+
+  /** Runs the action before the first request that matches. */
+  FaultyBucket at(String pattern, Runnable action) {
+    AtomicBoolean done = new AtomicBoolean();
+    return before(request -> {
+      if (request.matches(pattern) && !done.getAndSet(true)) {
+        action.run();
+      }
+    });
+  }
+
+  FaultyBucket killedAt(int number) {
+    return at(number, FaultyBucket::kill);
+  }
+
+  static void kill() {
+    throw new Killed();
+  }
+
+  FaultyBucket withPagesOf(int keys) {
+    pageKeys = keys;
+    return this;
+  }
+
+  List<String> requests(String pattern) {
+    return requests.stream().filter(request -> request.matches(pattern)).toList();
+  }
+
+  private void admit(String request) {
+    before.accept(request);
+    requests.add(request);
+  }
+
+  @Override
+  public CompletionStage<Void> put(String key, ByteBuffer content) {
+    admit("PUT " + key);
+    return bucket.put(key, content);
+  }
+
+  @Override
+  public CompletionStage<ByteBuffer> get(String key, long offset, int length) {
+    admit("GET " + key);
+    return bucket.get(key, offset, length);
+  }
+
+  @Override
+  public CompletionStage<Void> delete(String key) {
+    admit("DELETE " + key);
+    return bucket.delete(key);
+  }
+
+  @Override
+  public CompletionStage<List<String>> list(String prefix, String after, int limit) {
+    admit("LIST " + prefix);
+    return bucket.list(prefix, after, Math.min(limit, pageKeys));
+  }
+}
