@@ -24,21 +24,26 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups on a real S3 server, from one playground to the next. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class BackupIT {
-  private static final String[] SIZES = {"--size", "64MiB", "--disk-size", "1GiB"};
+  private static final String[] SIZES = {"--size", "64MiB", "--disk-size", "2GiB"};
   private static final int MIB = 1 << 20;
   private static final int ALWAYS = Integer.MAX_VALUE;
 
@@ -47,7 +52,7 @@ final class BackupIT {
 
   private final Random random = new Random(1);
   private final byte[] content = new byte[64 * MIB];
-  private final Map<String, String> variables = new HashMap<>(S3TestServer.KEYS);
+  private final Map<String, String> variables = new HashMap<>();
   private Path folder;
   private S3TestServer server;
   private S3ObjectStore bucket;
@@ -56,21 +61,49 @@ final class BackupIT {
   private String url;
   private String key;
 
-  @BeforeEach
+  @BeforeAll
   void start(@TempDir Path temporary) throws Exception {
     folder = temporary;
     server = S3TestServer.start(folder);
-    url = server.createBucket("data") + "/backups";
-    bucket = new S3ObjectStore(Bucket.parse(url), S3TestServer.KEYS);
+    bucket = new S3ObjectStore(Bucket.parse(server.createBucket("data")), S3TestServer.KEYS);
     proxy = new FaultyS3(server.address(), folder.resolve("ca.pem"));
-    variables.put("AWS_CA_BUNDLE", folder.resolve("ca.pem").toString());
     key =
         "--encryption-key-file="
             + Files.writeString(folder.resolve("key"), "0123456789abcdef0123456789abcdef\n");
-    playground = TestPlayground.upWithVariables(folder, variables, SIZES);
+    playground = TestPlayground.upWithVariables(folder, S3TestServer.KEYS, SIZES);
+  }
+
+  @BeforeEach
+  void useTheBucket() {
+    url = server.endpoint() + "/data/backups";
+    variables.putAll(S3TestServer.KEYS);
+    variables.put("AWS_CA_BUNDLE", folder.resolve("ca.pem").toString());
   }
 
   @AfterEach
+  void emptyTheClusterAndTheBucket() throws Exception {
+    proxy.heal();
+    for (JsonNode snapshot : playground.json("snapshot", "list").get("snapshots")) {
+      playground.json(
+          "snapshot",
+          "delete",
+          snapshot.get("volume").asText() + "@" + snapshot.get("name").asText());
+    }
+    for (JsonNode volume : playground.json("volume", "list").get("volumes")) {
+      if (!volume.get("attachments").isEmpty()) {
+        playground.json("volume", "detach", volume.get("name").asText(), "--force");
+      }
+      if (volume.get("state").asText().equals("active")) {
+        playground.json("volume", "delete", volume.get("name").asText());
+      }
+    }
+    playground.json("volume", "create", "demo", "--size", "64MiB");
+    playground.json("volume", "attach", "demo");
+    Arrays.fill(content, (byte) 0);
+    keys("").forEach(object -> await(bucket.delete(object)));
+  }
+
+  @AfterAll
   void stop() throws Exception {
     try (S3TestServer _ = server;
         S3ObjectStore _ = bucket;
@@ -101,7 +134,7 @@ final class BackupIT {
     assertThat(json("backup", "list").get("backups")).containsExactly(second);
     assertThat(run("backup", "verify", "demo@tuesday", key).ok().out()).contains("is intact");
 
-    playground.upAgain(SIZES);
+    playground = TestPlayground.upWithVariables(folder, S3TestServer.KEYS, SIZES);
     assertThat(json("backup", "restore", "demo@tuesday", "copy", key).get("volume").asText())
         .isEqualTo("copy");
     assertHoldsContent("copy");
@@ -141,6 +174,47 @@ final class BackupIT {
 
   @Test
   @Tag("long")
+  void rule51BackupsFollowClonesDeletedSnapshotsAndRollbacks() throws Exception {
+    write(0, 2 * MIB);
+    playground.json("snapshot", "create", "demo@a");
+    String first = json("backup", "create", "demo@a").get("id").asText();
+    byte[] atFirst = content.clone();
+    playground.json("volume", "create", "clone", "--from", "demo@a");
+    playground.json("snapshot", "create", "clone@a");
+    run("backup", "create", "clone@a").ok();
+    assertRestoresContent("clone@a");
+
+    write(4096, 4096);
+    playground.json("snapshot", "create", "demo@b");
+    run("backup", "create", "demo@b").ok();
+    write(20 * MIB, 4096);
+    Shell.run("blkdiscard", "--force", "--offset", "1MiB", "--length", "1MiB", playground.device())
+        .ok();
+    Arrays.fill(content, MIB, 2 * MIB, (byte) 0);
+    playground.json("snapshot", "create", "demo@c");
+    playground.json("snapshot", "delete", "demo@b");
+    assertThat(json("backup", "create", "demo@c").get("parent").asText()).isEqualTo(first);
+    assertRestoresContent("demo@c");
+
+    playground.json("volume", "detach", "demo");
+    playground.json("snapshot", "rollback", "demo@a");
+    playground.json("volume", "attach", "demo");
+    System.arraycopy(atFirst, 0, content, 0, content.length);
+    write(40 * MIB, 4096);
+    playground.json("snapshot", "create", "demo@d");
+    assertThat(json("backup", "create", "demo@d").get("parent").asText()).isEqualTo(first);
+    assertRestoresContent("demo@d");
+  }
+
+  private void assertRestoresContent(String backup) throws Exception {
+    run("backup", "restore", backup, "copy").ok();
+    assertHoldsContent("copy");
+    playground.json("volume", "detach", "copy");
+    playground.json("volume", "delete", "copy");
+  }
+
+  @Test
+  @Tag("long")
   void eachFailureIsOneErrorAndLeavesNoVolume() throws Exception {
     write(0, 2 * MIB);
     assertFails(3, "demo@a", "backup", "create", "demo@a");
@@ -160,16 +234,17 @@ final class BackupIT {
     await(bucket.delete(object));
     assertFails(8, object + " is missing", "backup", "verify", "demo@a", key);
 
-    playground.json("volume", "create", "large", "--size", "256MiB");
+    long half = playground.json("cluster", "status").get("capacity_bytes").asLong() / 2;
+    playground.json("volume", "create", "large", "--size", Long.toString(half));
     playground.json("snapshot", "create", "large@a");
     run("backup", "create", "large@a").ok();
-    playground.json("volume", "create", "filler", "--size", "256MiB");
     assertFails(6, "restoring-copy", "backup", "restore", "large@a", "copy");
     assertThat(volumeNames()).doesNotContain("copy");
 
     url = server.endpoint() + "/missing";
     assertFails(8, "NoSuchBucket", "backup", "create", "demo@a");
-    server.close();
+    url = proxy.endpoint() + "/data";
+    proxy.plan("", FaultyS3.Fault.NO_ANSWER, ALWAYS);
     assertFails(7, "check the endpoint", "backup", "list");
   }
 
@@ -186,6 +261,7 @@ final class BackupIT {
       await(
           mds.provisioning()
               .recordFileSystem(opened.volume().id(), opened.attachment(), xfs, true));
+      await(mds.metadata().close("test", opened.attachment()));
       playground.json("snapshot", "create", "db@a");
 
       // Without keys of its own, the command takes the playground's.
@@ -258,6 +334,13 @@ final class BackupIT {
     assertThat(Files.getAttribute(restored.resolve("hard"), "unix:uid")).isEqualTo(1000);
     assertThat((byte[]) Files.getAttribute(restored.resolve("hard"), "user:colour"))
         .containsExactly(7);
+    for (Path mount : List.of(files, restored)) {
+      playground.json("fs", "unmount", mount.toString());
+      playground.json("fs", "delete", mount.getFileName().toString());
+    }
+    Deadline.await(
+        "the file systems are purged",
+        () -> playground.json("fs", "list").get("file_systems").isEmpty());
   }
 
   private static void script(String lines, Path... paths) throws Exception {

@@ -12,6 +12,7 @@ import io.kurve.core.unit.Geometry;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * What a backup of a snapshot has to read.
@@ -19,12 +20,14 @@ import java.util.Optional;
  * @param parent the backup that has all other ranges; empty: they are zeros
  */
 record Changes(Optional<Manifest> parent, BitSet ranges) {
+  private static final Set<ErrorCode> NO_PARENT =
+      Set.of(ErrorCode.INVALID_ARGUMENT, ErrorCode.NOT_FOUND, ErrorCode.DATA_LOST);
 
   static Changes all(Snapshots snapshots, Workers workers, Snapshot snapshot) {
     return new Changes(Optional.empty(), between(snapshots, workers, snapshot, Optional.empty()));
   }
 
-  /** Empty if the parent's snapshot is not an ancestor of this one, or is gone. */
+  /** Empty if the parent's snapshot is not an ancestor of this one, or is gone or damaged. */
   static Optional<Changes> since(
       Snapshots snapshots, Workers workers, Snapshot snapshot, Manifest parent) {
     SnapshotId earlier = parent.description().source().snapshot();
@@ -37,7 +40,7 @@ record Changes(Optional<Manifest> parent, BitSet ranges) {
       var _ = await(snapshots.snapshotById(earlier));
       return Optional.of(new Changes(Optional.of(parent), ranges));
     } catch (KurveException failure) {
-      if (failure.code() == ErrorCode.INVALID_ARGUMENT || failure.code() == ErrorCode.NOT_FOUND) {
+      if (NO_PARENT.contains(failure.code())) {
         return Optional.empty();
       }
       throw failure;

@@ -114,6 +114,21 @@ final class BackupCreatorTest {
   }
 
   @Test
+  void aDamagedSnapshotIsNoParent() {
+    rig.backUp("a", 0);
+    rig.cluster.beforeCall =
+        call -> {
+          if (call.equals("changedBlocks")) {
+            rig.cluster.beforeCall = _ -> {};
+            throw new KurveException(ErrorCode.DATA_LOST, "snapshot db@a is damaged", "");
+          }
+        };
+
+    assertThat(parent(rig.backUp("b", GIB))).isEmpty();
+    rig.assertRestores("b");
+  }
+
+  @Test
   void backupsOfAnotherClusterOrKeyAreNoParents() {
     MemoryCluster twin = new MemoryCluster(9);
     twin.snapshot(twin.add(VolumeFixture.builder().name("db").sizeBytes(2 * GIB)), "twin");

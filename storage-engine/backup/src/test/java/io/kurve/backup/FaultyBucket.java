@@ -54,6 +54,7 @@ final class FaultyBucket implements ObjectStore {
     return at(number, FaultyBucket::kill);
   }
 
+  @SuppressWarnings("DoNotCallSuggester") // Throwing is its purpose.
   static void kill() {
     throw new Killed();
   }
