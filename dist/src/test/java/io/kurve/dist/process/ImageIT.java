@@ -38,7 +38,8 @@ final class ImageIT {
     assertThat(inImage("kurve --version")).startsWith("kurve ");
     assertThat(inImage("etcd --version; etcdctl version"))
         .contains("etcd Version: 3.5.", "etcdctl version: 3.5.");
-    assertThat(inImage("ls /opt/kurve/lib")).contains("linux-x86_64.jar", "linux-aarch_64.jar");
+    assertThat(inImage("ls /opt/kurve/lib"))
+        .contains("linux-x86_64.jar", "linux-aarch_64.jar", "zstd-jni-");
   }
 
   private String inImage(String command) throws Exception {

@@ -89,6 +89,7 @@ public final class BackupCreator {
               .describe(entries.stream().filter(Catalog.Entry::isIntact).toList())
               .reversed()
               .stream()
+              .filter(found -> found.backup().state() != Backup.State.UNREADABLE)
               .flatMap(found ->
                   found
                       .backup()

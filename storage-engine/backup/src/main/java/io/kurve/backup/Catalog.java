@@ -188,9 +188,21 @@ final class Catalog {
           entry.id(),
           entry.name(),
           Backup.State.UNREADABLE,
-          Optional.empty(),
+          startIfReadable(entry),
           Optional.empty(),
           Optional.of(failure));
+    }
+  }
+
+  /** With its time and labels, a backup whose manifest is damaged still shows as the newest. */
+  private Optional<Description> startIfReadable(Entry entry) {
+    try {
+      return Optional.of(readStart(entry));
+    } catch (KurveException failure) {
+      if (!Decoder.isUnreadable(failure)) {
+        throw failure;
+      }
+      return Optional.empty();
     }
   }
 

@@ -114,6 +114,17 @@ final class BackupCreatorTest {
   }
 
   @Test
+  void aBackupWithADamagedManifestKeepsItsDescriptionButIsNoParent() {
+    Backup first = rig.backUp("a", 0);
+    Backup damaged = rig.backUp("b", MIB);
+    rig.put(rig.keys(".*manifest").getLast(), new byte[3]);
+
+    assertThat(rig.list().getLast().description()).isEqualTo(damaged.description());
+    assertThat(parent(rig.backUp("c"))).contains(first.id());
+    rig.assertRestores("c");
+  }
+
+  @Test
   void aDamagedSnapshotIsNoParent() {
     rig.backUp("a", 0);
     rig.cluster.beforeCall =
