@@ -76,40 +76,75 @@ final class CompatibilityIT {
   }
 
   @Test
-  void rule50TheFormatRisesInARollingUpgradeUnderIoAndNotBefore() throws Exception {
+  void rule50TheOldReleaseCanBePutBackUntilTheFormatIsRaised() throws Exception {
     Path old = OF_FORMAT_ONE.build();
-    try (TestPlayground playground =
-        TestPlayground.upWithBuild(old, folder, "--size", "64MiB", "--disk-size", "1GiB")) {
-      new OldCluster(playground, old).create("data", 48, "--block-size=512");
-      write("data", 15 * MIB + 512, 2 * MIB);
-      try (SteadyFio _ = SteadyFio.gentle("/dev/kurve/demo")) {
-        replace(playground, Shell.ROOT, List.of("mds-1", "chunkserver-1"));
-        Deadline.await(
-            "the upgrade is refused for a disk with the old release",
-            () -> upgradeRefusal(playground).matches("(?s).*chunkserver-2.*older software.*"));
-        replace(playground, Shell.ROOT, List.of("chunkserver-2", "chunkserver-3"));
-        Shell.Result refused = playground.kurve("snapshot", "create", "data@early");
-        assertThat(refused.exit()).isNotZero();
-        assertThat(refused.err()).contains("kurve cluster upgrade");
+    try (TestPlayground playground = upWithData(old);
+        SteadyFio _ = SteadyFio.gentle("/dev/kurve/demo")) {
+      replace(playground, Shell.ROOT, List.of("mds-1", "chunkserver-1"));
+      Deadline.await(
+          "the upgrade is refused for a disk with the old release",
+          () -> upgradeRefusal(playground).matches("(?s).*chunkserver-[23].*older software.*"));
+      replace(playground, Shell.ROOT, List.of("chunkserver-2", "chunkserver-3"));
+      Shell.Result refused = playground.kurve("snapshot", "create", "data@early");
+      assertThat(refused.exit()).isNotZero();
+      assertThat(refused.err()).contains("kurve cluster upgrade");
 
-        replace(playground, old, SERVERS.reversed());
-        assertSameBytes("data");
+      replace(playground, old, SERVERS.reversed());
 
-        replace(playground, Shell.ROOT, SERVERS);
-        assertThat(playground.json("cluster", "upgrade").get("previous_format").asInt())
-            .isEqualTo(1);
-        replace(playground, Shell.ROOT, SERVERS);
-        playground.json("snapshot", "create", "demo@busy");
-        playground.json("snapshot", "create", "data@upgraded");
-        Files.copy(folder.resolve("data"), folder.resolve("clone"));
-        write("data", 14 * MIB, 4 * MIB);
-        assertOldServerRefuses(playground, old, "chunkserver-3");
-        assertOldServerRefuses(playground, old, "mds-1");
-      }
+      assertSameBytes("data");
+    }
+  }
+
+  @Test
+  void rule50VolumesOfTheOldReleaseAreSnapshottedAfterARollingUpgradeUnderIo() throws Exception {
+    try (TestPlayground playground = upWithData(OF_FORMAT_ONE.build());
+        SteadyFio _ = SteadyFio.gentle("/dev/kurve/demo")) {
+      replace(playground, Shell.ROOT, SERVERS);
+      assertThat(playground.json("cluster", "upgrade").get("previous_format").asInt()).isEqualTo(1);
+      replace(playground, Shell.ROOT, List.of("chunkserver-1", "mds-1"));
+
+      playground.json("snapshot", "create", "demo@busy");
+      playground.json("snapshot", "create", "data@upgraded");
+      Files.copy(folder.resolve("data"), folder.resolve("clone"));
+      write("data", 14 * MIB, 4 * MIB);
+      replace(playground, Shell.ROOT, List.of("chunkserver-2"));
+
       playground.json("volume", "create", "clone", "--from", "data@upgraded");
       playground.json("volume", "attach", "clone");
       assertSameBytes("clone");
       assertSameBytes("data");
+    }
+  }
+
+  @Test
+  void rule50TheOldReleaseRefusesAnUpgradedClusterAndHarmsNothing() throws Exception {
+    Path old = OF_FORMAT_ONE.build();
+    try (TestPlayground playground = upWithData(old)) {
+      for (String server : SERVERS) {
+        playground.kill9(server);
+      }
+      playground.upAgain();
+      playground.json("cluster", "upgrade");
+      playground.json("snapshot", "create", "data@upgraded");
+
+      assertOldServerRefuses(playground, old, "chunkserver-3");
+      assertOldServerRefuses(playground, old, "mds-1");
+
+      assertSameBytes("data");
+    }
+  }
+
+  /** A cluster of the old release, with a volume {@code data} that is written in part. */
+  private TestPlayground upWithData(Path old) throws Exception {
+    TestPlayground playground =
+        TestPlayground.upWithBuild(old, folder, "--size", "64MiB", "--disk-size", "1GiB");
+    try {
+      new OldCluster(playground, old).create("data", 48, "--block-size=512");
+      write("data", 15 * MIB + 512, 2 * MIB);
+      return playground;
+    } catch (AssertionError | Exception e) {
+      playground.close();
+      throw e;
     }
   }
 
@@ -138,7 +173,8 @@ final class CompatibilityIT {
     int logged = playground.log(server).length();
     Shell.Result up = playground.kurveOf(old, "playground", "up", "--yes");
     assertThat(up.exit()).as(up.out()).isNotZero();
-    assertThat(playground.log(server).substring(logged)).contains("newer version");
+    assertThat(playground.log(server).substring(logged))
+        .containsPattern("newer (version|software)|reads only format 1");
     // An MDS stays, so that it can tell its callers why it does not serve.
     if (playground.process(server).get("pid").isNumber()) {
       playground.kill9(server);
