@@ -17,7 +17,7 @@ final class PlantedLinesTest {
   private static final Pattern RULE = Pattern.compile("(?m)^### Rule (F?\\d+):");
 
   private static final Map<String, String> WHY_NO_BUG =
-      Map.of("10", "it reserves fields for snapshots, which are not built");
+      Map.of("10", "the golden files show it, and no single line breaks it");
 
   @Test
   void eachLineThatIsToBeChangedIsThereOnce() throws IOException {

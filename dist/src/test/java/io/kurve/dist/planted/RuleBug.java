@@ -251,9 +251,9 @@ enum RuleBug {
 
   DISCARD_TAKEN_FOR_A_HINT(
       "chunkserver",
-      "copyset/CopysetStateMachine",
-      "store.erase(slot, change.firstBlock()",
-      "if (!giveBack) store.erase(slot, change.firstBlock()",
+      "copyset/BlockEdit",
+      "case Command.Discard _ -> layers",
+      "case Command.Discard _ -> count < Geometry.BLOCKS_PER_CHUNK ? List.of() : layers",
       "copyset/CopysetStateMachineTest",
       "rule27ZeroesAndDiscardsReadAsZerosAndADiscardOfAllGivesTheSlotBack",
       "zeroed and discarded"),
@@ -330,6 +330,42 @@ enum RuleBug {
       "rule35OnlineIsNotEnough",
       "actual: Permitted"),
 
+  EXTENT_VERSION_LOST_AT_A_RESTART(
+      "chunkserver",
+      "layer/LayerCodec",
+      "extent.version = in.getInt();",
+      "extent.version = 0 * in.getInt();",
+      "copyset/SnapshotModelTest",
+      "rule36ReplayAfterAPowerLossRestoresEveryLayerWithoutReadingABlock",
+      "[seed 1000]"),
+
+  WRITE_IN_PLACE_UNDER_A_SNAPSHOT(
+      "chunkserver",
+      "layer/VolumeLayers",
+      "snapshots.last() >= birth",
+      "snapshots.last() > birth",
+      "copyset/SnapshotModelTest",
+      "rule37WhatASnapshotShowsNeverChanges",
+      ", chunk"),
+
+  EXTENT_TRUSTED_BEYOND_ITS_MASK(
+      "chunkserver",
+      "layer/LayerCodec",
+      "extent.mask = in.getLong();",
+      "extent.mask = in.getLong() | Pieces.ALL;",
+      "copyset/SnapshotLayersTest",
+      "rule38AClearBitHidesWhatTheDiskHolds",
+      "[20, 30, 0]"),
+
+  EXTENT_SLOT_FREED_BEFORE_A_CHECKPOINT(
+      "chunkserver",
+      "copyset/CopysetStateMachine",
+      "boolean taken = uncaptured.remove(slot);",
+      "boolean taken = true;",
+      "copyset/SnapshotLayersTest",
+      "rule39AnotherVolumeGetsAFoldedExtentsSlotOnlyAfterACheckpoint",
+      "is reused while a checkpoint names it"),
+
   EXPIRED_HOLD_IGNORED(
       "mds",
       "snapshot/Cuts",
@@ -348,6 +384,51 @@ enum RuleBug {
       "rule41NoSegmentIsMappedDuringACut",
       "expected: 1L but was: 2L"),
 
+  HOLD_NEVER_EXPIRES(
+      "chunkserver",
+      "service/HoldExpiry",
+      "term.isPresent() && isOverdue(end)",
+      "term.isEmpty() && isOverdue(end)",
+      "service/LeaderSnapshotsTest",
+      "rule42AHoldEndsWithoutTheMdsAlsoUnderTheNextLeader",
+      "but was: \"OVERLOAD\""),
+
+  LATE_CUT_HOLDS_AGAIN(
+      "chunkserver",
+      "layer/Layers",
+      "epochBefore <= snapshot && ",
+      "",
+      "copyset/SnapshotLayersTest",
+      "rule43ALateCutOrGrantBringsNoSnapshotBackAndAnOldLineageRemovesNone",
+      "expected: Declined"),
+
+  OUTDATED_FOLD_APPLIED(
+      "chunkserver",
+      "layer/Layers",
+      "target(chunk, target.piece(), extent).equals(target)",
+      "extent.birth == target.birth()",
+      "copyset/SnapshotLayersTest",
+      "rule44AFoldThatAWriteHasOvertakenChangesNothing",
+      "[20]"),
+
+  DAMAGED_EXTENT_RETURNED(
+      "chunkserver",
+      "copyset/VolumeBlocks",
+      "for (int n = bad.nextSetBit(0);",
+      "for (int n = -1;",
+      "service/LeaderSnapshotsTest",
+      "rule45ADamagedExtentIsNeverLookedThroughOrFolded",
+      "expected: \"DATA_LOST\""),
+
+  EXTENTS_NOT_INSTALLED(
+      "chunkserver",
+      "copyset/Installer",
+      "new OneChunk(source, kind, slot).bringUp();",
+      "if (slot.address().index() < 64) new OneChunk(source, kind, slot).bringUp();",
+      "copyset/SnapshotModelTest",
+      "rule46AnInstallYieldsAllLayersWhileTheSourceMovesOn",
+      "[seed 2000]"),
+
   ORIGIN_DROPPED_UNDER_ITS_CLONE(
       "mds",
       "snapshot/SnapshotService",
@@ -365,6 +446,33 @@ enum RuleBug {
       "SnapshotRecoveryTest",
       "rule48NewerSnapshotsAndClonesReturnAndNoEpochRepeats",
       "request segment failed"),
+
+  EXTENTS_TAKE_RESERVED_SLOTS(
+      "chunkserver",
+      "service/SpaceGate",
+      "Math.max(0, spare) *",
+      "Math.max(0, free) *",
+      "service/LeaderSnapshotsTest",
+      "rule49ExtentsTakeNoReservedSlotAndADeletionFreesTheWaitingWrites",
+      "expected: \"NO_SPACE\""),
+
+  FORMAT_2_WRITTEN_UNASKED(
+      "chunkserver",
+      "layer/Layers",
+      "return volumes.isEmpty() && nextSerial == 0;",
+      "return false;",
+      "copyset/SnapshotLayersTest",
+      "rule50AVolumeWithoutALineageKeepsTheControlStateInFormat1",
+      "expected: 2"),
+
+  DELETED_SNAPSHOT_TAKEN_AS_A_PARENT(
+      "backup",
+      "Changes",
+      "var _ = await(snapshots.snapshotById(earlier));",
+      "",
+      "BackupCreatorTest",
+      "rule51ASnapshotThatIsDeletedDuringTheComparisonIsNoParent",
+      "Expecting an empty Optional"),
 
   ANSWER_BEFORE_THE_JOURNAL(
       "metaserver",

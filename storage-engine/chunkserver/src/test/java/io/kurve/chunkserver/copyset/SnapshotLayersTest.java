@@ -62,6 +62,8 @@ class SnapshotLayersTest {
     replica.checkpoint();
     layers.drop(volume, snapshot);
     layers.foldAll();
+    // As another copyset's checkpoint would.
+    replica.store.checkpoint(List.of(), Set.of());
     long other = layers.create();
     layers.write(other, 0, 0, 1, 99);
     assertThat(replica.store.slotsUsed()).isEqualTo(3);
