@@ -325,14 +325,18 @@ class SnapshotsTest {
   }
 
   @Test
-  void aNameMeansTheActiveVolumeAndThenTheNewest() {
+  void aNameMeansTheActiveVolumeAndIsNeverGuessed() {
     Volume first = cluster.create("db", GIB);
     Snapshot ofFirst = user.snapshot(first, "s");
     cluster.await(user.volumes().delete(first.id(), Optional.of(Duration.ofHours(1))));
     Volume second = cluster.create("db", GIB);
+    assertThat(cluster.refusal(user.service().snapshotByName("db", "s")).text())
+        .contains("only for a deleted volume");
     Snapshot ofSecond = user.snapshot(second, "s");
-    user.destroy(second);
     assertThat(cluster.await(user.service().snapshotByName("db", "s"))).isEqualTo(ofSecond);
+    user.destroy(second);
+    assertThat(cluster.refusal(user.service().snapshotByName("db", "s")).text())
+        .contains("2 deleted volumes");
 
     cluster.await(user.volumes().undelete(first.id(), "db"));
     assertThat(cluster.await(user.service().snapshotByName("db", "s"))).isEqualTo(ofFirst);

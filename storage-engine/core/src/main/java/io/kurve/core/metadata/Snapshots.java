@@ -39,7 +39,10 @@ public interface Snapshots {
 
   CompletionStage<Snapshot> snapshotById(SnapshotId snapshot);
 
-  /** Prefers the active volume of that name, then the one that was created last. */
+  /**
+   * Looks only at the active volume of that name, if there is one. INVALID_ARGUMENT if several
+   * deleted volumes match.
+   */
   CompletionStage<Snapshot> snapshotByName(String volumeName, String name);
 
   /**

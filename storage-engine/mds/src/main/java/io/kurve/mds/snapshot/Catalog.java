@@ -16,6 +16,7 @@ import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeRules;
 import io.kurve.mds.volume.VolumeTable;
 import java.util.Comparator;
+import java.util.List;
 import java.util.stream.Stream;
 
 /** Looks up snapshots and volumes in the image, as callers name and see them. */
@@ -71,17 +72,29 @@ final class Catalog {
   }
 
   /**
-   * @throws KurveException NOT_FOUND
+   * Never guesses: a repeated delete or a backup must not reach the snapshot of a namesake.
+   *
+   * @throws KurveException NOT_FOUND, or INVALID_ARGUMENT if several deleted volumes match
    */
   SnapshotRecord byName(String volumeName, String name) {
-    return listed()
-        .filter(
-            snapshot -> snapshot.name().equals(name) && owner(snapshot).name().equals(volumeName))
-        .max(
-            Comparator.comparing(
-                    (SnapshotRecord snapshot) -> owner(snapshot).state() == Volume.State.ACTIVE)
-                .thenComparing(snapshot -> snapshotTable.firstId(snapshot.volume())))
-        .orElseThrow(() -> notFound("snapshot " + volumeName + "@" + name));
+    String fullName = volumeName + "@" + name;
+    List<SnapshotRecord> named = listed().filter(one -> fullName(one).equals(fullName)).toList();
+    List<SnapshotRecord> meant =
+        volumeTable.activeVolume(volumeName).isEmpty()
+            ? named
+            : named.stream().filter(one -> owner(one).state() == Volume.State.ACTIVE).toList();
+    if (meant.size() == 1) {
+      return meant.getFirst();
+    }
+    if (named.isEmpty()) {
+      throw notFound("snapshot " + fullName);
+    }
+    throw new KurveException(
+        meant.isEmpty() ? ErrorCode.NOT_FOUND : ErrorCode.INVALID_ARGUMENT,
+        meant.isEmpty()
+            ? "snapshot " + fullName + " exists only for a deleted volume of that name"
+            : meant.size() + " deleted volumes have a snapshot " + fullName,
+        "choose the snapshot by its ID from `kurve snapshot list`, with --id or --snapshot-id");
   }
 
   private static KurveException notFound(String what) {
