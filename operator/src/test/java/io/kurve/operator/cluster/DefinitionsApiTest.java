@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
@@ -30,7 +29,7 @@ class DefinitionsApiTest {
           "KurveSchedule", "{schedule: '@daily', claimSelector: {}}",
           "KurveRestore", "{objectStore: main, source: {claim: data}}");
 
-  private final KubernetesClient client = new KubernetesClientBuilder().build();
+  private final KubernetesClient client = TestApiServer.client().build();
   private final String name = "d" + UUID.randomUUID().toString().substring(0, 8);
 
   @AfterEach

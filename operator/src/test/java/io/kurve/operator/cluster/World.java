@@ -14,7 +14,6 @@ import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetStatus;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.http.BasicBuilder;
@@ -61,7 +60,7 @@ final class World implements AutoCloseable {
 
   final String name = "c" + UUID.randomUUID().toString().substring(0, 8);
   final KubernetesClient admin =
-      new KubernetesClientBuilder().withKubernetesSerialization(SERIALIZATION).build();
+      TestApiServer.client().withKubernetesSerialization(SERIALIZATION).build();
   final FakeEngine engine = new FakeEngine();
 
   /** Pods that start and never get ready. */
@@ -83,7 +82,7 @@ final class World implements AutoCloseable {
   private final Set<String> written = new HashSet<>();
   private boolean dead;
   private final KubernetesClient mortal =
-      new KubernetesClientBuilder()
+      TestApiServer.client()
           .withKubernetesSerialization(SERIALIZATION)
           .withHttpClientBuilderConsumer(http -> http.addOrReplaceInterceptor("death", new Death()))
           .build();
