@@ -15,7 +15,7 @@ public enum ExitCode {
   NO_SPACE(6, "not enough space on the disk or in the pool"),
   UNAVAILABLE(7, "a server or a quorum does not answer; nothing is known to have changed"),
   REFUSED(8, "wrong cluster, key, version or store; fenced attachment; damaged store"),
-  UNSUPPORTED(9, "this machine lacks a prerequisite; the message names it"),
+  UNSUPPORTED(9, "this machine or cluster lacks a prerequisite; the message names it"),
   FINDINGS(10, "a check completed and found damage"),
   NOT_NOW(11, "unsafe right now; the message says why; try again later");
 

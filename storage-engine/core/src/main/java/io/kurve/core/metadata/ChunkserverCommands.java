@@ -56,14 +56,12 @@ public interface ChunkserverCommands {
    *
    * @return whether the step succeeded; see each step
    */
-  default CompletionStage<Boolean> snapshotStep(
+  CompletionStage<Boolean> snapshotStep(
       ReplicaId target,
       Authority authority,
       CopysetKey copyset,
       Lineage lineage,
-      SnapshotStep step) {
-    throw new UnsupportedOperationException("TEMPORARY");
-  }
+      SnapshotStep step);
 
   /**
    * The parts of one segment that are stored in this copyset and may differ between two snapshots,
@@ -73,19 +71,15 @@ public interface ChunkserverCommands {
    * @param since the snapshot itself or an earlier one of its volume, or of a volume that its
    *     volume descends from; empty: a volume of zeros
    */
-  default CompletionStage<List<ByteRange>> changedBlocks(
+  CompletionStage<List<ByteRange>> changedBlocks(
       ReplicaId target,
       CopysetKey copyset,
       Lineage.Origin snapshot,
       Optional<Lineage.Origin> since,
-      long segmentIndex) {
-    throw new UnsupportedOperationException("TEMPORARY");
-  }
+      long segmentIndex);
 
   /** Of each volume that has chunks in the copyset; sent to the leader. */
-  default CompletionStage<List<VolumeUsage>> usage(ReplicaId target, CopysetKey copyset) {
-    throw new UnsupportedOperationException("TEMPORARY");
-  }
+  CompletionStage<List<VolumeUsage>> usage(ReplicaId target, CopysetKey copyset);
 
   /**
    * Frees all that a deleted volume has in a copyset; sent to its leader.

@@ -10,6 +10,7 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
+import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverCommands.Authority;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
@@ -31,6 +32,7 @@ import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.FormatUpgrade;
+import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.MetadataService;
@@ -41,6 +43,7 @@ import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.SegmentMapping;
+import io.kurve.core.metadata.SnapshotStep;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.TakeOver;
@@ -52,6 +55,7 @@ import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHostService;
 import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.metadata.VolumeUsage;
 import io.kurve.protocol.v1.AccessMode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -288,6 +292,31 @@ final class FakeControl {
     public CompletionStage<List<Long>> chunksOf(
         ReplicaId target, CopysetKey copyset, VolumeId volume) {
       return answer(List.of(4L, 5L), target, copyset, volume);
+    }
+
+    @Override
+    public CompletionStage<Boolean> snapshotStep(
+        ReplicaId target,
+        Authority authority,
+        CopysetKey copyset,
+        Lineage lineage,
+        SnapshotStep step) {
+      return answer(true, target, authority, copyset, lineage, step);
+    }
+
+    @Override
+    public CompletionStage<List<ByteRange>> changedBlocks(
+        ReplicaId target,
+        CopysetKey copyset,
+        Lineage.Origin snapshot,
+        Optional<Lineage.Origin> since,
+        long segmentIndex) {
+      return answer(List.of(), target, copyset, snapshot, since, segmentIndex);
+    }
+
+    @Override
+    public CompletionStage<List<VolumeUsage>> usage(ReplicaId target, CopysetKey copyset) {
+      return answer(List.of(), target, copyset);
     }
   }
 
