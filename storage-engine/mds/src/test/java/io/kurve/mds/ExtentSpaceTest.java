@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
+import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.Provisioning;
@@ -68,6 +69,8 @@ class ExtentSpaceTest {
     cluster.disk(3).describableSlots = 50;
     copyset().extentSlots = 20;
     assertThat(spareSlots()).containsExactly(30);
+    copyset().extentSlots = 50;
+    assertThat(spareSlots()).containsExactly(ChunkserverRegistry.HeartbeatReply.CONTROL_FULL);
   }
 
   @Test

@@ -194,7 +194,20 @@ public final class Layers {
         places > slots.freePlaces() ? List.of(address, slots.next(nextSerial)) : List.of(address),
         places,
         slots.freePlaces(),
-        places > 0 || view.inheritsChunk());
+        places > 0 || startsPartialPiece(view, firstBlock, count));
+  }
+
+  /** Whether a clone's base has to record one more mask. Only the edges can be partial. */
+  private static boolean startsPartialPiece(ChunkView view, int firstBlock, int count) {
+    int end = firstBlock + count;
+    return view.inheritsChunk()
+        && ((firstBlock % Pieces.BLOCKS != 0 && isOnlyInherited(view, firstBlock / Pieces.BLOCKS))
+            || (end % Pieces.BLOCKS != 0 && isOnlyInherited(view, end / Pieces.BLOCKS)));
+  }
+
+  private static boolean isOnlyInherited(ChunkView view, int piece) {
+    ChunkLayers chunk = view.chunk();
+    return (chunk == null || chunk.base.get(piece) == 0) && view.inherited(piece) != 0;
   }
 
   /** The caller has allocated the slots of {@link #demandOfWrite}. */
@@ -232,7 +245,8 @@ public final class Layers {
             List.of(address),
             0,
             0,
-            targets.contains(ChunkEditor.Target.NEW_EXTENT) || view.inheritsChunk());
+            targets.contains(ChunkEditor.Target.NEW_EXTENT)
+                || startsPartialPiece(view, firstBlock, count));
   }
 
   /**

@@ -60,9 +60,9 @@ public final class Reporter {
         copysets.outOfService());
   }
 
-  /** Before the replicas run: the first heartbeat tells of the extents. */
+  /** Before the replicas run. */
   public static Capacity capacity(SlotStore store, LogSpace space) {
-    return capacity(store, space, new ExtentUpkeep.Space(0, 0));
+    return capacity(store, space, ExtentUpkeep.atStart(store));
   }
 
   private static Capacity capacity(SlotStore store, LogSpace space, ExtentUpkeep.Space extents) {

@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.service;
 
+import io.kurve.chunkserver.layer.ExtentSlots;
 import io.kurve.chunkserver.layer.LayerCodec;
 import io.kurve.chunkserver.layer.LayerUsage;
 import io.kurve.chunkserver.layer.Pieces;
@@ -49,13 +50,30 @@ public final class ExtentUpkeep {
       slots += replica.machine().withLayers(LayerUsage::extentSlots);
       layerBytes += replica.machine().withLayers(LayerCodec::mostBytes);
     }
+    Space space = space(store, slots, layerBytes);
+    gate.controlIsFull(space.slotsLeft() == 0);
+    return space;
+  }
+
+  /** As of the last checkpoint, for a store whose replicas do not run yet. */
+  public static Space atStart(SlotStore store) {
+    Collection<SlotStore.CopysetControl> controls = store.controls().values();
+    long slots =
+        controls.stream()
+            .flatMap(control -> control.slots().stream())
+            .filter(slot -> ExtentSlots.isOne(slot.address()))
+            .count();
+    return space(
+        store, (int) slots, controls.stream().mapToLong(control -> control.state().size()).sum());
+  }
+
+  private static Space space(SlotStore store, int slots, long layerBytes) {
     long freeSlots = (long) store.slotCount() - store.slotsUsed();
     long left =
         store.controlCapacityBytes() * CONTROL_PERCENT / 100
             - (long) store.slotCount() * SLOT_ENTRY_BYTES
             - freeSlots * LayerCodec.CHUNK_BYTES
             - layerBytes;
-    gate.controlIsFull(left <= 0);
     long slotBytes = (long) Pieces.PER_CHUNK * LayerCodec.MOST_EXTENT_BYTES;
     return new Space(slots, Math.clamp(left / slotBytes, 0, Integer.MAX_VALUE));
   }

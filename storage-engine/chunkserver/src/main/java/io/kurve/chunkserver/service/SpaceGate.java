@@ -9,6 +9,7 @@ import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.log.ReplicatedLogs.LogSpace;
+import io.kurve.core.metadata.ChunkserverRegistry;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -29,7 +30,7 @@ final class SpaceGate {
   private final Map<ChunkId, Integer> creating = new HashMap<>();
 
   private int placesUnderWay;
-  private Map<CopysetKey, Integer> spareSlots = Map.of();
+  private volatile Map<CopysetKey, Integer> spareSlots = Map.of();
   private int usedWhenTold;
   private volatile boolean controlIsFull;
 
@@ -68,7 +69,10 @@ final class SpaceGate {
       return NOTHING;
     }
     if (demand.grows()
-        && (controlIsFull || machine.withLayers(LayerCodec::mostBytes) > MOST_LAYER_BYTES)) {
+        && (controlIsFull
+            || spareSlots.getOrDefault(machine.copyset(), 0)
+                == ChunkserverRegistry.HeartbeatReply.CONTROL_FULL
+            || machine.withLayers(LayerCodec::mostBytes) > MOST_LAYER_BYTES)) {
       return new Full(
           "can't record more changes to snapshots or clones: its control state is full");
     }

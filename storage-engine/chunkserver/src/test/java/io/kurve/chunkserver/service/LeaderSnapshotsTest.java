@@ -8,10 +8,12 @@ import io.kurve.chunkserver.layer.Pieces;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.DataReply;
+import io.kurve.core.data.DataRequest;
 import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands;
+import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.SnapshotStep;
 import io.kurve.core.metadata.VolumeUsage;
@@ -178,6 +180,22 @@ class LeaderSnapshotsTest {
     dropSnapshot();
     written(101, Pieces.BLOCKS, 3);
     assertThat(extentSlots()).isZero();
+  }
+
+  @Test
+  void aFollowersFullControlAreaStopsDiscardsThatNeedAnExtent() {
+    written(101, 0, 1);
+    takeSnapshot();
+    DataRequest.Discard discard = new DataRequest.Discard(0, Geometry.BLOCK_BYTES);
+    world
+        .copysets
+        .extents()
+        .allow(Map.of(Samples.COPYSET, ChunkserverRegistry.HeartbeatReply.CONTROL_FULL));
+    assertThat(world.send(ServiceWorld.id(++requests), 101, discard).code()).isEqualTo("NO_SPACE");
+    world.copysets.extents().allow(Map.of(Samples.COPYSET, 0));
+    ServiceWorld.Answer answer = world.send(ServiceWorld.id(++requests), 101, discard);
+    settle();
+    assertThat(answer.get()).isEqualTo(new DataReply.Done());
   }
 
   @Test

@@ -67,7 +67,8 @@ public interface ChunkserverRegistry {
    * @param caughtUp every replica of it answers its leader and lacks next to nothing
    * @param format the cluster's {@link ClusterFormat}
    * @param spareSlots for each copyset of this chunkserver, how many more slots its fullest member
-   *     can give to what is written after snapshots (rule 49); empty in format 1
+   *     can give to what is written after snapshots (rule 49), or {@link #CONTROL_FULL}; empty in
+   *     format 1
    */
   record HeartbeatReply(
       ChunkserverCommands.Authority authority,
@@ -77,6 +78,9 @@ public interface ChunkserverRegistry {
       boolean caughtUp,
       int format,
       Map<CopysetKey, Integer> spareSlots) {
+    /** A member's control area is full, so nothing may enlarge the copyset's layers. */
+    public static final int CONTROL_FULL = -1;
+
     /** Of a cluster of format 1. */
     public HeartbeatReply(
         ChunkserverCommands.Authority authority,

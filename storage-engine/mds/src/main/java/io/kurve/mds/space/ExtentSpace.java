@@ -4,6 +4,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.state.Image;
@@ -55,6 +56,9 @@ public final class ExtentSpace {
   }
 
   int spareSlots(CopysetRecord copyset) {
+    if (disks(copyset).anyMatch(disk -> use.describableSlots(disk.id()) == 0)) {
+      return ChunkserverRegistry.HeartbeatReply.CONTROL_FULL;
+    }
     return (int) disks(copyset).mapToLong(this::spareSlots).min().orElse(0);
   }
 
