@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 record FoundBackup(
     String id,
     String name,
+    String state,
+    @Nullable String problem,
+    @JsonProperty("key_id") @Nullable String keyId,
     String taken,
     @JsonProperty("size_bytes") long sizeBytes,
     @JsonProperty("file_system") @Nullable String fileSystem,
@@ -20,6 +23,26 @@ record FoundBackup(
   /** The command's whole output. */
   @JsonIgnoreProperties(ignoreUnknown = true)
   record Listing(List<FoundBackup> backups) {}
+
+  /** Why a restore with this Secret, or without one, is certain to fail. */
+  Optional<String> obstacle(@Nullable String keySecret) {
+    if (!state.equals("complete")) {
+      return Optional.of(
+          "backup %s is %s%s — create a new restore with an earlier source.asOf"
+              .formatted(name, state, problem == null ? "" : ": " + problem));
+    }
+    if (keyId != null && keySecret == null) {
+      return Optional.of(
+          "backup %s is encrypted with key %s — create a new restore with encryptionKeySecret"
+              .formatted(name, keyId));
+    }
+    if (keyId == null && keySecret != null) {
+      return Optional.of(
+          "backup %s is not encrypted — create a new restore without encryptionKeySecret"
+              .formatted(name));
+    }
+    return Optional.empty();
+  }
 
   /** Empty also for a claim that had no class. */
   Optional<String> storageClass() {

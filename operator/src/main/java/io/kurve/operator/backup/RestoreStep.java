@@ -132,6 +132,11 @@ final class RestoreStep {
   }
 
   private Outcome startCopy(FoundBackup backup) {
+    // First, because the user may be told below to delete the live claim.
+    Optional<String> obstacle = backup.obstacle(restore.getSpec().encryptionKeySecret());
+    if (obstacle.isPresent()) {
+      return Outcome.failed(obstacle.get());
+    }
     RestoredClaim wanted = new RestoredClaim(client, restore, backup);
     ObjectNode job =
         target.mark(

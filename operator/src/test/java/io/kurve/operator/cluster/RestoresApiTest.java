@@ -34,7 +34,7 @@ class RestoresApiTest extends BackupFixture {
             "--label=kurve.io/namespace=" + tenant,
             "--label=kurve.io/claim=data",
             "--as-of=2030-01-31T12:00:00Z");
-    find();
+    find("\"0123\"");
     PersistentVolumeClaim claim = claim().orElseThrow();
     String name = claim.getSpec().getVolumeName();
     assertThat(claim.getSpec().getResources().getRequests().get("storage")).hasToString("2Gi");
@@ -180,13 +180,17 @@ class RestoresApiTest extends BackupFixture {
   }
 
   private void find() {
+    find("null");
+  }
+
+  private void find(String keyIdAsJson) {
     succeed(
         job("list"),
         """
         {"backups":[{"id":"0001","name":"old@nightly","state":"complete","taken":"2030-01-30T02:00:00Z",\
-        "size_bytes":2147483648,"file_system":"xfs","labels":{"kurve.io/storage-class":"%s"}}]}
+        "key_id":%s,"size_bytes":2147483648,"file_system":"xfs","labels":{"kurve.io/storage-class":"%s"}}]}
         """
-            .formatted(world.name));
+            .formatted(keyIdAsJson, world.name));
     world.backupPass();
   }
 

@@ -1,0 +1,36 @@
+package io.kurve.operator.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import org.junit.jupiter.api.Test;
+
+class FoundBackupTest {
+  private static FoundBackup found(String fields) {
+    return new KubernetesSerialization()
+        .unmarshal(("{'name':'v@s'," + fields + "}").replace('\'', '"'), FoundBackup.class);
+  }
+
+  @Test
+  void anUnreadableBackupIsRefusedWithItsProblem() {
+    FoundBackup backup = found("'state':'unreadable','problem':'it is torn','size_bytes':null");
+
+    assertThat(backup.obstacle(null).orElseThrow()).contains("v@s is unreadable: it is torn");
+  }
+
+  @Test
+  void anEncryptedBackupNeedsASecret() {
+    FoundBackup backup = found("'state':'complete','key_id':'0123'");
+
+    assertThat(backup.obstacle(null).orElseThrow()).contains("encrypted with key 0123");
+    assertThat(backup.obstacle("key")).isEmpty();
+  }
+
+  @Test
+  void aPlainBackupTakesNoSecret() {
+    FoundBackup backup = found("'state':'complete','key_id':null");
+
+    assertThat(backup.obstacle("key").orElseThrow()).contains("is not encrypted");
+    assertThat(backup.obstacle(null)).isEmpty();
+  }
+}
