@@ -58,11 +58,20 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
   }
 
   /**
-   * Counts only this volume's complete backups, so neither failures nor a namesake push one out.
+   * Counts only the complete backups of this volume and claim, so neither failures nor a namesake
+   * push one out.
    */
-  List<String> prune(String snapshot, String schedule, int keep) {
+  List<String> prune(String snapshot, String schedule, PersistentVolumeClaim claim, int keep) {
     String volume = snapshot.substring(0, snapshot.indexOf('@'));
-    return List.of("backup", "prune", volume, s3(), label(SCHEDULE, schedule), "--keep=" + keep);
+    return List.of(
+        "backup",
+        "prune",
+        volume,
+        s3(),
+        label(SCHEDULE, schedule),
+        label(NAMESPACE, claim.getMetadata().getNamespace()),
+        label(CLAIM, Owned.name(claim)),
+        "--keep=" + keep);
   }
 
   Command exportMetadata(ClusterId cluster, int keep) {

@@ -87,7 +87,7 @@ final class ScheduledBackups {
                     .jobs()
                     .sequence(
                         commands.create(snapshot, name, object),
-                        commands.prune(snapshot, name, keep));
+                        commands.prune(snapshot, name, object, keep));
             job.withObject("/metadata").put("name", jobName(claim));
             job.withObject("/metadata/annotations").put(Commands.CLAIM, claim.title());
             cluster.owned().apply(Job.class, Ownership.give(job, schedule));
