@@ -38,6 +38,28 @@ public final class Backups {
         .toList();
   }
 
+  /**
+   * A backup without a readable record has neither labels nor a time, so no filter finds it.
+   *
+   * @throws KurveException BAD_STORE if the volume has such a backup after the chosen one
+   */
+  public void requireNoUnknownAfter(String volume, BackupId chosen) {
+    List<Catalog.Entry> later =
+        catalog.entries(volume).stream()
+            .filter(entry -> !entry.isEnded() && entry.id().compareTo(chosen) > 0)
+            .toList();
+    for (Catalog.Described one : catalog.describe(later)) {
+      Backup backup = one.backup();
+      if (backup.description().isEmpty()) {
+        throw new KurveException(
+            ErrorCode.BAD_STORE,
+            "backup %s (%s) may be the newest, but is unreadable: %s"
+                .formatted(backup.name(), backup.id(), backup.problem().orElseThrow().text()),
+            "repair or delete that backup, or restore an older one by its name");
+      }
+    }
+  }
+
   private List<Catalog.Described> described(Optional<String> volume) {
     return catalog.describe(
         volume.map(catalog::entries).orElseGet(catalog::entries).stream()

@@ -146,6 +146,25 @@ final class BackupRestorerTest {
   }
 
   @Test
+  void noBackupIsTheNewestWhileALaterOneHasNoReadableRecord() {
+    Backup before = rig.backUp("a", 0);
+    Backup damaged = rig.backUp("b", 0);
+    Backup after = rig.backUp("c", 0);
+    rig.put(rig.keys(".*b.manifest").getFirst(), new byte[1]);
+    rig.backups().requireNoUnknownAfter("db", before.id());
+
+    rig.put(rig.keys(".*b.start").getFirst(), new byte[1]);
+
+    Rig.assertFails(
+        ErrorCode.BAD_STORE,
+        "db@b (" + damaged.id() + ") may be the newest",
+        () -> rig.backups().requireNoUnknownAfter("db", before.id()));
+    rig.backups().requireNoUnknownAfter("db", after.id());
+    rig.backups().delete(Rig.exactly(damaged), Rig.WEEK);
+    rig.backups().requireNoUnknownAfter("db", before.id());
+  }
+
+  @Test
   void aRepeatedNameNeedsAnId() {
     Backup first = rig.backUp("a", 0);
     Map<Long, Long> firstContent = rig.cluster.content("a");

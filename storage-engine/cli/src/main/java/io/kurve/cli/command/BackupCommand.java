@@ -193,9 +193,13 @@ public final class BackupCommand {
       @Mixin CommonOptions options)
       throws IOException {
     try (BackupBucket bucket = options.bucket()) {
+      Backups stored = new Backups(bucket.repository());
       List<BackupView> backups =
-          time.select(
-              views(new Backups(bucket.repository()).list(volumeName(volume), labels.labels())));
+          time.select(views(stored.list(volumeName(volume), labels.labels())));
+      if (time.newest) {
+        backups.forEach(
+            chosen -> stored.requireNoUnknownAfter(chosen.volume(), new BackupId(chosen.id())));
+      }
       return show(
           options,
           new ListView(backups),
