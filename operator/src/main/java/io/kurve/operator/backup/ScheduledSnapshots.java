@@ -125,6 +125,7 @@ final class ScheduledSnapshots {
                   needed.get().stream().noneMatch(name -> name.endsWith("@" + snapshot.name())))
               .toList();
       for (Snapshot snapshot : surplus) {
+        // Otherwise the CSI driver deletes the snapshot with its content, or a later run does.
         if (volumeSnapshots.withdraw(handle(snapshot))) {
           Stages.await(mds().deleteSnapshot(snapshot.id()));
         }

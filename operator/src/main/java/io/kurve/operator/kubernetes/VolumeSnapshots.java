@@ -71,9 +71,10 @@ public final class VolumeSnapshots {
   }
 
   /**
-   * Deletes what {@link #publish} has created.
+   * Asks Kubernetes to delete what {@link #publish} has created, unless the content is set to
+   * Retain. Finalizers keep a VolumeSnapshot while a claim is being restored from it.
    *
-   * @return false if nothing is deleted, because the content has been set to Retain
+   * @return whether both objects are gone, so that the snapshot may be deleted
    */
   public boolean withdraw(SnapshotHandle handle) {
     GenericKubernetesResource content = kind(CONTENT).withName(contentName(handle)).get();
@@ -89,8 +90,12 @@ public final class VolumeSnapshots {
                 .inNamespace(snapshot.getMetadata().getNamespace())
                 .withName(Owned.name(snapshot))
                 .delete());
-    kind(CONTENT).withName(Owned.name(content)).delete();
-    return true;
+    if (snapshotOf(content).isPresent()) {
+      return false;
+    }
+    Resource<GenericKubernetesResource> stored = kind(CONTENT).withName(Owned.name(content));
+    stored.delete();
+    return stored.get() == null;
   }
 
   /**

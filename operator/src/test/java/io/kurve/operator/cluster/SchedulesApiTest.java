@@ -168,6 +168,26 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  void anExpiredSnapshotStaysUntilItsVolumeSnapshotAndContentAreGone() {
+    defineSnapshots();
+    claim("data", handle("7"), "yes");
+    schedule("keepSnapshots: 1");
+    run();
+    List<GenericKubernetesResource> held =
+        List.of(objects("VolumeSnapshot").getFirst(), objects("VolumeSnapshotContent").getFirst());
+    held.forEach(object -> patch(object, "{'metadata':{'finalizers':['example.com/in-use']}}"));
+
+    for (GenericKubernetesResource object : held) {
+      run();
+      assertThat(world.engine.snapshots).map(snapshot -> snapshot.id().value()).contains(1L);
+      patch(object, "{'metadata':{'finalizers':null}}");
+    }
+    run();
+
+    assertThat(world.engine.snapshots).map(snapshot -> snapshot.id().value()).containsExactly(4L);
+  }
+
+  @Test
   void snapshotsAreVolumeSnapshotsThatExpireAndHoldUpTheDeletionOfTheCluster() {
     defineSnapshots();
     claim("data", handle("7"), "yes");
