@@ -79,6 +79,10 @@ storageClasses:
   # For kurve-shared: objectStore, cacheMode and mountOptions. See docs/how-to/shared-file-systems.md.
   shared: {}
 
+# false leaves out the snapshotter sidecar and the snapshot classes, even if the cluster has their CRDs.
+volumeSnapshots:
+  enabled: true
+
 # The VolumeSnapshotClass and the VolumeGroupSnapshotClass kurve, each only if the cluster has its CRD.
 snapshotClasses:
   create: true

@@ -119,9 +119,14 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .name }}}
 subjects: [{kind: ServiceAccount, name: {{ .name }}, namespace: {{ .namespace }}}]
 {{- end }}
 
-{{/* Not empty if the cluster has the CRDs. They belong to the cluster, so the chart never installs them (ADR 102). */}}
+{{/* Not empty unless the value is false. With --reuse-values from an older chart, it is missing. */}}
+{{- define "kurve.wantsSnapshots" -}}
+{{ if dig "enabled" true (.Values.volumeSnapshots | default dict) }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if they are wanted and the cluster has the CRDs. Those belong to the cluster, so the chart never installs them (ADR 102). */}}
 {{- define "kurve.hasSnapshots" -}}
-{{ if .Capabilities.APIVersions.Has "snapshot.storage.k8s.io/v1" }}true{{ end }}
+{{ if and (include "kurve.wantsSnapshots" .) (.Capabilities.APIVersions.Has "snapshot.storage.k8s.io/v1") }}true{{ end }}
 {{- end }}
 
 {{- define "kurve.hasGroupSnapshots" -}}

@@ -19,7 +19,11 @@ rules:
   # Schedules show their snapshots in the claims' namespaces, and restores create claims there.
   - {apiGroups: [kurve.io], resources: [kurveschedules, kurverestores], verbs: [get, list]}
   - {apiGroups: [kurve.io], resources: [kurveschedules/status, kurverestores/status], verbs: [update]}
-  - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots, volumesnapshotcontents], verbs: [get, list, create, delete]}
+  - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots, volumesnapshotcontents], verbs: [get, list, delete]}
+  {{- if include "kurve.wantsSnapshots" . }}
+  # Only the snapshotter removes a content's finalizer. Without it, a snapshot that has a content would never expire.
+  - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots, volumesnapshotcontents], verbs: [create]}
+  {{- end }}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [create, delete]}
   - {apiGroups: [""], resources: [namespaces], verbs: [get]}
 ---

@@ -93,7 +93,8 @@ class ChartApiTest {
           """)
   void snapshotsNeedTheirCrds(String served, int sidecars, int classes, int groupClasses)
       throws Exception {
-    List<JsonNode> objects = render("snapshotClasses=null --api-versions " + served);
+    List<JsonNode> objects =
+        render("volumeSnapshots=null,snapshotClasses=null --api-versions " + served);
 
     List<String> kinds = objects.stream().map(object -> object.path("kind").asText()).toList();
     assertThat(kinds).filteredOn("VolumeSnapshotClass"::equals).hasSize(classes);
@@ -104,6 +105,17 @@ class ChartApiTest {
     String rules = find(objects, "ClusterRole", "kurve-csi-controller").toString();
     assertThat(rules.contains("volumesnapshotcontents")).isEqualTo(classes == 1);
     assertThat(rules.contains("volumegroupsnapshotcontents")).isEqualTo(groupClasses == 1);
+  }
+
+  @Test
+  void snapshotsCanBeTurnedOffAlthoughTheirCrdsExist() throws Exception {
+    List<JsonNode> objects =
+        render(
+            "volumeSnapshots.enabled=false --api-versions snapshot.storage.k8s.io/v1,groupsnapshot.storage.k8s.io/v1");
+
+    assertThat(objects).noneMatch(object -> object.path("kind").asText().endsWith("SnapshotClass"));
+    assertThat(find(objects, "Deployment", "kurve-csi-controller").findValuesAsText("image"))
+        .noneMatch(image -> image.contains("snapshotter"));
   }
 
   @Test
