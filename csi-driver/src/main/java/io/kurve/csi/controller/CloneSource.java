@@ -11,6 +11,7 @@ import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Use;
+import io.kurve.csi.tool.Mkfs;
 import io.kurve.csi.v1.ContentSource;
 import java.util.Optional;
 
@@ -73,10 +74,13 @@ record CloneSource(
   /**
    * Returns the use with the file system that the clone will have.
    *
+   * @param mkfsOptions of the clone's class, which is usually the source's. Only a node can see
+   *     what the source really has.
    * @throws CsiException INVALID_ARGUMENT if the clone could never be used like that
    */
-  Use complete(Use use) {
-    if (use.block() && use.manyNodes() && logicalBlockBytes != Creations.SHARED_BLOCK_BYTES) {
+  Use complete(Use use, String mkfsOptions) {
+    boolean sectorsGrow = use.manyNodes() && logicalBlockBytes != Creations.SHARED_BLOCK_BYTES;
+    if (use.block() && sectorsGrow) {
       throw new CsiException(
           Status.Code.INVALID_ARGUMENT,
           "%s has sectors of %d bytes, but a raw device for several nodes needs %d"
@@ -93,6 +97,13 @@ record CloneSource(
           "%s has %s, but the StorageClass asks for %s"
               .formatted(description, type, use.fileSystem()),
           "use a StorageClass with the fstype " + type);
+    }
+    if (sectorsGrow && new Mkfs(type, mkfsOptions).asksForSmallBlocks()) {
+      throw new CsiException(
+          Status.Code.INVALID_ARGUMENT,
+          "a clone of %s for several nodes has sectors of %d bytes, too large for %s made with mkfsOptions '%s'"
+              .formatted(description, Creations.SHARED_BLOCK_BYTES, type, mkfsOptions),
+          "use ReadWriteOnce; if the source was made without these options, use a StorageClass without them");
     }
     return new Use(false, type, use.mountOptions(), use.mode());
   }

@@ -144,7 +144,8 @@ final class Creations {
 
   /** The size of a new clone, unless the clone could never be used as requested. */
   private long checkedSize(CloneSource source) throws IOException, InterruptedException {
-    List<Use> complete = uses.stream().map(source::complete).toList();
+    List<Use> complete =
+        uses.stream().map(use -> source.complete(use, parameters.mkfsOptions())).toList();
     long sizeBytes = Sizes.holding(source, request.getName(), request.getSize(), complete);
     refuseBadMountOptions(complete);
     if (source.fileSystem().isEmpty()) {

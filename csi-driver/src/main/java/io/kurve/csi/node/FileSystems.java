@@ -62,7 +62,10 @@ record FileSystems(Programs programs, Mounts mounts) {
       requireWanted(name, recorded.get(), wish);
       return make(device, volume.volume(), recorded.get(), wish, journal);
     }
-    Optional<Volume.Formatted> found = probe(device);
+    Map<String, String> tags = probe(device);
+    Optional<Volume.Formatted> found =
+        Optional.ofNullable(tags.get("TYPE"))
+            .map(type -> new Volume.Formatted(type, tags.getOrDefault("UUID", "none")));
     if (recorded.isPresent()) {
       String type = recorded.get().fileSystem();
       requireWanted(name, recorded.get(), wish);
@@ -80,12 +83,14 @@ record FileSystems(Programs programs, Mounts mounts) {
             "check that the cluster is healthy, then repair the file system through a"
                 + " PersistentVolume in Block mode");
       }
+      requireSectorsFit(volume.volume(), tags);
       return type;
     }
     if (found
         .filter(there -> List.of(Use.EXT4, Use.XFS).contains(there.fileSystem()))
         .isPresent()) {
       requireWanted(name, found.get(), wish);
+      requireSectorsFit(volume.volume(), tags);
       journal.record(found.get(), true);
       return found.get().fileSystem();
     }
@@ -111,6 +116,17 @@ record FileSystems(Programs programs, Mounts mounts) {
     }
   }
 
+  /** A clone for several nodes can have larger sectors than its source (ADR 102). */
+  private static void requireSectorsFit(Volume volume, Map<String, String> tags) {
+    String smallestWrite = tags.get("BLOCK_SIZE");
+    if (smallestWrite != null && Integer.parseInt(smallestWrite) < volume.logicalBlockBytes()) {
+      throw refused(
+          "volume %s has sectors of %d bytes, but its file system needs sectors of at most %s"
+              .formatted(volume.name(), volume.logicalBlockBytes(), smallestWrite),
+          "restore or clone its source again, into a ReadWriteOnce claim");
+    }
+  }
+
   private String make(
       HeldDevice device, Volume volume, Volume.Formatted fileSystem, Wish wish, Journal journal)
       throws IOException, InterruptedException {
@@ -131,18 +147,27 @@ record FileSystems(Programs programs, Mounts mounts) {
   }
 
   /** Empty also when it can't be read: nothing is formatted on this answer alone. */
-  private Optional<Volume.Formatted> probe(HeldDevice device)
-      throws IOException, InterruptedException {
+  private Map<String, String> probe(HeldDevice device) throws IOException, InterruptedException {
     Map<String, String> tags = new TreeMap<>();
     programs
-        .run("blkid", "-p", "-o", "export", "-s", "TYPE", "-s", "UUID", device.path().toString())
+        .run(
+            "blkid",
+            "-p",
+            "-o",
+            "export",
+            "-s",
+            "TYPE",
+            "-s",
+            "UUID",
+            "-s",
+            "BLOCK_SIZE",
+            device.path().toString())
         .output()
         .lines()
         .map(line -> line.split("=", 2))
         .filter(parts -> parts.length == 2)
         .forEach(parts -> tags.put(parts[0], parts[1]));
-    return Optional.ofNullable(tags.get("TYPE"))
-        .map(type -> new Volume.Formatted(type, tags.getOrDefault("UUID", "none")));
+    return tags;
   }
 
   private static boolean readsZeros(HeldDevice device) throws IOException {

@@ -32,6 +32,14 @@ public record Mkfs(String type, String options) {
   private static final Pattern XFS_SECTOR =
       Pattern.compile("(^|\\s)-s|\\bsectsize=|(^|\\s)-b\\s*size=(512|1024|2048|[12][kK])\\b");
 
+  private static final Pattern SMALL_BLOCKS =
+      Pattern.compile("((^|\\s)-[bs]\\s*(size=)?|\\bsectsize=)(512|1024|2048|[12][kK])\\b");
+
+  /** Whether the options name blocks or sectors of less than 4096 bytes. */
+  public boolean asksForSmallBlocks() {
+    return SMALL_BLOCKS.matcher(options).find();
+  }
+
   public List<String> command(String uuid, Path device) {
     List<String> command = type.equals(Use.XFS) ? xfs(uuid) : ext4(uuid);
     command.add(device.toString());

@@ -21,6 +21,8 @@ import io.kurve.csi.v1.VolumeFacts;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** CreateVolume with a content source. */
 class CloneCreationTest {
@@ -122,6 +124,32 @@ class CloneCreationTest {
                 .setMode(Mode.MULTI_NODE_READER_ONLY))
         .is(Code.INVALID_ARGUMENT, "sectors of 512 bytes");
     assertThat(mds.clones).isEmpty();
+  }
+
+  private Answer<VolumeEntry> restoreWith(String mkfsOptions, Mode mode) {
+    return restore(request ->
+        request
+            .putParameters("mkfsOptions", mkfsOptions)
+            .getCapabilitiesBuilder(0)
+            .getSharingBuilder()
+            .setMode(mode));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"-b 1024", "-b2k", "-K -s size=512", "-b size=2048", "-d sectsize=512"})
+  void aFileSystemWithSmallBlocksIsClonedOnlyForOneNode(String options) {
+    restoreWith(options, Mode.MULTI_NODE_READER_ONLY)
+        .is(Code.INVALID_ARGUMENT, "sectors of 4096 bytes");
+    assertThat(mds.clones).isEmpty();
+
+    restoreWith(options, Mode.SINGLE_NODE_WRITER).ok();
+  }
+
+  @Test
+  void smallInodesDoNotPreventACloneForManyReaders() {
+    restoreWith("-i size=512 -s size=4096", Mode.MULTI_NODE_READER_ONLY).ok();
+
+    assertThat(mds.clones).hasSize(1);
   }
 
   @Test

@@ -57,6 +57,7 @@ final class LoopVolume implements Clusters, AutoCloseable {
   VolumeId volumeId = HANDLE.volume();
   boolean begun;
   long mappedBytes;
+  int logicalBlockBytes = 512;
   List<Publication> publications = List.of(new Publication(1, HOST, new Access(false, false)));
 
   /** Runs when the host has answered an attach. */
@@ -125,6 +126,7 @@ final class LoopVolume implements Clusters, AutoCloseable {
                 .id(volumeId)
                 .name("v")
                 .sizeBytes(sizeBytes)
+                .logicalBlockBytes(logicalBlockBytes)
                 .formatted(formatted)
                 .mappedBytes(mappedBytes)
                 .build();

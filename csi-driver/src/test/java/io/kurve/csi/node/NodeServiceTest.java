@@ -499,6 +499,7 @@ class NodeServiceTest {
   void theFirstReaderOfACloneReplaysItsJournalForAllReaders(String type) throws IOException {
     becomeCloneOfAMountedFileSystem(type, 320L << 20);
     capability = capability(type, Mode.MULTI_NODE_READER_ONLY);
+    volume.logicalBlockBytes = 4096;
     Publication own = new Publication(1, LoopVolume.HOST, new Access(true, true));
     List<Publication> second = List.of(own, new Publication(0, "earlier", new Access(true, true)));
     volume.publications = second;
@@ -514,6 +515,16 @@ class NodeServiceTest {
     volume.publications = second;
     ok(stage());
     assertThat(folder.resolve("staging/file")).hasContent("kept");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ext4, -b 1024", "xfs, -s size=512"})
+  void aCloneWhoseSectorsAreTooLargeForItsFileSystemIsRefused(String type, String options) throws IOException {
+    mkfsOptions = options;
+    becomeCloneOfAMountedFileSystem(type, 320L << 20);
+    volume.logicalBlockBytes = 4096;
+
+    is(Status.Code.FAILED_PRECONDITION, "has sectors of 4096 bytes", stage());
   }
 
   @Test
