@@ -278,7 +278,7 @@ final class Staging {
       setReadOnly(device, true);
     }
     if (readOnly) {
-      mountReadOnly(device, volume, type, wanted);
+      mountReadOnly(cluster, id, device, type, wanted);
     } else {
       fileSystems.mount(device, type, wanted.use().mountOptions(), failed, wanted.staging());
     }
@@ -291,12 +291,15 @@ final class Staging {
    * is replayed, not skipped. The kernel does that in a read-only mount of a writable device. It
    * marks the journal clean last, and until then no other node can mount the volume (ADR 102).
    */
-  private void mountReadOnly(HeldDevice device, Provisioned volume, String type, Wanted wanted)
+  private void mountReadOnly(
+      Cluster cluster, VolumeId id, HeldDevice device, String type, Wanted wanted)
       throws IOException, InterruptedException {
     MountOptions options = MountOptions.of(type, wanted.use().mountOptions(), true);
     if (mounts.mountIfClean(device, type, options, wanted.staging())) {
       return;
     }
+    // The probe and the mount can take long, and a writer may have been published meanwhile.
+    Provisioned volume = Stages.await(cluster.provisioning().provisioned(id));
     requireFirstReader(volume, "needs its journal replayed", "replayed the journal");
     setReadOnly(device, false);
     try {

@@ -519,12 +519,30 @@ class NodeServiceTest {
 
   @ParameterizedTest
   @CsvSource({"ext4, -b 1024", "xfs, -s size=512"})
-  void aCloneWhoseSectorsAreTooLargeForItsFileSystemIsRefused(String type, String options) throws IOException {
+  void aCloneWhoseSectorsAreTooLargeForItsFileSystemIsRefused(String type, String options)
+      throws IOException {
     mkfsOptions = options;
     becomeCloneOfAMountedFileSystem(type, 320L << 20);
     volume.logicalBlockBytes = 4096;
 
     is(Status.Code.FAILED_PRECONDITION, "has sectors of 4096 bytes", stage());
+  }
+
+  @Test
+  void noJournalIsReplayedIfAWriterIsPublishedDuringTheStage() throws IOException {
+    becomeCloneOfAMountedFileSystem("ext4", 320L << 20);
+    capability = capability("ext4", Mode.MULTI_NODE_READER_ONLY);
+    Publication own = new Publication(1, LoopVolume.HOST, new Access(true, true));
+    volume.publications = List.of(own);
+    beforeProgram =
+        () -> {
+          if (programs.getLast().equals("mount")) {
+            volume.publications =
+                List.of(own, new Publication(2, "writer", new Access(false, false)));
+          }
+        };
+
+    is(Status.Code.FAILED_PRECONDITION, "needs its journal replayed", stage());
   }
 
   @Test
