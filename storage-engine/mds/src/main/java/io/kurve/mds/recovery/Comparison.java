@@ -4,12 +4,14 @@ import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
+import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.filesystem.FileSystemRecord;
 import io.kurve.mds.filesystem.FileSystemTable;
 import io.kurve.mds.filesystem.Phase;
@@ -39,6 +41,7 @@ import java.util.function.IntToLongFunction;
  *   yes              destroyed in one of them    deleting: what is left of it is purged
  *   yes              chunks that are not mapped  mapped there
  *   yes              chunks behind its end       as large as it needs to be
+ *   yes              known, but no segment       remembered as a former copyset (format 2)
  *   no               chunks                      a volume "recovered-ID"
  *   no               destroyed, chunks left      deleting
  *   a file system    its volumes are destroyed   removed
@@ -51,6 +54,7 @@ import java.util.function.IntToLongFunction;
  * LineageComparison} restores snapshots and origins.
  */
 final class Comparison {
+  private final ClusterTable clusterTable;
   private final VolumeTable volumeTable;
   private final FileSystemTable fileSystemTable;
   private final LineageComparison lineages;
@@ -64,6 +68,7 @@ final class Comparison {
       Instant now,
       IntToLongFunction newIds) {
     this.lineages = new LineageComparison(image, contents.values(), now, newIds);
+    this.clusterTable = image.table(ClusterTable.class);
     this.volumeTable = image.table(VolumeTable.class);
     this.fileSystemTable = image.table(FileSystemTable.class);
     this.now = now;
@@ -180,7 +185,22 @@ final class Comparison {
           .volume(id)
           .ifPresent(volume -> steps.addAll(lineages.steps(volume, held.destroyed)));
     }
+    if (!changesAnything(steps)) {
+      formerCopysets(id, held).ifPresent(steps::add);
+    }
     return steps;
+  }
+
+  /** A segment without chunks is not found again, but its copysets still know the volume. */
+  private Optional<Step> formerCopysets(VolumeId id, Held held) {
+    if (clusterTable.format() < ClusterFormat.WITH_SNAPSHOTS || volumeTable.volume(id).isEmpty()) {
+      return Optional.empty();
+    }
+    Set<CopysetId> unlisted = new TreeSet<>(held.copysets);
+    unlisted.removeAll(volumeTable.everGranted(id));
+    return unlisted.isEmpty()
+        ? Optional.empty()
+        : Optional.of(Step.of(volumeTable.remembering(id, unlisted)));
   }
 
   private static boolean changesAnything(List<Step> steps) {

@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * The copysets of the segments that a volume has given back. Each still remembers the volume's
- * grants and lineage, so fences, snapshots and the purge must reach it.
+ * The copysets of the segments that a volume has given back, or that a recovery could not find
+ * again. Each still remembers the volume's grants and lineage, so fences, snapshots and the purge
+ * must reach it.
  */
 public record FormerCopysetsRecord(VolumeId volume, List<CopysetId> copysets)
     implements StoredRecord {

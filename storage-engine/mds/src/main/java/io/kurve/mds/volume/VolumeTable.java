@@ -1,5 +1,6 @@
 package io.kurve.mds.volume;
 
+import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.CopysetId;
@@ -12,6 +13,7 @@ import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Table;
 import io.kurve.mds.state.Versioned;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -207,19 +209,34 @@ public final class VolumeTable implements Table {
         formerCopysets(volume).stream().flatMap(former -> former.copysets().stream()));
   }
 
+  /** Whether a segment of the chunk's volume has this very chunk. */
+  public boolean maps(ChunkAddress chunk) {
+    SegmentRecord segment =
+        segmentsOf(chunk.volume()).get(chunk.index() / Geometry.CHUNKS_PER_SEGMENT);
+    int place = (int) (chunk.index() % Geometry.CHUNKS_PER_SEGMENT);
+    return segment != null && segment.map().chunk(place).equals(chunk.chunk());
+  }
+
   Optional<FormerCopysetsRecord> formerCopysets(VolumeId volume) {
     return Optional.ofNullable(formerCopysets.get(volume));
   }
 
   /** The changes that take segments from a volume and keep {@link #everGranted} as it is. */
   public List<Change> unmapping(VolumeId volume, List<SegmentRecord> unmapped) {
-    List<CopysetId> former = new ArrayList<>();
-    formerCopysets(volume).ifPresent(before -> former.addAll(before.copysets()));
-    unmapped.forEach(segment -> former.addAll(segment.map().copysets()));
     List<Change> changes = new ArrayList<>();
-    changes.add(new Change.Put(new FormerCopysetsRecord(volume, former)));
+    changes.add(
+        remembering(
+            volume,
+            unmapped.stream().flatMap(segment -> segment.map().copysets().stream()).toList()));
     unmapped.forEach(segment -> changes.add(new Change.Remove(segment)));
     return changes;
+  }
+
+  /** The change that keeps these copysets in {@link #everGranted} without a segment. */
+  public Change remembering(VolumeId volume, Collection<CopysetId> copysets) {
+    List<CopysetId> former = new ArrayList<>(copysets);
+    formerCopysets(volume).ifPresent(before -> former.addAll(before.copysets()));
+    return new Change.Put(new FormerCopysetsRecord(volume, former));
   }
 
   /** How many chunks the volume has reserved in each copyset. */
