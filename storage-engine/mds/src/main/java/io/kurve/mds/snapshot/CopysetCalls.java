@@ -14,6 +14,7 @@ import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.LeaderCall;
 import io.kurve.mds.topology.TopologyTable;
+import io.kurve.mds.volume.Grants;
 import io.kurve.mds.volume.SnapshotTable;
 import java.time.Duration;
 import java.util.Collection;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -32,12 +34,14 @@ final class CopysetCalls {
   private final SnapshotTable snapshotTable;
   private final TopologyTable topologyTable;
   private final FailureDetector detector;
+  private final Grants grants;
 
-  CopysetCalls(LeaderContext context, FailureDetector detector) {
+  CopysetCalls(LeaderContext context, FailureDetector detector, Grants grants) {
     this.context = context;
     this.snapshotTable = context.table(SnapshotTable.class);
     this.topologyTable = context.table(TopologyTable.class);
     this.detector = detector;
+    this.grants = grants;
   }
 
   /**
@@ -57,17 +61,30 @@ final class CopysetCalls {
 
   CompletionStage<Answer<Boolean>> step(
       CopysetId copyset, Lineage lineage, SnapshotStep step, Duration limit) {
-    return call(
-        copyset,
-        limit,
-        (target, authority, key) ->
-            snapshotTable.ifAudited(
-                copyset,
-                () ->
-                    context
-                        .ports()
-                        .commands()
-                        .snapshotStep(target, authority, key, lineage, step)));
+    return call(copyset, limit, request(() -> true, lineage, step));
+  }
+
+  /** Asks before each attempt whether the step is still wanted. */
+  CompletionStage<Answer<Boolean>> stepWhile(
+      BooleanSupplier wanted, CopysetId copyset, Lineage lineage, SnapshotStep step) {
+    return call(copyset, context.timings().deadline(), request(wanted, lineage, step));
+  }
+
+  private Request<Boolean> request(BooleanSupplier wanted, Lineage lineage, SnapshotStep step) {
+    return (target, authority, key) ->
+        grants.afterOrigins(
+            lineage.volume(),
+            target,
+            authority,
+            key,
+            () ->
+                wanted.getAsBoolean()
+                    ? context.ports().commands().snapshotStep(target, authority, key, lineage, step)
+                    : CompletableFuture.failedStage(
+                        new KurveException(
+                            ErrorCode.UNAVAILABLE,
+                            step + " of " + lineage.volume() + " is withdrawn",
+                            "")));
   }
 
   <T> CompletionStage<Answer<T>> query(CopysetId copyset, Request<T> request) {

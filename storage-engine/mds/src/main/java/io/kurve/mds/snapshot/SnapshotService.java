@@ -63,7 +63,7 @@ public final class SnapshotService implements Snapshots {
     this.metadataIsCurrent = metadataIsCurrent;
     this.catalog = new Catalog(context.image());
     this.turns = new Turns(context);
-    CopysetCalls calls = new CopysetCalls(context, detector);
+    CopysetCalls calls = new CopysetCalls(context, detector, services.grants());
     this.drops = new Drops(context, calls, purge, metadataIsCurrent);
     this.cuts = new Cuts(context, catalog, calls, turns, drops, detector);
     CloneBuilder builder =

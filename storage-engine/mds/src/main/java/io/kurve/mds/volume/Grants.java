@@ -5,8 +5,10 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.CopysetGeneration;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.CopysetKey;
+import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands;
+import io.kurve.core.metadata.ChunkserverCommands.Authority;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.Lineage;
@@ -31,6 +33,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps copysets told who may use a volume there.
@@ -56,6 +60,9 @@ public final class Grants {
 
   /** Later generations that know of all volumes. */
   private final Set<CopysetKey> informed = new TreeSet<>();
+
+  /** The later generation that has been told the lineage of a clone's origin. */
+  private final Map<Place, CopysetKey> toldOrigins = new TreeMap<>();
 
   private final Map<Place, LeaderCall> running = new TreeMap<>();
   private final List<Waiter> waiters = new ArrayList<>();
@@ -144,6 +151,7 @@ public final class Grants {
   /** The volume is gone: whatever was under way for it has no end any more. */
   void forget(VolumeId volume) {
     committed.keySet().removeIf(place -> place.volume().equals(volume));
+    toldOrigins.keySet().removeIf(place -> place.volume().equals(volume));
     running
         .entrySet()
         .removeIf(entry -> {
@@ -171,7 +179,7 @@ public final class Grants {
     List<Place> places =
         volumeTable.volumes().values().stream()
             .map(Versioned::record)
-            // Of those nothing may be granted any more.
+            // Nobody uses those. The ones that clones need are told by afterOrigins.
             .filter(volume -> volume.state() != Volume.State.DELETING)
             .map(volume -> new Place(volume.id(), copyset.id()))
             .filter(place -> revision(place) > 0)
@@ -207,13 +215,17 @@ public final class Grants {
             context,
             detector,
             place.copyset(),
-            (target, authority, copyset) -> {
-              Versioned<AttachmentsRecord> now = attachmentTable.attachments(place.volume());
-              sent[0] = new Told(copyset, now.revision());
-              return snapshotTable.ifAudited(
-                  place.copyset(),
-                  () -> commands.grant(target, authority, copyset, grant(place.volume(), now)));
-            });
+            (target, authority, copyset) ->
+                afterOrigins(
+                    place.volume(),
+                    target,
+                    authority,
+                    copyset,
+                    () -> {
+                      Grant grant = grant(place.volume(), copyset);
+                      sent[0] = new Told(copyset, grant.revision());
+                      return commands.grant(target, authority, copyset, grant);
+                    }));
     running.put(place, call);
     context.background(
         call.done()
@@ -224,13 +236,81 @@ public final class Grants {
             }));
   }
 
-  private Grant grant(VolumeId volume, Versioned<AttachmentsRecord> now) {
+  /**
+   * Sends a command that carries the volume's lineage, once the copyset is audited and knows the
+   * volume's chain of origins. A last replica may have missed a link, even of a deleted volume, and
+   * would read or flatten zeros in place of what lies behind that link.
+   */
+  public <T extends @Nullable Object> CompletionStage<T> afterOrigins(
+      VolumeId volume,
+      ReplicaId target,
+      Authority authority,
+      CopysetKey copyset,
+      Supplier<CompletionStage<T>> send) {
+    Optional<Place> untold =
+        snapshotTable
+            .asClone(volume)
+            .filter(_ -> !copyset.generation().equals(CopysetGeneration.FIRST))
+            .map(clone -> new Place(clone.origin().volume(), copyset.id()))
+            .filter(origin -> !copyset.equals(toldOrigins.get(origin)))
+            .filter(origin -> volumeTable.mayHaveGrant(origin.volume(), origin.copyset()));
+    if (untold.isEmpty()) {
+      return snapshotTable.ifAudited(copyset.id(), send);
+    }
+    Place origin = untold.get();
+    return afterOrigins(
+            origin.volume(),
+            target,
+            authority,
+            copyset,
+            () -> tellOrigin(origin.volume(), target, authority, copyset))
+        .thenCompose(_ -> {
+          toldOrigins.put(origin, copyset);
+          return send.get();
+        });
+  }
+
+  /** A copyset that refuses has purged the origin, or has a newer grant with its lineage. */
+  private CompletionStage<Void> tellOrigin(
+      VolumeId origin, ReplicaId target, Authority authority, CopysetKey copyset) {
+    return context
+        .soon(commands.grant(target, authority, copyset, grant(origin, copyset)))
+        .exceptionallyCompose(failure ->
+            LeaderContext.cause(failure) instanceof KurveException known
+                    && known.code() == ErrorCode.REFUSED
+                ? CompletableFuture.completedStage(null)
+                : CompletableFuture.failedStage(failure));
+  }
+
+  private Grant grant(VolumeId volume, CopysetKey copyset) {
+    Versioned<AttachmentsRecord> now = attachmentTable.attachments(volume);
     boolean shared =
         volumeTable
             .volume(volume)
             .map(VolumeRecord::shared)
             .orElseGet(() -> foundShared.contains(volume));
-    return new Grant(volume, now.revision(), now.record().admitted(), shared, lineage(volume));
+    return new Grant(
+        volume,
+        now.revision(),
+        now.record().admitted(),
+        shared,
+        lineage(volume).map(lineage -> withoutDroppedOrigin(lineage, copyset)));
+  }
+
+  /**
+   * A clone that is flattened again needs its deleted origin only in recovered copysets. Any other
+   * copyset that has yet to hear of the clone would take the origin, and fail reads for lack of it.
+   */
+  private Lineage withoutDroppedOrigin(Lineage lineage, CopysetKey copyset) {
+    boolean dropped =
+        snapshotTable
+            .asClone(lineage.volume())
+            .filter(clone -> clone.phase() == CloneRecord.Phase.FLATTENING)
+            .flatMap(clone -> snapshotTable.originOf(clone).damage())
+            .isPresent();
+    return dropped && copyset.generation().equals(CopysetGeneration.FIRST)
+        ? new Lineage(lineage.volume(), lineage.epoch(), lineage.snapshots(), Optional.empty())
+        : lineage;
   }
 
   private Optional<Lineage> lineage(VolumeId volume) {
