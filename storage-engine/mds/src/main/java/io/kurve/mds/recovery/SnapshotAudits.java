@@ -1,5 +1,6 @@
 package io.kurve.mds.recovery;
 
+import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
@@ -8,6 +9,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.Lineage.Origin;
+import io.kurve.core.unit.Geometry;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.cluster.Ids;
@@ -33,9 +35,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -48,7 +52,9 @@ import org.slf4j.LoggerFactory;
  *   the replica missed   then
  *   a Cut                the snapshot is damaged, and its readers are fenced
  *   a Drop               the snapshot is dropped again
- *   a DropOrigin         the clone is flattened again; if its origin is gone, its snapshots are damaged
+ *   a DropOrigin         the clone is flattened again, and a deleted origin is kept until then;
+ *                        if the origin's volume is gone, the clone's snapshots are damaged
+ *   a discard            the chunk is logged if its segment has been unmapped since
  * </pre>
  *
  * See {@link SnapshotAuditRecord}.
@@ -96,7 +102,9 @@ public final class SnapshotAudits {
         context.background(
             context
                 .soon(context.ports().commands().contents(leader.get(), copyset.copyset()))
-                .thenCompose(contents -> audit(copyset.copyset(), contents.lineages()))
+                .thenCompose(contents ->
+                    audit(copyset.copyset(), contents.lineages())
+                        .thenRun(() -> logStrays(id, contents.chunks())))
                 .whenComplete((_, failure) -> {
                   running.remove(id);
                   if (failure != null) {
@@ -125,21 +133,24 @@ public final class SnapshotAudits {
         .equals(copyset)) {
       return Decision.reply(false);
     }
-    List<Change> changes = damage(copyset.id(), lineages).limit(CHANGES_AT_ONCE).toList();
-    if (!changes.isEmpty()) {
-      LOG.warn(
-          "{} lacks part of {} snapshots: they are marked as damaged",
-          copyset.id(),
-          changes.size());
-    } else {
+    // A recovery of the metadata repeats flattens and drops itself, from all copysets.
+    boolean repeats = !clusterTable.isRecovering();
+    // First, because a clone's snapshots are intact if its origin can be kept.
+    List<Change> changes = repeats ? missedFlatten(lineages) : List.of();
+    if (changes.isEmpty()) {
+      changes = damage(copyset.id(), lineages).limit(CHANGES_AT_ONCE).toList();
+      if (!changes.isEmpty()) {
+        LOG.warn(
+            "{} lacks part of {} snapshots: they are marked as damaged",
+            copyset.id(),
+            changes.size());
+      }
+    }
+    if (changes.isEmpty()) {
       changes = readerFences().limit(CHANGES_AT_ONCE).toList();
     }
-    // A recovery of the metadata makes these corrections itself, from all copysets.
-    if (changes.isEmpty() && !clusterTable.isRecovering()) {
-      changes =
-          Stream.concat(missedFlattens(lineages), missedDrop(lineages))
-              .limit(CHANGES_AT_ONCE)
-              .toList();
+    if (changes.isEmpty() && repeats) {
+      changes = missedDrop(lineages).toList();
     }
     if (!changes.isEmpty()) {
       return new Decision<>(changes, () -> true);
@@ -195,16 +206,38 @@ public final class SnapshotAudits {
                     attachments.holdings().stream().map(Holding::nowFencing).toList())));
   }
 
-  private Stream<Change> missedFlattens(List<Lineage> lineages) {
+  /** One at a time: a hidden snapshot is discarded unless its clone is recorded with it. */
+  private List<Change> missedFlatten(List<Lineage> lineages) {
     return lineages.stream()
         .filter(lineage ->
             unpurged(lineage.volume()).isPresent()
                 && snapshotTable.asClone(lineage.volume()).isEmpty())
         .flatMap(lineage ->
-            lineage.origin().filter(this::exists).stream()
+            lineage.origin().filter(origin -> exists(origin) || canKeep(origin, lineages)).stream()
                 .map(origin ->
-                    new Change.Put(
-                        new CloneRecord(lineage.volume(), origin, CloneRecord.Phase.FLATTENING))));
+                    new CloneRecord(lineage.volume(), origin, CloneRecord.Phase.FLATTENING)))
+        .findFirst()
+        .map(this::flattenAgain)
+        .orElse(List.of());
+  }
+
+  /** Other copysets may have purged the origin's volume already. They no longer need it. */
+  private boolean canKeep(Origin origin, List<Lineage> lineages) {
+    return volumeTable.volume(origin.volume()).isPresent()
+        && lineages.stream()
+            .anyMatch(lineage ->
+                lineage.volume().equals(origin.volume())
+                    && lineage.snapshots().contains(origin.epoch()));
+  }
+
+  private List<Change> flattenAgain(CloneRecord clone) {
+    Stream<Change> origin =
+        exists(clone.origin())
+            ? Stream.empty()
+            : restore(
+                clone.origin(),
+                snapshot -> snapshot.in(State.HIDDEN).damaged("some copysets have dropped it"));
+    return Stream.concat(origin, Stream.of(new Change.Put(clone))).toList();
   }
 
   /** One at a time, because each takes an id. A snapshot that a clone here still reads stays. */
@@ -222,10 +255,15 @@ public final class SnapshotAudits {
                 .isPresent())
         .findFirst()
         .stream()
-        .flatMap(this::dropAgain);
+        .flatMap(missed -> restore(missed, snapshot -> snapshot.in(State.DROPPING)));
   }
 
-  private Stream<Change> dropAgain(Origin snapshot) {
+  /** Changes the record of a deleted snapshot, or makes a new one if that is gone. */
+  private Stream<Change> restore(Origin snapshot, UnaryOperator<SnapshotRecord> change) {
+    Optional<SnapshotRecord> known = snapshotTable.snapshot(snapshot);
+    if (known.isPresent()) {
+      return Stream.of(new Change.Put(change.apply(known.get())));
+    }
     Ids.Taken id = context.ids().take(IdKind.GENERAL, 1);
     SnapshotRecord found =
         SnapshotRecord.found(
@@ -233,8 +271,34 @@ public final class SnapshotAudits {
             volumeTable.volume(snapshot.volume()).orElseThrow(),
             snapshot.epoch(),
             context.now());
-    return Stream.concat(
-        id.changes().stream(), Stream.of(new Change.Put(found.in(State.DROPPING))));
+    return Stream.concat(id.changes().stream(), Stream.of(new Change.Put(change.apply(found))));
+  }
+
+  /** No command removes a single chunk, so only the administrator can repair this. */
+  private void logStrays(CopysetId copyset, List<ChunkAddress> chunks) {
+    // During a recovery of the metadata, a segment may only be missing from the copy.
+    if (clusterTable.isRecovering()) {
+      return;
+    }
+    chunks.stream()
+        .filter(chunk -> !volumeTable.maps(chunk))
+        .collect(
+            Collectors.groupingBy(
+                ChunkAddress::volume,
+                TreeMap::new,
+                Collectors.mapping(
+                    chunk -> chunk.index() / Geometry.CHUNKS_PER_SEGMENT,
+                    Collectors.toCollection(TreeSet::new))))
+        .forEach((id, segments) ->
+            unpurged(id)
+                .ifPresent(volume ->
+                    LOG.warn(
+                        "{} was recovered with discarded chunks of volume {} ({}): I/O can fail in"
+                            + " its 1 GiB segments {}; copy the data to a new volume",
+                        copyset,
+                        volume.name(),
+                        id,
+                        segments)));
   }
 
   private Optional<VolumeRecord> unpurged(VolumeId id) {

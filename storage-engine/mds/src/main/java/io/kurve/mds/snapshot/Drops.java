@@ -3,6 +3,7 @@ package io.kurve.mds.snapshot;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.SnapshotId;
+import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.SnapshotStep;
 import io.kurve.core.metadata.Snapshots;
@@ -82,7 +83,7 @@ final class Drops {
                 reachable.stream()
                     .map(copyset ->
                         calls
-                            .step(copyset, lineage, drop)
+                            .stepWhile(() -> isDropping(snapshot), copyset, lineage, drop)
                             .thenApply(answer -> done.add(answer.copyset()))))
             .thenCompose(_ -> context.gate().write(() -> decideRemove(snapshot)))
             .whenComplete((removed, failure) -> {
@@ -100,13 +101,34 @@ final class Drops {
   }
 
   private List<CopysetId> unconfirmed(SnapshotRecord snapshot) {
+    if (isLeftToPurge(snapshot.volume())) {
+      return List.of();
+    }
     return calls.unconfirmed(
         volumeTable.everGranted(snapshot.volume()),
         confirmed.getOrDefault(snapshot.id(), Set.of()));
   }
 
+  /**
+   * The purge removes a deleted volume's last snapshots. If an audit brought them back, some
+   * copysets have purged the volume already, and would refuse a Drop.
+   */
+  private boolean isLeftToPurge(VolumeId volume) {
+    return volumeTable.volume(volume).filter(snapshotTable::retains).isPresent()
+        && snapshotTable.snapshotsOf(volume).stream()
+            .allMatch(one -> one.state() == State.DROPPING);
+  }
+
+  /** False if an audit has brought the snapshot back. */
+  private boolean isDropping(SnapshotRecord snapshot) {
+    return snapshotTable
+        .snapshot(snapshot.id())
+        .filter(now -> now.state() == State.DROPPING)
+        .isPresent();
+  }
+
   private Decision<Boolean> decideRemove(SnapshotRecord snapshot) {
-    return unconfirmed(snapshot).isEmpty()
+    return isDropping(snapshot) && unconfirmed(snapshot).isEmpty()
         ? new Decision<>(List.of(new Change.Remove(snapshot)), () -> true)
         : Decision.reply(false);
   }

@@ -1,5 +1,7 @@
 package io.kurve.mds.volume;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands;
@@ -16,8 +18,10 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,6 +80,12 @@ public final class Purge {
 
   /** Begins with those deleted volumes that have their turn. */
   public void resume() {
+    // An audit can bring a snapshot back. The purge then begins anew when that is dropped.
+    for (VolumeId volume : List.copyOf(running.keySet())) {
+      if (snapshotTable.hasSnapshots(volume)) {
+        Objects.requireNonNull(running.remove(volume)).calls.values().forEach(LeaderCall::drop);
+      }
+    }
     for (VolumeId volume : waiting()) {
       if (running.size() < AT_ONCE) {
         begin(volume);
@@ -132,7 +142,13 @@ public final class Purge {
               detector,
               copyset,
               (target, authority, key) ->
-                  commands.purgeVolume(target, authority, key, volume, deletingTransaction));
+                  snapshotTable.hasSnapshots(volume)
+                      ? CompletableFuture.failedStage(neededAgain(volume))
+                      : snapshotTable.ifAudited(
+                          copyset,
+                          () ->
+                              commands.purgeVolume(
+                                  target, authority, key, volume, deletingTransaction)));
       calls.put(copyset, call);
     }
     if (calls.isEmpty()) {
@@ -199,6 +215,9 @@ public final class Purge {
     if (record.isEmpty()) {
       return Decision.reply(false);
     }
+    if (snapshotTable.hasSnapshots(volume)) {
+      throw neededAgain(volume);
+    }
     List<SegmentRecord> segments =
         volumeTable.segmentsOf(volume).values().stream().limit(REMOVALS_AT_ONCE).toList();
     List<Change> changes = new ArrayList<>();
@@ -221,6 +240,13 @@ public final class Purge {
       }
     }
     return new Decision<>(changes, () -> !last);
+  }
+
+  private static KurveException neededAgain(VolumeId volume) {
+    return new KurveException(
+        ErrorCode.UNAVAILABLE,
+        "a clone in a recovered copyset still needs " + volume,
+        "the purge continues automatically when the clone is flattened");
   }
 
   private static String text(Throwable failure) {

@@ -9,6 +9,7 @@ import io.kurve.protocol.v1.StoredSnapshotAudit;
 /**
  * A copyset continues from its last replica, and the MDS has yet to check which snapshots that
  * replica missed. Until then the copyset is told no lineage, because a lineage would hide the gap.
+ * It purges nothing either, because a clone there may still need a deleted volume.
  */
 public record SnapshotAuditRecord(CopysetId copyset) implements StoredRecord {
   static final RecordKind<SnapshotAuditRecord> KIND =

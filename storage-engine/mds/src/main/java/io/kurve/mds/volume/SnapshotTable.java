@@ -198,7 +198,7 @@ public final class SnapshotTable implements Table {
     }
   }
 
-  /** Sends a command that carries a lineage, or fails as {@link #requireAudited} does. */
+  /** Sends a purge or a command with a lineage, or fails as {@link #requireAudited} does. */
   public <T extends @Nullable Object> CompletionStage<T> ifAudited(
       CopysetId copyset, Supplier<CompletionStage<T>> send) {
     return unaudited.contains(copyset)
