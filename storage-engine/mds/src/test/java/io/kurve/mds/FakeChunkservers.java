@@ -157,6 +157,9 @@ final class FakeChunkservers implements ChunkserverCommands {
           if (grantsFail) {
             throw new KurveException(ErrorCode.OVERLOAD, "the log is full", "");
           }
+          if (found.purged.containsKey(grant.volume())) {
+            throw refused(grant.volume() + " is purged");
+          }
           Grant before = found.grants.get(grant.volume());
           if (before != null && before.revision() > grant.revision()) {
             throw refused("a newer grant is applied");

@@ -24,12 +24,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Snapshots and clones after an import of older metadata, and after the loss of a majority. */
 class SnapshotRecoveryTest {
-  private final TestCluster cluster = TestCluster.spreading();
-  private final SnapshotUser user = new SnapshotUser(cluster);
+  private TestCluster cluster = TestCluster.spreading();
+  private SnapshotUser user = new SnapshotUser(cluster);
 
   private List<String> recoverFrom(MetadataCopy copy) {
     // One heartbeat, so that the disks have seen newer metadata than the copy.
@@ -196,6 +197,20 @@ class SnapshotRecoveryTest {
 
   /** Two disks are lost, and each last replica has only these layers. */
   private void continueFromLastReplicas(Map<CopysetId, FakeLayers> stale) {
+    loseMajorities(stale);
+    cluster.killMdsAndRestart();
+    // A client that asks for the placements makes the MDS send grants, and so lineages.
+    List<CopysetId> all = List.copyOf(cluster.chunkservers.copysets.keySet());
+    cluster.until(() ->
+        cluster.await(cluster.mds.services().metadata().placements(all)).size() == all.size());
+    awaitAudits();
+  }
+
+  private void awaitAudits() {
+    cluster.until(() -> user.records("snapshot-audit") == 0);
+  }
+
+  private void loseMajorities(Map<CopysetId, FakeLayers> stale) {
     cluster.stop(cluster.disk(1));
     cluster.stop(cluster.disk(2));
     cluster.run(Duration.ofSeconds(12));
@@ -204,14 +219,11 @@ class SnapshotRecoveryTest {
             .filter(copyset -> cluster.chunkservers.leader(copyset).isEmpty())
             .toList();
     assertThat(lost).isNotEmpty();
-    lost.forEach(copyset -> copyset.layers = Objects.requireNonNull(stale.get(copyset.key.id())));
+    for (FakeCopyset copyset : lost) {
+      copyset.layers = Objects.requireNonNull(stale.get(copyset.key.id()));
+      copyset.layers.lineages().forEach(lineage -> copyset.purged.remove(lineage.volume()));
+    }
     cluster.await(cluster.mds.services().recovery().recoverCopysets(Set.of(), true));
-    cluster.killMdsAndRestart();
-    // A client that asks for the placements makes the MDS send grants, and so lineages.
-    List<CopysetId> all = List.copyOf(cluster.chunkservers.copysets.keySet());
-    cluster.until(() ->
-        cluster.await(cluster.mds.services().metadata().placements(all)).size() == all.size());
-    cluster.until(() -> user.records("snapshot-audit") == 0);
   }
 
   @Test
@@ -264,5 +276,135 @@ class SnapshotRecoveryTest {
     assertThat(user.lineages(volume.id()))
         .containsExactly(new Lineage(volume.id(), 3, List.of(), Optional.empty()));
     assertThat(user.read("copy", 0, 1, 2, 3)).containsOnly("x");
+  }
+
+  private void flatten(Volume clone) {
+    cluster.await(user.service().flatten(clone.id()));
+    cluster.until(() -> user.originOf(clone).isEmpty());
+  }
+
+  @Test
+  void aMissedFlattenIsRepeatedAfterItsOriginWasDropped() {
+    Volume volume = user.volume("db", GIB, "x", 0, 1, 2, 3);
+    Snapshot origin = user.snapshot(volume, "origin");
+    Volume clone = user.clone(origin, "copy");
+    Volume sibling = user.clone(origin, "sibling");
+    Snapshot ofClone = user.snapshot(clone, "t");
+    Map<CopysetId, FakeLayers> stale = layersNow();
+    flatten(clone);
+    flatten(sibling);
+    user.delete(origin);
+    cluster.until(() -> user.records("snapshot") == 1);
+    continueFromLastReplicas(stale);
+
+    assertThat(user.snapshotNames()).containsExactly("copy@t");
+    user.destroy(volume);
+    cluster.until(() -> user.records("volume") == 2);
+    assertThat(user.read("copy", 0, 1, 2, 3)).containsOnly("x");
+    assertThat(user.read("sibling", 0, 1, 2, 3)).containsOnly("x");
+    assertThat(user.read(ofClone, 0, 1, 2, 3)).containsOnly("x");
+  }
+
+  @Test
+  void aPendingDropWaitsForAMissedFlatten() {
+    Snapshot origin = user.snapshot(user.volume("db", GIB, "x", 0, 1, 2, 3), "origin");
+    Volume clone = user.clone(origin, "copy");
+    Map<CopysetId, FakeLayers> stale = layersNow();
+    flatten(clone);
+    cluster.stop(cluster.disk(1));
+    cluster.stop(cluster.disk(2));
+    user.delete(origin);
+    loseMajorities(stale);
+
+    cluster.until(() -> user.records("snapshot") == 0);
+    assertThat(user.read("copy", 0, 1, 2, 3)).containsOnly("x");
+  }
+
+  @Test
+  void aPurgeThatHasBegunWaitsForAMissedFlatten() {
+    Volume volume = user.volume("db", GIB, "x", 0, 1, 2, 3);
+    Snapshot origin = user.snapshot(volume, "origin");
+    Volume clone = user.clone(origin, "copy");
+    Map<CopysetId, FakeLayers> stale = layersNow();
+    flatten(clone);
+    user.delete(origin);
+    cluster.until(() -> user.records("snapshot") == 0);
+    cluster.stop(cluster.disk(1));
+    cluster.stop(cluster.disk(2));
+    user.destroy(volume);
+    loseMajorities(stale);
+
+    cluster.until(() -> user.records("volume") == 1);
+    assertThat(user.read("copy", 0, 1, 2, 3)).containsOnly("x");
+    user.destroy(clone);
+    user.awaitEmptyCluster();
+  }
+
+  @Test
+  void aCopysetThatIsNewToACloneIsNotToldItsDroppedOrigin() {
+    cluster = TestCluster.started(4, 8);
+    user = new SnapshotUser(cluster);
+    Volume volume = user.volume("db", 2 * GIB, "x", 0);
+    Snapshot origin = user.snapshot(volume, "origin");
+    Volume clone = user.clone(origin, "copy");
+    user.write("db", "later", 64);
+    Map<CopysetId, FakeLayers> stale = layersNow();
+    flatten(clone);
+    user.delete(origin);
+    cluster.until(() -> user.records("snapshot") == 0);
+    cluster
+        .chunkservers
+        .copysets
+        .values()
+        .forEach(copyset -> copyset.stepDelay = _ -> Duration.ofHours(1));
+    loseMajorities(stale);
+    awaitAudits();
+    assertThat(user.originOf(clone)).isPresent();
+
+    user.write("copy", "own", 64);
+    assertThat(user.read("copy", LongStream.range(65, 128).toArray()))
+        .containsOnly(FakeLayers.ZEROS);
+  }
+
+  /** The last replicas know the first snapshot, and neither rollback. */
+  private Volume missTwoRollbacks() {
+    Snapshot first = user.snapshot(user.volume("db", GIB, "x", 0, 1, 2, 3), "first");
+    Map<CopysetId, FakeLayers> stale = layersNow();
+    Volume last = user.rollBack(user.snapshot(user.rollBack(first), "second"));
+    loseMajorities(stale);
+    awaitAudits();
+    return last;
+  }
+
+  @Test
+  void aLastReplicaLearnsTheReplacedVolumesBeforeARead() {
+    missTwoRollbacks();
+
+    assertThat(user.read("db", 0, 1, 2, 3)).containsOnly("x");
+  }
+
+  @Test
+  void aLastReplicaLearnsTheReplacedVolumesBeforeAFlatten() {
+    flatten(missTwoRollbacks());
+
+    assertThat(user.read("db", 0, 1, 2, 3)).containsOnly("x");
+  }
+
+  @Test
+  void aRecoveryRemembersCopysetsThatKnowAVolumeButHoldNoChunkOfIt() {
+    Volume volume = cluster.create("db", GIB);
+    Snapshot origin = user.snapshot(volume, "origin");
+    Volume clone = user.clone(origin, "copy");
+    user.write("db", "x", 0, 1, 2, 3);
+    MetadataCopy copy = cluster.exportMetadata();
+    assertThat(user.segment(cluster.open("copy", "host"), 0, true)).isPresent();
+    cluster.create("newer", GIB);
+    recoverFrom(copy);
+
+    flatten(clone);
+    user.delete(origin);
+    cluster.until(() -> user.records("snapshot") == 0);
+    user.write("copy", "own", 4);
+    assertThat(user.read("copy", 0, 1, 2, 3)).containsOnly(FakeLayers.ZEROS);
   }
 }
