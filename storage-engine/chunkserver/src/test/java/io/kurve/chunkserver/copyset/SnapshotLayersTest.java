@@ -308,7 +308,9 @@ class SnapshotLayersTest {
       Command command = CommandCodec.decode(entry);
       assertThat(CommandCodec.encode(command)).isEqualTo(entry);
       if (!(command instanceof Command.BlockChange)) {
-        written.write(entry.array(), 0, entry.getInt(8));
+        byte[] header = new byte[entry.getInt(8)];
+        entry.get(0, header);
+        written.writeBytes(header);
       }
     }
     new GoldenFile(getClass(), "copyset-snapshot-commands-v1.hex")

@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
@@ -119,7 +120,7 @@ class SnapshotModelTest {
 
     private void change(long volume) {
       int index = random.nextInt(CHUNKS);
-      byte[] blocks = volumes.get(volume)[index];
+      byte[] blocks = content(volume)[index];
       int first = random.nextBoolean() ? random.nextInt(BLOCKS) : random.nextInt(3) * Pieces.BLOCKS;
       int longest = random.nextBoolean() ? 4 : BLOCKS;
       int count = Math.min(BLOCKS - first, 1 + random.nextInt(longest));
@@ -148,7 +149,7 @@ class SnapshotModelTest {
 
     private void snapshot(long volume) {
       long epoch = layers.snapshot(volume);
-      snapshots.put(new Lineage.Origin(new VolumeId(volume), epoch), copy(volumes.get(volume)));
+      snapshots.put(new Lineage.Origin(new VolumeId(volume), epoch), copy(content(volume)));
       delayed.add(layers.step(volume, new SnapshotStep.Cut(epoch)));
     }
 
@@ -165,7 +166,7 @@ class SnapshotModelTest {
     private void cloneSnapshot() {
       if (!snapshots.isEmpty()) {
         Lineage.Origin snapshot = oneOf(snapshots.keySet());
-        volumes.put(cloneOf(snapshot), copy(snapshots.get(snapshot)));
+        volumes.put(cloneOf(snapshot), copy(content(snapshot)));
       }
     }
 
@@ -227,8 +228,8 @@ class SnapshotModelTest {
 
     private void compareChanges(Lineage.Origin snapshot, Optional<Lineage.Origin> since) {
       byte[][] patched =
-          since.map(snapshots::get).map(History::copy).orElse(new byte[CHUNKS][BLOCKS]);
-      byte[][] wanted = snapshots.get(snapshot);
+          since.map(this::content).map(History::copy).orElse(new byte[CHUNKS][BLOCKS]);
+      byte[][] wanted = content(snapshot);
       for (ByteRange range :
           leader.machine.withLayers(all -> ChangedBlocks.inSegment(all, snapshot, since, 0))) {
         for (long at = range.offset(); at < range.end(); at += Geometry.BLOCK_BYTES) {
@@ -293,6 +294,14 @@ class SnapshotModelTest {
       }
       leader.checkpoint();
       assertThat(leader.store.slotsUsed()).as("seed %d", seed).isZero();
+    }
+
+    private byte[][] content(long volume) {
+      return Objects.requireNonNull(volumes.get(volume));
+    }
+
+    private byte[][] content(Lineage.Origin snapshot) {
+      return Objects.requireNonNull(snapshots.get(snapshot));
     }
 
     private <T> T oneOf(Collection<T> all) {
