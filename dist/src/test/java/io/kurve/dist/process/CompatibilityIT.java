@@ -173,7 +173,8 @@ final class CompatibilityIT {
     int logged = playground.log(server).length();
     Shell.Result up = playground.kurveOf(old, "playground", "up", "--yes");
     assertThat(up.exit()).as(up.out()).isNotZero();
-    assertThat(playground.log(server).substring(logged))
+    // A chunkserver that cannot start says why on standard error, which `up` shows.
+    assertThat(up.err() + playground.log(server).substring(logged))
         .containsPattern("newer (version|software)|reads only format 1");
     // An MDS stays, so that it can tell its callers why it does not serve.
     if (playground.process(server).get("pid").isNumber()) {
