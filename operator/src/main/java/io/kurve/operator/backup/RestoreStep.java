@@ -137,6 +137,13 @@ final class RestoreStep {
     if (obstacle.isPresent()) {
       return Outcome.failed(obstacle.get());
     }
+    // A new cluster has its object stores before its disks, and a Job that fails ends the restore.
+    if (!cluster.isReady()) {
+      return Outcome.waiting(
+          "KurveCluster "
+              + restore.getSpec().cluster()
+              + " is not ready — see `kubectl get kurveclusters`");
+    }
     RestoredClaim wanted = new RestoredClaim(client, restore, backup);
     ObjectNode job =
         target.mark(

@@ -4,6 +4,8 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.object.Bucket;
+import io.kurve.operator.api.ClusterState;
+import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.ObjectStoreSpec;
 import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Manifests;
@@ -24,6 +26,14 @@ public final class ClusterAccess implements AutoCloseable {
 
   public boolean isBeingDeleted() {
     return reconciliation.cluster().isMarkedForDeletion();
+  }
+
+  /** Whether the last pass over the cluster found that volumes can be created and used. */
+  public boolean isReady() {
+    ClusterState status = reconciliation.cluster().getStatus();
+    return status != null
+        && status.conditions().stream()
+            .anyMatch(condition -> condition.type().equals(Condition.READY) && condition.holds());
   }
 
   public Engine engine() {

@@ -172,6 +172,21 @@ class RestoresApiTest extends BackupFixture {
     assertThat(claim()).isEmpty();
   }
 
+  @Test
+  void aRestoreWaitsUntilItsClusterIsReady() {
+    world.engine.replicas = 4;
+    world.reconciliation();
+    create(tenant, "source: {claim: data}");
+    find();
+    assertThat(message(tenant, Phase.Waiting)).contains(world.name + " is not ready");
+    assertThat(claim()).isEmpty();
+
+    world.engine.replicas = 3;
+    world.settle();
+    world.backupPass();
+    assertThat(arguments(job("restore"))).contains("old@nightly");
+  }
+
   private void create(String namespace, String spec) {
     world.create(
         "{apiVersion: kurve.io/v1alpha1, kind: KurveRestore, metadata: {name: undo, namespace: %s}, spec: {cluster: %s, objectStore: main, %s}}"
