@@ -57,7 +57,7 @@ spec:
                     description: "Restores the newest backup whose snapshot was taken\
                       \ at or before this time, such as 2030-01-31T12:00:00Z. Defaults\
                       \ to the newest backup."
-                    pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(Z|[-+][0-9]{2}:[0-9]{2})$"
+                    pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[-+][0-9]{2}:[0-9]{2})$"
                     type: "string"
                   claim:
                     description: "The name of the claim that was backed up."

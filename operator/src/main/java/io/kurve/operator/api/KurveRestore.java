@@ -68,7 +68,7 @@ public final class KurveRestore extends CustomResource<KurveRestore.Spec, KurveR
       @JsonPropertyDescription(
               "Restores the newest backup whose snapshot was taken at or before this time, such as 2030-01-31T12:00:00Z. Defaults to the newest backup.")
           @Pattern(
-              "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(Z|[-+][0-9]{2}:[0-9]{2})$")
+              "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[-+][0-9]{2}:[0-9]{2})$")
           @Nullable String asOf) {}
 
   /** The new claim. */

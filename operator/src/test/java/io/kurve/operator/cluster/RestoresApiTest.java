@@ -28,12 +28,14 @@ class RestoresApiTest extends BackupFixture {
   @Test
   void aRestoreEndsInABoundClaimAlthoughTheOperatorDiesAtEveryWrite() {
     world.dying = true;
-    create(tenant, "encryptionKeySecret: key, source: {claim: data, asOf: '2030-01-31T12:00:00Z'}");
+    create(
+        tenant,
+        "encryptionKeySecret: key, source: {claim: data, asOf: '2030-01-31T12:00:00.118Z'}");
     assertThat(arguments(job("list")))
         .contains(
             "--label=kurve.io/namespace=" + tenant,
             "--label=kurve.io/claim=data",
-            "--as-of=2030-01-31T12:00:00Z");
+            "--as-of=2030-01-31T12:00:00.118Z");
     find("\"0123\"");
     PersistentVolumeClaim claim = claim().orElseThrow();
     String name = claim.getSpec().getVolumeName();

@@ -8,6 +8,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.Snapshots.CloneOrigin;
 import io.kurve.core.metadata.Snapshots.NewClone;
 import io.kurve.core.metadata.Snapshots.Source;
 import io.kurve.core.metadata.SpaceUsage;
@@ -150,7 +151,7 @@ class SnapshotCommandsTest extends CommandLineFixture {
 
     assertThat(ok("snapshot diff db@b db@a").lines())
         .containsExactly("OFFSET LENGTH", "0 4096", "1073737728 12288");
-    assertThat(said()).contains("16 KiB changed between db@a and db@b");
+    assertThat(said()).contains("16 KiB may differ between db@a and db@b");
     assertThat(fake.changes)
         .containsExactly(
             "segment 0 of snapshot-102 since snapshot-101",
@@ -215,6 +216,15 @@ class SnapshotCommandsTest extends CommandLineFixture {
     ok("volume info clone -o json");
     assertThat(json().get("origin").asText()).isEqualTo("db@a");
     assertThat(json().get("used_bytes").isNull()).isTrue();
+  }
+
+  @Test
+  void aVolumeIsNotShownAsItsOwnOrigin() throws Exception {
+    ok("volume info db -o json");
+    snapshots.origins.put(
+        new VolumeId(json().get("id").asLong()), new CloneOrigin("db", Optional.empty()));
+
+    assertThat(ok("volume info db")).contains("origin an earlier state of db");
   }
 
   @Test

@@ -242,7 +242,10 @@ public final class BackupCommand {
 
   @Command(
       name = "prune",
-      description = "Deletes all but the newest backups with the given labels, for each volume.",
+      description = {
+        "Deletes all but the newest backups with the given labels, for each volume name of each cluster.",
+        "At least one --label is required."
+      },
       mixinStandardHelpOptions = true)
   int prune(
       @Parameters(paramLabel = "VOLUME", arity = "0..1", description = "only this volume's")

@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true)
 public final class SnapshotCommand {
   static final String ID_HELP =
-      "the snapshot's id, if a deleted volume has a snapshot of the same name";
+      "the snapshot's id; needed only if a deleted volume has a snapshot of the same name";
 
   private final Session session;
 
@@ -173,7 +173,8 @@ public final class SnapshotCommand {
       },
       mixinStandardHelpOptions = true)
   int rollback(
-      @Parameters(paramLabel = SnapshotName.LABEL) String argument,
+      @Parameters(paramLabel = SnapshotName.LABEL, description = "the snapshot to return to")
+          String argument,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     SnapshotName name = SnapshotName.parse(argument);
@@ -198,7 +199,7 @@ public final class SnapshotCommand {
       },
       mixinStandardHelpOptions = true)
   int diff(
-      @Parameters(paramLabel = SnapshotName.LABEL) String one,
+      @Parameters(paramLabel = SnapshotName.LABEL, description = "a snapshot") String one,
       @Parameters(
               paramLabel = SnapshotName.LABEL,
               arity = "0..1",

@@ -58,7 +58,7 @@ record SnapshotDiff(String snapshot, Optional<String> since, long bytes, List<By
 
   String summary() {
     return new ByteSize(bytes)
-        + since.map(earlier -> " changed between " + earlier + " and ").orElse(" allocated in ")
+        + since.map(earlier -> " may differ between " + earlier + " and ").orElse(" allocated in ")
         + snapshot;
   }
 }

@@ -38,7 +38,7 @@ record SnapshotView(
   }
 
   static String table(List<SnapshotView> snapshots) {
-    Table table = new Table("NAME", "ID", "SIZE", "USED", "CREATED", "GROUP", "VOLUME");
+    Table table = new Table("NAME", "ID", "SIZE", "USED", "CREATED", "GROUP", "VOLUME STATE");
     for (SnapshotView one : snapshots) {
       table.row(
           one.fullName(),

@@ -157,8 +157,11 @@ record VolumeView(
         usage.map(SpaceUsage.OfVolume::allocatedBytes));
   }
 
+  /** A deleted snapshot has only its volume's name, which after a rollback is this volume's. */
   String originText() {
-    return origin.orElse("-")
+    return origin
+            .map(source -> source.equals(name) ? "an earlier state of " + name : source)
+            .orElse("-")
         + flattenedPercent.map(percent -> " (" + percent + " % flattened)").orElse("");
   }
 
