@@ -126,6 +126,10 @@ final class CompatibilityIT {
       playground.upAgain();
       playground.json("cluster", "upgrade");
       playground.json("snapshot", "create", "data@upgraded");
+      // A store learns the format from a heartbeat. Until then it opens, and the MDS refuses it.
+      Deadline.await(
+          "the store has format 2",
+          () -> playground.log("chunkserver-3").contains("the store now has format 2"));
 
       assertOldServerRefuses(playground, old, "chunkserver-3");
       assertOldServerRefuses(playground, old, "mds-1");
