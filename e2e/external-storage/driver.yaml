@@ -1,7 +1,6 @@
 # What Kubernetes' External.Storage suite may expect of the driver.
 StorageClass: {FromExistingClassName: scratch-xfs}
 SnapshotClass: {FromExistingClassName: kurve}
-GroupSnapshotClass: {FromExistingClassName: kurve}
 DriverInfo:
   Name: csi.kurve.io
   SupportedSizeRange: {Min: 320Mi}
@@ -23,5 +22,4 @@ DriverInfo:
     readWriteOncePod: true
     snapshotDataSource: true
     pvcDataSource: true
-    groupSnapshot: true
     capReadOnlyMany: true

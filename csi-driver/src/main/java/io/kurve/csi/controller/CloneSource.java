@@ -80,12 +80,12 @@ record CloneSource(
    */
   Use complete(Use use, String mkfsOptions) {
     boolean sectorsGrow = use.manyNodes() && logicalBlockBytes != Creations.SHARED_BLOCK_BYTES;
-    if (use.block() && sectorsGrow) {
+    if (use.block() && sectorsGrow && use.manyWriters()) {
       throw new CsiException(
           Status.Code.INVALID_ARGUMENT,
-          "%s has sectors of %d bytes, but a raw device for several nodes needs %d"
+          "%s has sectors of %d bytes, but a raw device for several writers needs %d"
               .formatted(description, logicalBlockBytes, Creations.SHARED_BLOCK_BYTES),
-          "use ReadWriteOnce, or a source that was created for several nodes");
+          "use ReadWriteOnce or ReadOnlyMany, or a source that was created for several nodes");
     }
     if (use.block() || fileSystem.isEmpty()) {
       return use;

@@ -116,14 +116,24 @@ class CloneCreationTest {
                 .getFileSystemBuilder()
                 .addMountOptions("data=ordered"))
         .is(Code.INVALID_ARGUMENT, "not a valid mount option of xfs");
-    restore(request ->
-            request
-                .getCapabilitiesBuilder(0)
-                .setBlock(Empty.getDefaultInstance())
-                .getSharingBuilder()
-                .setMode(Mode.MULTI_NODE_READER_ONLY))
-        .is(Code.INVALID_ARGUMENT, "sectors of 512 bytes");
+    restoreRaw(Mode.MULTI_NODE_MULTI_WRITER).is(Code.INVALID_ARGUMENT, "sectors of 512 bytes");
     assertThat(mds.clones).isEmpty();
+  }
+
+  @Test
+  void aRawDeviceIsClonedForManyReaders() {
+    restoreRaw(Mode.MULTI_NODE_READER_ONLY).ok();
+
+    assertThat(mds.clones).hasSize(1);
+  }
+
+  private Answer<VolumeEntry> restoreRaw(Mode mode) {
+    return restore(request ->
+        request
+            .getCapabilitiesBuilder(0)
+            .setBlock(Empty.getDefaultInstance())
+            .getSharingBuilder()
+            .setMode(mode));
   }
 
   private Answer<VolumeEntry> restoreWith(String mkfsOptions, Mode mode) {
