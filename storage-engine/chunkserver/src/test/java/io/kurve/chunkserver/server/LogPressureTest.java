@@ -7,6 +7,8 @@ import io.kurve.core.id.CopysetGeneration;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -77,10 +79,20 @@ class LogPressureTest {
   /** What the disk holds at this moment is what a process finds that starts after kill -9. */
   private void kill() throws Exception {
     Path image = folder.resolve("image");
-    Files.copy(world.disk(1), image);
+    ChunkserverWorld.await("a copy of one instant", () -> copiesUnchanged(world.disk(1), image));
     world.stop(1);
     Files.move(image, world.disk(1), StandardCopyOption.REPLACE_EXISTING);
     world.start(1);
+  }
+
+  /** A copy that a checkpoint overlaps is a mix of states that no crash can leave. */
+  private static boolean copiesUnchanged(Path disk, Path image) {
+    try {
+      Files.copy(disk, image, StandardCopyOption.REPLACE_EXISTING);
+      return Files.mismatch(disk, image) < 0;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private void assertEverythingIsThere() {
