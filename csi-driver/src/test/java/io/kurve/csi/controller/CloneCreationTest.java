@@ -130,6 +130,7 @@ class CloneCreationTest {
   private Answer<VolumeEntry> restoreRaw(Mode mode) {
     return restore(request ->
         request
+            .putParameters("allowSharedBlock", "true")
             .getCapabilitiesBuilder(0)
             .setBlock(Empty.getDefaultInstance())
             .getSharingBuilder()
