@@ -310,16 +310,19 @@ final class StateMachineCaller<R> extends StateMachineAdapter {
     replica.persistenceExecutor().execute(() -> persist(image, done));
   }
 
+  /** Always answers: until then, jraft takes no other checkpoint and does not shut down. */
   private void persist(CheckpointImage image, Closure done) {
+    Status status = new Status(RaftError.ECANCELED, "the checkpoint has failed");
     try {
       image.persist();
+      replica.checkpoints().saved(image.checkpoint());
+      status = Status.OK();
     } catch (IOException e) {
       // Who wrote it has halted if the disk is to blame; the log stays.
-      done.run(new Status(RaftError.ECANCELED, "%s", String.valueOf(e.getMessage())));
-      return;
+      status = new Status(RaftError.ECANCELED, "%s", String.valueOf(e.getMessage()));
+    } finally {
+      done.run(status);
     }
-    replica.checkpoints().saved(image.checkpoint());
-    done.run(Status.OK());
   }
 
   /** At start, and after an install. */

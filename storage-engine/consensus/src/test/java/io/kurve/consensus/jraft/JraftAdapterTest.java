@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -424,6 +425,16 @@ final class JraftAdapterTest extends ThreeReplicas {
                 LoopbackCluster.ELECTION_TIMEOUT.multipliedBy(6), () -> !leads(joins)))
         .as("it leads no more")
         .isFalse();
+  }
+
+  @Test
+  void aCheckpointThatThrowsEndsAndAllowsTheNext() throws Exception {
+    ReplicaId leader = startAll();
+    assertThat(end(propose(leader, "before"))).isInstanceOf(Proposal.Applied.class);
+    cluster.machine(leader).failNextCheckpoint();
+
+    assertThatThrownBy(() -> checkpoint(leader)).isInstanceOf(ExecutionException.class);
+    checkpoint(leader);
   }
 
   @Test

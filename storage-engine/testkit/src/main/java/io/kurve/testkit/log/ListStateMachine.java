@@ -57,6 +57,7 @@ public final class ListStateMachine implements ReplicatedStateMachine<Integer> {
     private volatile boolean mayVote = true;
     private volatile boolean failsInstalls;
     private volatile int installs;
+    private final AtomicBoolean failsNextCheckpoint = new AtomicBoolean();
     private volatile boolean full;
     private volatile CountDownLatch installsHang = new CountDownLatch(0);
 
@@ -177,6 +178,11 @@ public final class ListStateMachine implements ReplicatedStateMachine<Integer> {
     leadingTerm = 0;
   }
 
+  /** The next checkpoint ends with an unchecked exception. */
+  public void failNextCheckpoint() {
+    storage.failsNextCheckpoint.set(true);
+  }
+
   @Override
   public CheckpointImage capture(Membership membership) {
     enter("capture");
@@ -193,6 +199,9 @@ public final class ListStateMachine implements ReplicatedStateMachine<Integer> {
 
         @Override
         public void persist() {
+          if (storage.failsNextCheckpoint.getAndSet(false)) {
+            throw new IllegalStateException("the checkpoint fails as the test has asked");
+          }
           storage.image = captured;
         }
       };
