@@ -264,6 +264,43 @@ class LostMajoritiesTest {
     });
   }
 
+  /** A host shares what it learns of copysets among its volumes, the fenced ones too. */
+  @Test
+  void rule19AMappingOfAnotherVolumeDoesNotRevealTheNextGenerationEarly() {
+    Volume volume = cluster.create("v", 4 * GIB);
+    Volume other = cluster.create("other", GIB);
+    AttachmentId fenced = cluster.open("v", "host-1").attachment();
+    AttachmentId open = cluster.open("other", "host-1").attachment();
+    for (int segment = 0; segment < 4; segment++) {
+      cluster.await(cluster.mds.services().metadata().segment(volume.id(), fenced, segment, true));
+    }
+    cluster.await(cluster.mds.services().metadata().segment(other.id(), open, 0, true));
+    assertThat(all(copyset -> copyset.admits(volume.id(), fenced))).isTrue();
+    cluster
+        .chunkservers
+        .copysets
+        .values()
+        .forEach(copyset -> copyset.oldGrants = Optional.of(Map.copyOf(copyset.grants)));
+    cluster.await(cluster.mds.services().volumes().fence(fenced));
+    goOnWithDiskOne();
+    cluster.until(() -> all(copyset -> copyset.key.generation().value() == 2));
+    cluster.run(Duration.ofSeconds(3));
+
+    List<Boolean> admitsFenced =
+        cluster.await(
+            cluster
+                .mds
+                .services()
+                .metadata()
+                .segment(other.id(), open, 0, false)
+                .thenApply(mapping ->
+                    mapping.placements().stream()
+                        .map(place -> cluster.chunkservers.copyset(place.copyset().id()))
+                        .map(copyset -> copyset.admits(volume.id(), fenced))
+                        .toList()));
+    assertThat(admitsFenced).containsOnly(false);
+  }
+
   /** It opens its replicas, which are not told of what is decided now. */
   @Test
   void rule15ADiskThatHasJustRegisteredIsNotGivenUp() {

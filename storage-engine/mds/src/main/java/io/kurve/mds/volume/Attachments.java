@@ -25,6 +25,7 @@ import io.kurve.mds.topology.MetastoreBehind;
 import io.kurve.mds.topology.TopologyTable;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -40,6 +41,11 @@ public final class Attachments implements MetadataService {
 
   /** 3 s in all, which is longer than a hold. */
   private static final int CUT_WAITS = 150;
+
+  private static final Duration INFORMED_WAIT = Duration.ofMillis(100);
+
+  /** 3 s in all, which is less than a client waits for the answer. */
+  private static final int INFORMED_WAITS = 30;
 
   private final LeaderContext context;
   private final AttachmentTable attachmentTable;
@@ -157,13 +163,7 @@ public final class Attachments implements MetadataService {
 
   @Override
   public CompletionStage<List<CopysetPlacement>> placements(List<CopysetId> copysets) {
-    return context
-        .gate()
-        .read(() ->
-            copysets.stream()
-                .map(this::placement)
-                .filter(placement -> grants.isInformed(placement.copyset()))
-                .toList());
+    return context.gate().read(() -> informed(copysets));
   }
 
   @Override
@@ -237,14 +237,43 @@ public final class Attachments implements MetadataService {
     SortedSet<CopysetId> copysets = new TreeSet<>(map.copysets());
     return grants
         .ensureSoon(map.volume(), copysets)
-        .thenCompose(_ ->
-            context
-                .gate()
-                .read(() -> {
-                  checkOpen(map.volume(), attachment);
-                  return new SegmentMapping(
-                      Optional.of(map), copysets.stream().map(this::placement).toList());
-                }));
+        .thenCompose(_ -> informedPlacements(attachment, map.volume(), copysets, INFORMED_WAITS))
+        .thenApply(placements -> new SegmentMapping(Optional.of(map), placements));
+  }
+
+  /**
+   * A recovered copyset must have the grants of all volumes, not only this one's: the host would
+   * pass the new generation on to its other attachments, which may be fenced (rule 19).
+   */
+  private CompletionStage<List<CopysetPlacement>> informedPlacements(
+      AttachmentId attachment, VolumeId volume, SortedSet<CopysetId> copysets, int waitsLeft) {
+    return context
+        .gate()
+        .read(() -> {
+          checkOpen(volume, attachment);
+          return informed(copysets);
+        })
+        .thenCompose(placements -> {
+          if (placements.size() == copysets.size()) {
+            return CompletableFuture.completedStage(placements);
+          }
+          if (waitsLeft == 0) {
+            throw new KurveException(
+                ErrorCode.UNAVAILABLE,
+                volume + " waits for a recovered copyset to receive the grants of all volumes",
+                "this continues automatically; see `kurve cluster status`");
+          }
+          return context
+              .after(INFORMED_WAIT)
+              .thenCompose(_ -> informedPlacements(attachment, volume, copysets, waitsLeft - 1));
+        });
+  }
+
+  private List<CopysetPlacement> informed(Collection<CopysetId> copysets) {
+    return copysets.stream()
+        .map(this::placement)
+        .filter(placement -> grants.isInformed(placement.copyset()))
+        .toList();
   }
 
   private CopysetPlacement placement(CopysetId id) {
