@@ -2,6 +2,7 @@ package io.kurve.client.volume;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.unit.Geometry;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -27,6 +28,7 @@ final class Admission {
   private final Engine engine;
   private final VolumePorts ports;
   private final Unmapped unmapped;
+  private final IoMeter meter;
   private final Deque<Request> waiting = new ArrayDeque<>();
   private final Map<Request, OverlapOrder.Entry> inFlight = new LinkedHashMap<>();
   private final OverlapOrder order = new OverlapOrder();
@@ -44,6 +46,7 @@ final class Admission {
     this.engine = engine;
     this.ports = ports;
     this.unmapped = new Unmapped(engine.segments(), this);
+    this.meter = new IoMeter(ports.loop().nanoTime());
     engine.session().onFenced(this::failAll);
   }
 
@@ -96,6 +99,13 @@ final class Admission {
   private Stream<Request> all() {
     return Stream.of(inFlight.keySet().stream(), waiting.stream(), unmapped.all())
         .flatMap(requests -> requests);
+  }
+
+  /** Since the last call. */
+  IoLoad takeLoad() {
+    long now = ports.loop().nanoTime();
+    long waited = all().mapToLong(request -> now - request.asked().sinceNanos()).max().orElse(0);
+    return meter.take(now, Duration.ofNanos(waited));
   }
 
   void allAskedAgain() {
@@ -208,6 +218,7 @@ final class Admission {
     Request.Asked asked = request.asked();
     long nanos = ports.loop().nanoTime() - asked.sinceNanos();
     ports.metrics().ended(asked.operation(), nanos);
+    meter.ended(asked.operation(), asked.length(), nanos);
     if (nanos > engine.limits().slow().toNanos()) {
       LOG.info(
           "slow: volume '{}', {} of {} bytes at {} took {} ms, request {}.{}",

@@ -3,8 +3,11 @@ package io.kurve.client.volume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
+import io.kurve.core.metadata.IoLoad;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +23,7 @@ final class Lease {
   private final MetadataCalls metadata;
   private final Turn turn;
   private final Duration interval;
+  private final Supplier<IoLoad> load;
   private boolean stopped;
   private boolean failing;
 
@@ -28,12 +32,14 @@ final class Lease {
       Session session,
       MetadataCalls metadata,
       Turn turn,
-      Duration leaseDuration) {
+      Duration leaseDuration,
+      Supplier<IoLoad> load) {
     this.ports = ports;
     this.session = session;
     this.metadata = metadata;
     this.turn = turn;
     this.interval = leaseDuration.dividedBy(3);
+    this.load = load;
   }
 
   void start() {
@@ -66,8 +72,9 @@ final class Lease {
     if (stopped || session.isFenced()) {
       return;
     }
+    Map<AttachmentId, IoLoad> loads = Map.of(session.attachment(), load.get());
     metadata.askOnce(
-        () -> ports.metadata().renew(session.host(), List.of(session.attachment())),
+        () -> ports.metadata().renew(session.host(), List.of(session.attachment()), loads),
         this::renewed,
         this::notRenewed);
   }

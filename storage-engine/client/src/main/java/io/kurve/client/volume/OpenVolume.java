@@ -68,7 +68,9 @@ public final class OpenVolume implements BlockVolume {
     DataCalls calls = new DataCalls(ports, limits, session, copysets, window, turn);
     this.admission =
         new Admission(new Engine(limits, session, window, segments, copysets, calls, turn), ports);
-    this.lease = new Lease(ports, session, metadata, turn, identity.opened().leaseDuration());
+    this.lease =
+        new Lease(
+            ports, session, metadata, turn, identity.opened().leaseDuration(), admission::takeLoad);
     session.onFenced(() -> {
       ended.complete(null);
       ports.metrics().fenced();

@@ -7,6 +7,7 @@ import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.CopysetPlacement;
+import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.SegmentMapping;
@@ -37,6 +38,7 @@ public final class FakeMds implements MetadataService {
 
   final List<String> asked = new ArrayList<>();
   final Set<AttachmentId> fenced = new HashSet<>();
+  final List<IoLoad> loads = new ArrayList<>();
   final List<TakeOver> takeOvers = new ArrayList<>();
   public Supplier<Optional<Trouble>> trouble = Optional::empty;
   Duration latency = Duration.ofMillis(1);
@@ -91,6 +93,13 @@ public final class FakeMds implements MetadataService {
   @Override
   public CompletionStage<List<AttachmentId>> renew(String host, List<AttachmentId> attachments) {
     return answer("renew", () -> attachments.stream().filter(fenced::contains).toList());
+  }
+
+  @Override
+  public CompletionStage<List<AttachmentId>> renew(
+      String host, List<AttachmentId> attachments, Map<AttachmentId, IoLoad> reported) {
+    loads.addAll(reported.values());
+    return renew(host, attachments);
   }
 
   @Override

@@ -1,10 +1,15 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.MdsTerm;
 import io.kurve.core.id.ReplicaId;
+import io.kurve.core.id.VolumeId;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** What the MDS knows of the cluster's state, for people. */
@@ -17,6 +22,22 @@ public interface ClusterInspection {
 
   /** Which of the MDS answers: only the leader does. */
   CompletionStage<Leader> leader();
+
+  /** What changes from second to second. UNSUPPORTED from an MDS that predates this call. */
+  default CompletionStage<Activity> activity() {
+    return CompletableFuture.failedStage(
+        new KurveException(
+            ErrorCode.UNSUPPORTED, "this service reports no activity", "upgrade it"));
+  }
+
+  /**
+   * @param loads of the volumes whose clients have reported within their lease
+   */
+  record Activity(Map<VolumeId, IoLoad> loads, Rebuild rebuild) {
+    public Activity {
+      loads = Map.copyOf(loads);
+    }
+  }
 
   record Leader(HostAndPort address, MdsTerm term) {}
 

@@ -5,6 +5,7 @@ import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -36,6 +37,12 @@ public interface MetadataService {
 
   /** Ends with those of the attachments that are fenced. */
   CompletionStage<List<AttachmentId>> renew(String host, List<AttachmentId> attachments);
+
+  /** The same, with the attachments' load. The MDS only shows the load, and does not store it. */
+  default CompletionStage<List<AttachmentId>> renew(
+      String host, List<AttachmentId> attachments, Map<AttachmentId, IoLoad> loads) {
+    return renew(host, attachments);
+  }
 
   /** Ends when no copyset admits the attachment any more; NOT_FOUND if another host has it. */
   CompletionStage<Void> close(String host, AttachmentId attachment);

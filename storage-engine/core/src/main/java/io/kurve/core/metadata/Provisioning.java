@@ -82,6 +82,21 @@ public interface Provisioning {
             ErrorCode.UNSUPPORTED, "this service takes no reports of file systems", "upgrade it"));
   }
 
+  /** Replaces the list of claims. The MDS only shows the list, and does not store it. */
+  default CompletionStage<Void> announceClaims(List<Claim> claims) {
+    return withoutClaims();
+  }
+
+  /** With the volumes' current ids. */
+  default CompletionStage<Claim.Listing> claims() {
+    return withoutClaims();
+  }
+
+  private static <T> CompletionStage<T> withoutClaims() {
+    return CompletableFuture.failedStage(
+        new KurveException(ErrorCode.UNSUPPORTED, "this service knows no claims", "upgrade it"));
+  }
+
   /**
    * @param manyHosts other hosts may have the volume too, if they say the same
    */

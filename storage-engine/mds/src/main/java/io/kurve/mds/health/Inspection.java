@@ -99,6 +99,11 @@ public final class Inspection implements ClusterInspection {
     return CompletableFuture.completedFuture(new Leader(address, context.term()));
   }
 
+  @Override
+  public CompletionStage<Activity> activity() {
+    return context.gate().read(() -> new Activity(work.leases().loads(), work.moves().rebuild()));
+  }
+
   private ClusterStatus statusNow() {
     ClusterId cluster = clusterTable.cluster().map(ClusterRecord::cluster).orElseThrow();
     List<VolumeSpace> pools = spaces.all();

@@ -11,6 +11,7 @@ import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
+import io.kurve.core.metadata.Rebuild;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.state.Change;
@@ -528,6 +529,22 @@ public final class Moves {
     return detector.gathered()
         ? new Outlook(progress(now.waiting()), now.stuck())
         : new Outlook(progress(now.waiting() + now.stuck().size()), Map.of());
+  }
+
+  public Rebuild rebuild() {
+    MovePlanner.Plan now = MovePlanner.plan(context.image(), new Heard(), free());
+    return progress.figures(
+        now.waiting(),
+        now.stuck().size(),
+        repairTable.moves().values().stream()
+            .map(move ->
+                new Rebuild.Move(
+                    move.copyset(),
+                    move.leaving().chunkserver(),
+                    move.joining().chunkserver(),
+                    move.why(),
+                    move.since()))
+            .toList());
   }
 
   private Optional<String> progress(int left) {

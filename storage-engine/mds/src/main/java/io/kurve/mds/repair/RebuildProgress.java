@@ -2,6 +2,7 @@ package io.kurve.mds.repair;
 
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.metadata.ChunkserverReport;
+import io.kurve.core.metadata.Rebuild;
 import io.kurve.core.metadata.RebuildLimits;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.unit.ByteSize;
@@ -11,6 +12,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** How far the current rebuild has come since this MDS began to lead, for the cluster's status. */
 final class RebuildProgress {
@@ -22,7 +24,7 @@ final class RebuildProgress {
   private final Deque<Sample> samples = new ArrayDeque<>();
   private long startNanos;
   private long copiedBytes;
-  private long done;
+  private int done;
 
   private record Sample(long nanos, long copiedBytes) {}
 
@@ -73,13 +75,31 @@ final class RebuildProgress {
     if (copiedBytes > 0) {
       text += "; %s copied, now at %s/s".formatted(size(copiedBytes), size(bytesPerSecond()));
     }
-    if (done > 0) {
-      long each = (loop.nanoTime() - startNanos) / done;
-      text += "; the rest will take about " + Duration.ofNanos(each * left).toSeconds() + " s";
-    }
+    text +=
+        timeLeft(left)
+            .map(time -> "; the rest will take about " + time.toSeconds() + " s")
+            .orElse("");
     return limits.equals(RebuildLimits.NONE)
         ? text
         : text + "; `kurve cluster policy` limits the rebuild";
+  }
+
+  /** The same in numbers. */
+  Rebuild figures(int left, int stuck, List<Rebuild.Move> running) {
+    return new Rebuild(
+        done,
+        Math.max(left, running.size()),
+        stuck,
+        copiedBytes,
+        copiedBytes > 0 ? bytesPerSecond() : 0,
+        timeLeft(left),
+        running);
+  }
+
+  private Optional<Duration> timeLeft(int left) {
+    return done == 0
+        ? Optional.empty()
+        : Optional.of(Duration.ofNanos((loop.nanoTime() - startNanos) / done * left));
   }
 
   private long bytesPerSecond() {

@@ -1,7 +1,9 @@
 package io.kurve.mds.volume;
 
 import io.kurve.core.id.AttachmentId;
+import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Attachment;
+import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.state.Versioned;
@@ -9,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 
@@ -30,6 +33,7 @@ public final class AttachmentLeases {
   private long sinceNanos;
   private final Map<AttachmentId, Long> renewedNanos = new TreeMap<>();
   private final Map<AttachmentId, Long> notMappedUntilNanos = new TreeMap<>();
+  private final Map<AttachmentId, IoLoad> loads = new TreeMap<>();
 
   public AttachmentLeases(LeaderContext context) {
     this.context = context;
@@ -42,13 +46,33 @@ public final class AttachmentLeases {
   public void restart() {
     sinceNanos = context.loop().nanoTime();
     renewedNanos.clear();
+    loads.clear();
   }
 
   void renew(AttachmentId id) {
     renewedNanos.put(id, context.loop().nanoTime());
   }
 
+  /** A renewal without a load, as from older software, makes the load unknown. */
+  void report(AttachmentId id, Optional<IoLoad> load) {
+    load.ifPresentOrElse(known -> loads.put(id, known), () -> loads.remove(id));
+  }
+
+  /** The latest load of each volume, summed over the attachments whose lease holds. */
+  public Map<VolumeId, IoLoad> loads() {
+    Map<VolumeId, IoLoad> byVolume = new TreeMap<>();
+    loads.forEach((id, load) -> {
+      if (!expired(id)) {
+        attachmentTable
+            .volumeOf(id)
+            .ifPresent(volume -> byVolume.merge(volume, load, IoLoad::plus));
+      }
+    });
+    return byVolume;
+  }
+
   void forget(AttachmentId id) {
+    loads.remove(id);
     renewedNanos.remove(id);
     notMappedUntilNanos.remove(id);
   }

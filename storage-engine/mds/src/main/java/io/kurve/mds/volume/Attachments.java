@@ -7,6 +7,7 @@ import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.CopysetPlacement;
+import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -94,6 +96,12 @@ public final class Attachments implements MetadataService {
 
   @Override
   public CompletionStage<List<AttachmentId>> renew(String host, List<AttachmentId> attachments) {
+    return renew(host, attachments, Map.of());
+  }
+
+  @Override
+  public CompletionStage<List<AttachmentId>> renew(
+      String host, List<AttachmentId> attachments, Map<AttachmentId, IoLoad> loads) {
     return context
         .gate()
         .read(() -> {
@@ -109,6 +117,7 @@ public final class Attachments implements MetadataService {
                   "renew with the host name that opened the attachment");
             } else {
               leases.renew(id);
+              leases.report(id, Optional.ofNullable(loads.get(id)));
             }
           }
           return List.copyOf(fenced);

@@ -4,6 +4,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Claim;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Provisioning.Access;
@@ -46,6 +47,7 @@ public final class Publications implements Provisioning {
   private final VolumeTable volumeTable;
   private final Volumes volumes;
   private final FileSystemReports reports;
+  private final AnnouncedClaims claims;
 
   public Publications(LeaderContext context, Volumes volumes) {
     this.context = context;
@@ -53,6 +55,7 @@ public final class Publications implements Provisioning {
     this.volumeTable = context.table(VolumeTable.class);
     this.volumes = volumes;
     this.reports = new FileSystemReports(() -> context.loop().nanoTime());
+    this.claims = new AnnouncedClaims(context);
   }
 
   @Override
@@ -114,6 +117,16 @@ public final class Publications implements Provisioning {
         .gate()
         .write(() -> decideFileSystem(active(volume), attachment, fileSystem, whole))
         .thenAccept(_ -> {});
+  }
+
+  @Override
+  public CompletionStage<Void> announceClaims(List<Claim> announced) {
+    return context.gate().read(() -> announced).thenAccept(claims::replace);
+  }
+
+  @Override
+  public CompletionStage<Claim.Listing> claims() {
+    return context.gate().read(claims::list);
   }
 
   @Override

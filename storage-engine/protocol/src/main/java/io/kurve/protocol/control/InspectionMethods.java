@@ -2,6 +2,7 @@ package io.kurve.protocol.control;
 
 import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.CopysetPlacement;
+import io.kurve.protocol.convert.ActivityMessages;
 import io.kurve.protocol.convert.InspectionMessages;
 import io.kurve.protocol.convert.PlaceMessages;
 import io.kurve.protocol.v1.ClusterInspectionGrpc;
@@ -63,6 +64,18 @@ record InspectionMethods(Caller mds) implements ClusterInspection {
     return LEADER.call(mds, Nothing.getDefaultInstance());
   }
 
+  private static final Rpc<ClusterInspection, Nothing, Activity> ACTIVITY =
+      Rpc.of(
+          ClusterInspectionGrpc.getActivityMethod(),
+          (service, _) -> service.activity(),
+          ActivityMessages::activity,
+          ActivityMessages::activity);
+
+  @Override
+  public CompletionStage<Activity> activity() {
+    return ACTIVITY.call(mds, Nothing.getDefaultInstance());
+  }
+
   static final MdsMethods.Service<ClusterInspection> TABLE =
       new MdsMethods.Service<>(
           ClusterInspection.class,
@@ -72,5 +85,6 @@ record InspectionMethods(Caller mds) implements ClusterInspection {
               STATUS.requires(Precondition.LEADER),
               DISKS.requires(Precondition.LEADER),
               COPYSETS.requires(Precondition.LEADER),
-              LEADER.requires(Precondition.LEADER)));
+              LEADER.requires(Precondition.LEADER),
+              ACTIVITY.requires(Precondition.READY)));
 }

@@ -4,10 +4,12 @@ import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.CopysetPlacement;
+import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
+import io.kurve.protocol.convert.ActivityMessages;
 import io.kurve.protocol.convert.Ids;
 import io.kurve.protocol.convert.PlaceMessages;
 import io.kurve.protocol.convert.VolumeMessages;
@@ -20,6 +22,7 @@ import io.kurve.protocol.v1.RenewRequest;
 import io.kurve.protocol.v1.SegmentRequest;
 import io.kurve.protocol.v1.VolumeRef;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /** The methods of {@link MetadataService} on the wire, and their client stub. */
@@ -56,7 +59,8 @@ record MetadataMethods(Caller mds) implements MetadataService {
           (service, request) ->
               service.renew(
                   request.getHost(),
-                  request.getAttachmentIdsList().stream().map(Ids::attachment).toList()),
+                  request.getAttachmentIdsList().stream().map(Ids::attachment).toList(),
+                  ActivityMessages.loads(request)),
           fenced ->
               AttachmentIds.newBuilder()
                   .addAllIds(fenced.stream().map(AttachmentId::value).toList())
@@ -65,12 +69,13 @@ record MetadataMethods(Caller mds) implements MetadataService {
 
   @Override
   public CompletionStage<List<AttachmentId>> renew(String host, List<AttachmentId> attachments) {
-    return RENEW.call(
-        mds,
-        RenewRequest.newBuilder()
-            .setHost(host)
-            .addAllAttachmentIds(attachments.stream().map(AttachmentId::value).toList())
-            .build());
+    return renew(host, attachments, Map.of());
+  }
+
+  @Override
+  public CompletionStage<List<AttachmentId>> renew(
+      String host, List<AttachmentId> attachments, Map<AttachmentId, IoLoad> loads) {
+    return RENEW.call(mds, ActivityMessages.renew(host, attachments, loads));
   }
 
   private static final Rpc<MetadataService, CloseRequest, Void> CLOSE =

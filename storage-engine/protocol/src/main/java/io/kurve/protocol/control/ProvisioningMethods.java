@@ -2,12 +2,15 @@ package io.kurve.protocol.control;
 
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Claim;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.protocol.convert.ClaimMessages;
 import io.kurve.protocol.convert.Ids;
 import io.kurve.protocol.convert.ProvisionMessages;
 import io.kurve.protocol.convert.VolumeMessages;
+import io.kurve.protocol.v1.ClaimList;
 import io.kurve.protocol.v1.FileSystemReport;
 import io.kurve.protocol.v1.FileSystemRequest;
 import io.kurve.protocol.v1.FormattedRecord;
@@ -173,6 +176,29 @@ record ProvisioningMethods(Caller mds) implements Provisioning {
     return REPORT_FILE_SYSTEM.call(mds, request.build());
   }
 
+  private static final Rpc<Provisioning, ClaimList, Void> ANNOUNCE_CLAIMS =
+      Rpc.withoutResult(
+          ProvisioningGrpc.getAnnounceClaimsMethod(),
+          (service, request) -> service.announceClaims(ClaimMessages.listing(request).claims()));
+
+  @Override
+  public CompletionStage<Void> announceClaims(List<Claim> claims) {
+    return ANNOUNCE_CLAIMS.call(
+        mds, ClaimMessages.listing(new Claim.Listing(claims, Optional.empty())));
+  }
+
+  private static final Rpc<Provisioning, Nothing, Claim.Listing> CLAIMS =
+      Rpc.of(
+          ProvisioningGrpc.getClaimsMethod(),
+          (service, _) -> service.claims(),
+          ClaimMessages::listing,
+          ClaimMessages::listing);
+
+  @Override
+  public CompletionStage<Claim.Listing> claims() {
+    return CLAIMS.call(mds, Nothing.getDefaultInstance());
+  }
+
   static final MdsMethods.Service<Provisioning> TABLE =
       new MdsMethods.Service<>(
           Provisioning.class,
@@ -186,5 +212,7 @@ record ProvisioningMethods(Caller mds) implements Provisioning {
               PUBLISH.requires(Precondition.READY),
               UNPUBLISH.requires(Precondition.READY),
               RECORD_FILE_SYSTEM.requires(Precondition.READY),
-              REPORT_FILE_SYSTEM.requires(Precondition.READY)));
+              REPORT_FILE_SYSTEM.requires(Precondition.READY),
+              ANNOUNCE_CLAIMS.requires(Precondition.READY),
+              CLAIMS.requires(Precondition.READY)));
 }
