@@ -84,7 +84,9 @@ public final class MdsMain {
             arguments.place().advertised().orElse(arguments.place().listen()),
             new MdsMetrics(registry));
     registry.register(new ScrubMetrics(mds::scrubStatus));
-    ControlServer control = ControlServer.start(arguments.place().listen(), self, mds.services());
+    ControlServer control =
+        ControlServer.start(
+            arguments.place().listen(), self, mds.services(), () -> mds.notReady().isEmpty());
     ObservabilityServer observability =
         ObservabilityServer.start(
             arguments.place().metrics(),

@@ -108,7 +108,8 @@ public final class Chunkserver implements AutoCloseable {
         ControlServer.start(
             new HostAndPort(ports.host(), ports.control()),
             identity,
-            new ChunkserverServices(endpoints));
+            new ChunkserverServices(endpoints),
+            () -> running != null);
     this.observability =
         ObservabilityServer.start(
             new HostAndPort(ports.host(), ports.metrics()),

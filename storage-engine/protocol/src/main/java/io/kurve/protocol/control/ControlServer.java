@@ -28,10 +28,11 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Serves the control plane, each call on a virtual thread of its own. A caller first proves with
- * the cluster's key who it is.
+ * the cluster's key who it is, unless it only checks the server's health.
  */
 public final class ControlServer implements AutoCloseable {
   /** Of a file's mode. */
@@ -60,19 +61,27 @@ public final class ControlServer implements AutoCloseable {
     this.host = host;
   }
 
+  /** For a server that is ready as soon as it listens. */
+  public static ControlServer start(HostAndPort bind, Identity self, ControlServices services) {
+    return start(bind, self, services, () -> true);
+  }
+
   /**
    * Serves on TCP from now on.
    *
    * @param bind port 0 takes a free one
+   * @param ready answers health checks, on any thread
    * @throws KurveException IN_USE when the address is taken, INVALID_ARGUMENT when it isn't ours
    */
-  public static ControlServer start(HostAndPort bind, Identity self, ControlServices services) {
+  public static ControlServer start(
+      HostAndPort bind, Identity self, ControlServices services, BooleanSupplier ready) {
     ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     Server server =
         configured(
                 NettyServerBuilder.forAddress(new InetSocketAddress(bind.host(), bind.port())),
                 self,
-                services)
+                services,
+                ready)
             .executor(executor)
             .build();
     try {
@@ -97,7 +106,10 @@ public final class ControlServer implements AutoCloseable {
             1, new DefaultThreadFactory("control-socket", true), NioIoHandler.newFactory());
     Server server =
         configured(
-                NettyServerBuilder.forAddress(UnixDomainSocketAddress.of(socket)), self, services)
+                NettyServerBuilder.forAddress(UnixDomainSocketAddress.of(socket)),
+                self,
+                services,
+                () -> true)
             .channelType(NioServerDomainSocketChannel.class)
             .bossEventLoopGroup(loops)
             .workerEventLoopGroup(loops)
@@ -121,7 +133,7 @@ public final class ControlServer implements AutoCloseable {
   }
 
   private static NettyServerBuilder configured(
-      NettyServerBuilder builder, Identity self, ControlServices services) {
+      NettyServerBuilder builder, Identity self, ControlServices services, BooleanSupplier ready) {
     List<ServerServiceDefinition> bound =
         switch (services) {
           case MdsServices mds -> MdsMethods.bind(mds);
@@ -132,6 +144,7 @@ public final class ControlServer implements AutoCloseable {
     bound.forEach(builder::addService);
     return builder
         .addService(new ServerSession.Service())
+        .addService(new HealthService(bound, ready))
         .addTransportFilter(new ServerSession.PerConnection(self, MAX_CONNECTIONS))
         .intercept(new ServerSession.Guard())
         .maxInboundMessageSize(

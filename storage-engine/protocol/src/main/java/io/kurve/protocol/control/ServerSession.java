@@ -45,6 +45,7 @@ import io.kurve.protocol.v1.SpaceUsageGrpc;
 import io.kurve.protocol.v1.VolumeAdminGrpc;
 import io.kurve.protocol.v1.VolumeHostGrpc;
 import io.kurve.protocol.v1.Welcome;
+import io.kurve.protocol.v1.health.HealthGrpc;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.Map;
@@ -173,13 +174,17 @@ final class ServerSession {
 
   /**
    * Lets nobody through who has not shown the session's proof, nor who is not meant to ask this,
-   * nor calls without a deadline.
+   * nor calls without a deadline. Health checks are exempt.
    */
   static final class Guard implements ServerInterceptor {
     /** Of strangers: each may hold as much memory as a message has, for as long as it may take. */
     private static final int HANDSHAKES_AT_ONCE = 64;
 
+    /** Counted apart, so that health checks cannot keep clients out. */
+    static final int HEALTH_CHECKS_AT_ONCE = 16;
+
     private final Semaphore handshakes = new Semaphore(HANDSHAKES_AT_ONCE);
+    private final Semaphore healthChecks = new Semaphore(HEALTH_CHECKS_AT_ONCE);
 
     private static KurveException tooMany() {
       return new KurveException(
@@ -199,6 +204,9 @@ final class ServerSession {
         return refuse(call, Failures.toStatus(tooMany()));
       }
       Context context = Context.current().withValue(OF_CALL, session);
+      if (HealthGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
+        return limited(healthChecks, context, call, headers, next);
+      }
       boolean opening =
           SessionGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName());
       if (!opening && !session.shown(headers.get(PROOF))) {
@@ -225,20 +233,29 @@ final class ServerSession {
             call,
             Status.INVALID_ARGUMENT.withDescription("the deadline is too long for a handshake"));
       }
-      if (!handshakes.tryAcquire()) {
+      return limited(handshakes, context, call, headers, next);
+    }
+
+    private static <A, B> ServerCall.Listener<A> limited(
+        Semaphore permits,
+        Context context,
+        ServerCall<A, B> call,
+        Metadata headers,
+        ServerCallHandler<A, B> next) {
+      if (!permits.tryAcquire()) {
         return refuse(call, Failures.toStatus(tooMany()));
       }
       return new SimpleForwardingServerCallListener<>(
           Contexts.interceptCall(context, call, headers, next)) {
         @Override
         public void onComplete() {
-          handshakes.release();
+          permits.release();
           super.onComplete();
         }
 
         @Override
         public void onCancel() {
-          handshakes.release();
+          permits.release();
           super.onCancel();
         }
       };
