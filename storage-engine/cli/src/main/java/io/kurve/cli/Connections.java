@@ -12,6 +12,7 @@ import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MountService;
 import io.kurve.core.metadata.Pools;
+import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Scrubbing;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
@@ -35,6 +36,8 @@ public interface Connections extends AutoCloseable {
   /** One cluster's servers. */
   interface Cluster {
     VolumeAdmin volumes();
+
+    Provisioning provisioning();
 
     Snapshots snapshots();
 

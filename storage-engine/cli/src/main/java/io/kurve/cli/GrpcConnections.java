@@ -13,6 +13,7 @@ import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MountService;
 import io.kurve.core.metadata.Pools;
+import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Scrubbing;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
@@ -86,6 +87,11 @@ final class GrpcConnections implements Connections {
     @Override
     public VolumeAdmin volumes() {
       return mds.volumes();
+    }
+
+    @Override
+    public Provisioning provisioning() {
+      return mds.provisioning();
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.kurve.cli.command.BenchCommand;
 import io.kurve.cli.command.ClusterCommand;
 import io.kurve.cli.command.ClusterOptions;
 import io.kurve.cli.command.CopysetCommand;
+import io.kurve.cli.command.DashboardCommand;
 import io.kurve.cli.command.DiskCommand;
 import io.kurve.cli.command.FsCommand;
 import io.kurve.cli.command.MetadataCommand;
@@ -114,6 +115,7 @@ public final class KurveCli {
             new DiskCommand(session),
             new PoolCommand(session),
             new ClusterCommand(session),
+            new DashboardCommand(session),
             new ScrubCommand(session),
             new StoreCommand(session),
             new CopysetCommand(session),

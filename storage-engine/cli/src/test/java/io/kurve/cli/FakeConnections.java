@@ -20,6 +20,7 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MountService;
 import io.kurve.core.metadata.Pools;
+import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.RebuildLimits;
 import io.kurve.core.metadata.Scrubbing;
 import io.kurve.core.metadata.Snapshots;
@@ -162,6 +163,11 @@ final class FakeConnections implements Connections, Connections.Cluster {
               }
               return CompletableFuture.completedFuture(List.of());
             });
+  }
+
+  @Override
+  public Provisioning provisioning() {
+    throw new UnsupportedOperationException("its users are tested over the wire");
   }
 
   @Override

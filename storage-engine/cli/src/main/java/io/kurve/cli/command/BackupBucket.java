@@ -38,8 +38,15 @@ final class BackupBucket implements AutoCloseable {
   }
 
   Repository repository() {
+    return repository(FIRST_PAUSE);
+  }
+
+  /**
+   * @param firstPause before the first retry of a request
+   */
+  Repository repository(Duration firstPause) {
     return new Repository(
-        new RetryingObjectStore(store, FIRST_PAUSE),
+        new RetryingObjectStore(store, firstPause),
         bucket.prefix(),
         Thread.ofVirtual().name("backup")::start,
         InstantSource.system(),
