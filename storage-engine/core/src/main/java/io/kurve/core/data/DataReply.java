@@ -28,6 +28,13 @@ public sealed interface DataReply {
    */
   record Failed(ErrorCode code, Optional<ReplicaId> leader, String why) implements DataReply {}
 
+  /** The code and the cause, if this is a failure. */
+  default Optional<String> failure() {
+    return this instanceof Failed failed
+        ? Optional.of(failed.code() + ": " + failed.why())
+        : Optional.empty();
+  }
+
   /** This, for who looks at it later. */
   default DataReply kept() {
     return this instanceof Data(ByteBuffer lent, int[] checksums)

@@ -29,8 +29,13 @@ public record RequestId(AttachmentId attachment, long number, int part)
     return byNumber != 0 ? byNumber : Integer.compare(part, other.part);
   }
 
+  /** Names the whole request, in logs and traces. */
+  public String withoutPart() {
+    return attachment.value() + "." + number;
+  }
+
   @Override
   public String toString() {
-    return attachment.value() + "." + number + "." + part;
+    return withoutPart() + "." + part;
   }
 }
