@@ -13,6 +13,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.TakeOver;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.protocol.data.DataClient;
 import io.kurve.protocol.data.DataClientConfig;
@@ -73,6 +74,18 @@ public final class KurveClient implements AutoCloseable {
       CollectorRegistry registry,
       FaultHandler faults,
       int threadCount) {
+    this(identity, host, metadata, registry, faults, threadCount, Tracer.OFF);
+  }
+
+  /** The same with traces of sampled and slow requests. */
+  public KurveClient(
+      Identity identity,
+      String host,
+      MetadataService metadata,
+      CollectorRegistry registry,
+      FaultHandler faults,
+      int threadCount,
+      Tracer tracer) {
     if (threadCount < 1 || threadCount > MOST_THREADS) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
@@ -90,7 +103,8 @@ public final class KurveClient implements AutoCloseable {
               new SystemRandom(),
               metadata,
               (target, request, reply) -> data.send(target.dataAddress(), request, reply),
-              metrics);
+              metrics,
+              tracer);
       VolumeOpener opener =
           new VolumeOpener(identity.cluster(), host, ports, VolumeLimits.defaults(), unanswered);
       threads.add(new ClientThread(data, opener, new AtomicInteger()));

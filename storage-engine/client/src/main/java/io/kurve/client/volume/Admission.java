@@ -14,15 +14,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The requests of one volume, in the order in which they came: those that wait, because too many
  * numbers or bytes are in flight, and those in flight. Starts them and ends them.
  */
 final class Admission {
-  private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
   private static final Duration LOOK_AGAIN = Duration.ofMillis(1);
 
   private final Engine engine;
@@ -84,6 +81,7 @@ final class Admission {
 
   /** Its turn comes when there is room for its numbers and bytes. */
   void enter(Request request) {
+    request.mapped();
     waiting.add(request);
     admit();
   }
@@ -219,17 +217,7 @@ final class Admission {
     long nanos = ports.loop().nanoTime() - asked.sinceNanos();
     ports.metrics().ended(asked.operation(), nanos);
     meter.ended(asked.operation(), asked.length(), nanos);
-    if (nanos > engine.limits().slow().toNanos()) {
-      LOG.info(
-          "slow: volume '{}', {} of {} bytes at {} took {} ms, request {}.{}",
-          engine.session().volume().name(),
-          asked.operation(),
-          asked.length(),
-          asked.offset(),
-          Duration.ofNanos(nanos).toMillis(),
-          engine.session().attachment().value(),
-          request.numbers().getFirst());
-    }
+    engine.calls().reports().ended(request, nanos);
     Optional<KurveException> failure = request.failure();
     if (failure.isPresent()) {
       ports.metrics().failed(asked.operation());

@@ -74,6 +74,10 @@ final class Call {
     return startedNanos;
   }
 
+  int tries() {
+    return tries;
+  }
+
   String lastTrouble() {
     return lastTrouble;
   }
@@ -330,6 +334,7 @@ final class Call {
     ended = true;
     leaveWindow();
     calls.ended(this);
+    calls.reports().ended(this, reply);
     answer.accept(reply);
   }
 }

@@ -35,6 +35,7 @@ final class DataCalls {
   private final Copysets copysets;
   private final NumberWindow window;
   private final Turn turn;
+  private final RequestReports reports;
   private final Set<Call> unanswered = new LinkedHashSet<>();
   private final Map<Route, WriteWindow> writeWindows = new HashMap<>();
   private boolean sweeping;
@@ -53,6 +54,7 @@ final class DataCalls {
     this.copysets = copysets;
     this.window = window;
     this.turn = turn;
+    this.reports = new RequestReports(ports, session, limits.slow());
     session.onFenced(this::forgetAll);
   }
 
@@ -93,6 +95,10 @@ final class DataCalls {
 
   Copysets copysets() {
     return copysets;
+  }
+
+  RequestReports reports() {
+    return reports;
   }
 
   Turn turn() {

@@ -6,6 +6,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.telemetry.Span;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -165,6 +166,7 @@ public final class OpenVolume implements BlockVolume {
   @Override
   public CompletionStage<Volume> refresh() {
     CompletableFuture<Volume> future = new CompletableFuture<>();
+    Span caller = Span.current();
     turn.enter(() -> {
       Optional<KurveException> refusal = refusal();
       if (refusal.isPresent()) {
@@ -172,7 +174,7 @@ public final class OpenVolume implements BlockVolume {
         return;
       }
       metadata.askOnce(
-          () -> ports.metadata().volume(session.volume().id()),
+          () -> caller.within(() -> ports.metadata().volume(session.volume().id())),
           volume -> {
             session.volume(volume);
             future.complete(volume);
@@ -202,6 +204,7 @@ public final class OpenVolume implements BlockVolume {
 
   @Override
   public CompletionStage<Void> close() {
+    Span caller = Span.current();
     CompletableFuture<Void> future = new CompletableFuture<>();
     turn.enter(() -> {
       switch (life) {
@@ -210,7 +213,7 @@ public final class OpenVolume implements BlockVolume {
         case OPEN, CLOSE_FAILED -> {
           life = Life.CLOSING;
           closing.add(future);
-          admission.whenIdle(this::giveUpAttachment);
+          admission.whenIdle(() -> giveUpAttachment(caller));
         }
       }
     });
@@ -270,13 +273,13 @@ public final class OpenVolume implements BlockVolume {
     return Optional.empty();
   }
 
-  private void giveUpAttachment() {
+  private void giveUpAttachment(Span caller) {
     // Nothing is in flight. If the MDS never hears of it, the lease runs out, and the next one who
     // attaches the volume takes it over.
     lease.stop();
     long since = ports.loop().nanoTime();
     metadata.ask(
-        () -> ports.metadata().close(session.host(), session.attachment()),
+        () -> caller.within(() -> ports.metadata().close(session.host(), session.attachment())),
         () -> ports.loop().nanoTime() - since < attachmentDeadlineNanos,
         nothing -> closed(),
         failure -> {

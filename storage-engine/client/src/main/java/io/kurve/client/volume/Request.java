@@ -51,6 +51,10 @@ final class Request {
   private int nextSparePart = RequestId.MAX_PARTS;
   private boolean starting;
 
+  // For traces: from the arrival until its segments were mapped, and until its first piece began.
+  private long mappedNanos;
+  private long beganNanos;
+
   /**
    * @param arrival higher than those of all that came before it
    */
@@ -82,6 +86,18 @@ final class Request {
 
   long arrival() {
     return arrival;
+  }
+
+  void mapped() {
+    mappedNanos = home.engine().calls().reports().elapsedNanos(this);
+  }
+
+  long beganNanos() {
+    return beganNanos;
+  }
+
+  long mappedNanos() {
+    return mappedNanos;
   }
 
   Asked asked() {
@@ -158,6 +174,9 @@ final class Request {
   }
 
   private void begin(Piece piece) {
+    if (piece.index() == 0) {
+      beganNanos = home.engine().calls().reports().elapsedNanos(this);
+    }
     if (unmapped.contains(piece.segmentIndex())) {
       skipUnmapped(piece);
       return;

@@ -9,6 +9,7 @@ import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.telemetry.Span;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -65,6 +66,7 @@ public final class VolumeOpener {
    */
   public CompletionStage<BlockVolume> open(String volumeName, AccessMode mode, TakeOver takeOver) {
     CompletableFuture<BlockVolume> future = new CompletableFuture<>();
+    Span caller = Span.current();
     turn.enter(() -> {
       String requestId =
           unanswered
@@ -72,7 +74,7 @@ public final class VolumeOpener {
               .orElseGet(
                   () -> new UUID(ports.random().nextLong(), ports.random().nextLong()).toString());
       ask(
-          new Asked(volumeName, requestId, mode, takeOver),
+          new Asked(volumeName, requestId, mode, takeOver, caller),
           () -> unanswered.remember(volumeName, requestId),
           future);
     });
@@ -87,11 +89,12 @@ public final class VolumeOpener {
    * @param takeOver who loses the volume, should they be in the way
    */
   public CompletionStage<BlockVolume> open(String volumeName, String requestId, TakeOver takeOver) {
-    return openAs(new Asked(volumeName, requestId, AccessMode.SHARED, takeOver))
+    Span caller = Span.current();
+    return openAs(new Asked(volumeName, requestId, AccessMode.SHARED, takeOver, caller))
         .exceptionallyCompose(failure ->
             // It is not a shared one; should something else be wrong, the MDS says so again.
             failure instanceof KurveException known && known.code() == ErrorCode.INVALID_ARGUMENT
-                ? openAs(new Asked(volumeName, requestId, AccessMode.EXCLUSIVE, takeOver))
+                ? openAs(new Asked(volumeName, requestId, AccessMode.EXCLUSIVE, takeOver, caller))
                 : CompletableFuture.failedStage(failure));
   }
 
@@ -127,7 +130,8 @@ public final class VolumeOpener {
   }
 
   /** The same at each try. */
-  private record Asked(String volumeName, String requestId, AccessMode mode, TakeOver takeOver) {}
+  private record Asked(
+      String volumeName, String requestId, AccessMode mode, TakeOver takeOver, Span caller) {}
 
   private CompletionStage<BlockVolume> openAs(Asked asked) {
     CompletableFuture<BlockVolume> future = new CompletableFuture<>();
@@ -135,14 +139,17 @@ public final class VolumeOpener {
     return future;
   }
 
+  private CompletionStage<Opened> open(Asked asked) {
+    return ports
+        .metadata()
+        .open(asked.volumeName(), host, asked.requestId(), asked.mode(), asked.takeOver());
+  }
+
   private void ask(Asked asked, Runnable onSilence, CompletableFuture<BlockVolume> future) {
     long askedAt = ports.loop().nanoTime();
     long timeout = limits.retry().attachmentDeadline().toNanos();
     metadata.ask(
-        () ->
-            ports
-                .metadata()
-                .open(asked.volumeName(), host, asked.requestId(), asked.mode(), asked.takeOver()),
+        () -> asked.caller().within(() -> open(asked)),
         () -> ports.loop().nanoTime() - askedAt < timeout,
         opened -> {
           OpenVolume volume =

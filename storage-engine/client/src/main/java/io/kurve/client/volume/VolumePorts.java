@@ -2,6 +2,7 @@ package io.kurve.client.volume;
 
 import io.kurve.client.DataTransport;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.RandomSource;
 
@@ -11,4 +12,15 @@ public record VolumePorts(
     RandomSource random,
     MetadataService metadata,
     DataTransport transport,
-    ClientMetrics metrics) {}
+    ClientMetrics metrics,
+    Tracer tracer) {
+  /** Without traces. */
+  public VolumePorts(
+      EventLoop loop,
+      RandomSource random,
+      MetadataService metadata,
+      DataTransport transport,
+      ClientMetrics metrics) {
+    this(loop, random, metadata, transport, metrics, Tracer.OFF);
+  }
+}

@@ -196,7 +196,7 @@ class RetryTest {
 
   @Test
   void aSlowRequestIsLoggedWithTheIdThatItsChunkserversKnow() {
-    Logger logger = (Logger) LoggerFactory.getLogger(Admission.class);
+    Logger logger = (Logger) LoggerFactory.getLogger(RequestReports.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
     logger.addAppender(lines);
@@ -208,10 +208,7 @@ class RetryTest {
       logger.setLevel(null);
     }
     String id = test.chunkservers.sent.getFirst().request().context().id().toString();
-    assertThat(lines.list)
-        .singleElement()
-        .asString()
-        .contains("slow:", "request " + id.substring(0, id.lastIndexOf('.')));
+    assertThat(lines.list).singleElement().asString().contains("slow:", "request " + id);
   }
 
   @Test

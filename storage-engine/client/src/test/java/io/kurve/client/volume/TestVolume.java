@@ -27,6 +27,7 @@ final class TestVolume {
   final FakeMds mds = new FakeMds(loop, chunkservers, SIZE);
   final CollectorRegistry registry = new CollectorRegistry();
   final ClientMetrics metrics = new ClientMetrics(registry);
+  final RecordingTracer tracer = new RecordingTracer();
   final SeededRandom random;
   final OpenVolume volume;
 
@@ -44,7 +45,7 @@ final class TestVolume {
     OpenVolume opened =
         new OpenVolume(
             new VolumeIdentity(new ClusterId(new UUID(1, 1)), "host-a", mode, mds.openNow()),
-            new VolumePorts(loop, random.fork(), mds, chunkservers, metrics),
+            new VolumePorts(loop, random.fork(), mds, chunkservers, metrics, tracer),
             limits);
     opened.start();
     return opened;
