@@ -61,6 +61,8 @@
     <logback.version>1.5.18</logback.version>
     <netty.version>4.2.18.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
+    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <opentelemetry-proto.version>1.11.0-alpha</opentelemetry-proto.version>
     <os-maven-plugin.version>1.7.1</os-maven-plugin.version>
     <picocli.version>4.7.7</picocli.version>
     <protobuf.version>4.36.2</protobuf.version>

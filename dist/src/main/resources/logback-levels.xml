@@ -1,5 +1,5 @@
 <included>
-  <turboFilter class="io.kurve.dist.UnreachablePeerFilter"/>
+  <turboFilter class="io.kurve.dist.log.UnreachablePeerFilter"/>
   <!-- Late answers to votes are warnings to jraft, and daily life to us. -->
   <logger name="com.alipay" level="${KURVE_RAFT_LOG:-ERROR}"/>
   <logger name="io.netty.bootstrap" level="ERROR"/>

@@ -5,6 +5,7 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.option.CommandLine;
 import io.kurve.core.option.Option;
 import io.kurve.core.option.Syntax;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.csi.call.ClusterFolder;
 import io.kurve.csi.call.Driver;
 import io.kurve.csi.call.IdentityService;
@@ -84,7 +85,8 @@ public final class CsiMain {
   private CsiMain() {}
 
   /** Serves until the process is ended. */
-  public static void run(List<String> arguments) throws IOException, InterruptedException {
+  public static void run(List<String> arguments, Tracer tracer)
+      throws IOException, InterruptedException {
     if (SYNTAX.printHelpIfRequested(arguments)) {
       return;
     }
@@ -99,6 +101,7 @@ public final class CsiMain {
       ClusterFolder clusters = new ClusterFolder(contacts, contacts);
       SocketServer.start(
           socket,
+          tracer,
           identity,
           new ControllerDispatch(clusters, volumesPerNode),
           new GroupController(clusters));
@@ -113,8 +116,8 @@ public final class CsiMain {
       SharedNode shared = new SharedNode(node.get(), clusters, state, kubelet);
       Runtime.getRuntime().addShutdownHook(new Thread(service::finish, "finish"));
       KubeletRegistration registration = new KubeletRegistration(socket);
-      SocketServer.start(socket, identity, new NodeDispatch(service, shared));
-      SocketServer.start(introduction, registration);
+      SocketServer.start(socket, tracer, identity, new NodeDispatch(service, shared));
+      SocketServer.start(introduction, tracer, registration);
       observe(metrics, List.of(socket, introduction), registration::notRegistered);
       // In a thread of its own: a repair may wait for minutes.
       Thread.ofPlatform().daemon().name("report").start(() -> report(service));

@@ -8,6 +8,7 @@ import io.kurve.cli.KurveCli;
 import io.kurve.cli.playground.FolderWatch;
 import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.csi.CsiMain;
 import io.kurve.mds.MdsMain;
 import io.kurve.metaserver.server.MetaserverMain;
@@ -23,6 +24,9 @@ public final class Kurve {
   private Kurve() {}
 
   public static void main(String[] arguments) throws Exception {
+    // Otherwise the metrics library loads OpenTelemetry, and asks it for a span at every
+    // observation.
+    System.setProperty("io.prometheus.otelExemplars", "inactive");
     String role = arguments.length == 0 ? "" : arguments[0];
     String[] rest =
         arguments.length == 0 ? arguments : Arrays.copyOfRange(arguments, 1, arguments.length);
@@ -33,27 +37,34 @@ public final class Kurve {
     }
     FolderWatch.begin(role);
     switch (role) {
-      case "mds" -> MdsMain.main(rest);
-      case "chunkserver" -> ChunkserverMain.main(rest);
-      case "volume-host" -> VolumeHostMain.main(rest);
-      case "keeper" -> KeeperMain.main(rest);
+      case "mds" -> MdsMain.main(rest, startTelemetry(role));
+      case "chunkserver" -> ChunkserverMain.main(rest, startTelemetry(role));
+      case "volume-host" -> VolumeHostMain.run(rest, Telemetry.ofThisProcess(role)::start);
+      case "keeper" -> {
+        startTelemetry(role);
+        KeeperMain.main(rest);
+      }
       case "metaserver" -> serve(role, MetaserverMain::run, rest);
-      case "disk-agent" -> serve(role, DiskAgentMain::run, rest);
+      case "disk-agent" -> serve(role, (words, _) -> DiskAgentMain.run(words), rest);
       case "csi" -> serve(role, CsiMain::run, rest);
-      case "operator" -> serve(role, OperatorMain::run, rest);
+      case "operator" -> serve(role, (words, _) -> OperatorMain.run(words), rest);
       case "rehearse" -> System.exit(TrainingRun.run(Path.of(rest[0])));
       default -> System.exit(KurveCli.run(arguments));
     }
   }
 
+  private static Tracer startTelemetry(String role) {
+    return Telemetry.ofThisProcess(role).start();
+  }
+
   private interface Server {
-    void run(List<String> arguments) throws IOException, InterruptedException;
+    void run(List<String> arguments, Tracer tracer) throws IOException, InterruptedException;
   }
 
   private static void serve(String role, Server server, String[] arguments)
       throws InterruptedException {
     try {
-      server.run(List.of(arguments));
+      server.run(List.of(arguments), startTelemetry(role));
     } catch (KurveException refusal) {
       System.err.println("kurve " + role + ": " + refusal.oneLine());
       System.exit(ExitCode.of(refusal.code()).number());

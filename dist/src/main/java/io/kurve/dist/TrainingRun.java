@@ -12,6 +12,7 @@ import io.kurve.core.disk.Preallocation;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.mds.MdsMain;
 import io.kurve.protocol.handshake.ClusterKey;
@@ -46,15 +47,17 @@ final class TrainingRun {
   private static final int SECONDS = 3;
 
   private final Path folder;
+  private final Tracer tracer;
   private final ClusterId cluster = new ClusterId(UUID.randomUUID());
 
-  private TrainingRun(Path folder) {
+  private TrainingRun(Path folder, Tracer tracer) {
     this.folder = folder;
+    this.tracer = tracer;
   }
 
   /** The highest exit code of the commands that were run. */
   static int run(Path folder) throws IOException {
-    return new TrainingRun(folder).run();
+    return new TrainingRun(folder, Telemetry.withoutEnvironment("training").start()).run();
   }
 
   private int run() throws IOException {
@@ -70,7 +73,8 @@ final class TrainingRun {
             "0",
             "--metrics-port",
             "0",
-            "--bootstrap"));
+            "--bootstrap"),
+        tracer);
     HostAndPort mds = HostAndPort.parse(property(mdsReady, "address"));
     for (int number = 1; number <= CHUNKSERVERS; number++) {
       String name = "chunkserver-" + number;
@@ -86,7 +90,8 @@ final class TrainingRun {
               "--failure-domain",
               name,
               "--bind",
-              LOOPBACK));
+              LOOPBACK),
+          tracer);
     }
     Path file = folder.resolve(ClusterFile.NAME);
     new ClusterFile(List.of(mds), cluster, key).write(file);

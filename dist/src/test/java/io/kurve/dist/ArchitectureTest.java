@@ -166,6 +166,16 @@ final class ArchitectureTest {
           .because("buckets are used through the port in io.kurve.core.object");
 
   @ArchTest
+  static final ArchRule openTelemetryStaysBehindItsPort =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.kurve.dist.trace..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("io.opentelemetry..")
+          .because("a server without traces loads none of its classes (ADR 125)");
+
+  @ArchTest
   static final ArchRule zstdStaysInBackup =
       noClasses()
           .that()

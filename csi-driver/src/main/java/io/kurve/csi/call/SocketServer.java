@@ -2,6 +2,7 @@ package io.kurve.csi.call;
 
 import io.grpc.BindableService;
 import io.grpc.netty.NettyServerBuilder;
+import io.kurve.core.telemetry.Tracer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -25,7 +26,8 @@ public final class SocketServer {
   private SocketServer() {}
 
   /** Serves until the process ends. A socket that is there is replaced. */
-  public static void start(Path socket, BindableService... services) throws IOException {
+  public static void start(Path socket, Tracer tracer, BindableService... services)
+      throws IOException {
     Files.createDirectories(socket.toAbsolutePath().getParent());
     Files.deleteIfExists(socket);
     EventLoopGroup loops =
@@ -36,6 +38,7 @@ public final class SocketServer {
             .channelType(NioServerDomainSocketChannel.class)
             .bossEventLoopGroup(loops)
             .workerEventLoopGroup(loops)
+            .intercept(ObservedCalls.interceptor(tracer))
             .executor(
                 new ThreadPoolExecutor(
                     0, MOST_CALLS, 10, TimeUnit.SECONDS, new SynchronousQueue<>()));

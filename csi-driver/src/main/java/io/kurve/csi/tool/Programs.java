@@ -1,6 +1,7 @@
 package io.kurve.csi.tool;
 
 import io.grpc.Status;
+import io.kurve.core.telemetry.Span;
 import io.kurve.csi.call.CsiException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,6 +47,7 @@ public interface Programs {
 
   /** Those of this machine. */
   static Result onThisMachine(List<String> command) throws IOException, InterruptedException {
+    Span span = Span.current().child(command.getFirst());
     Path printed = Files.createTempFile("kurve-program", ".txt");
     try {
       ProcessBuilder builder =
@@ -58,8 +60,10 @@ public interface Programs {
         throw new IOException(
             command.getFirst() + " did not finish within " + LONGEST.toHours() + " h");
       }
+      span.tag("process.exit.code", Integer.toString(process.exitValue()));
       return new Result(command, process.exitValue(), excerpt(printed));
     } finally {
+      span.end();
       Files.delete(printed);
     }
   }

@@ -3,6 +3,7 @@ package io.kurve.fsclient;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.EventLoop;
 import io.kurve.fsclient.v1.LogEntry;
 import io.kurve.fsclient.v1.Started;
@@ -39,6 +40,7 @@ public final class CachedMounts implements Mounts {
   private final EventLoop timers;
   private final InstantSource clock;
   private final ClientMetrics metrics;
+  private final Tracer tracer;
   private final DiskCache cache;
   private final AtomicLong uploadingBytes = new AtomicLong();
   private final Set<String> inUse = ConcurrentHashMap.newKeySet();
@@ -51,8 +53,16 @@ public final class CachedMounts implements Mounts {
       CacheLimits limits,
       EventLoop timers,
       InstantSource clock,
-      CollectorRegistry registry) {
-    this(root, limits.bytes(), spareBytes(root, limits.freePercent()), timers, clock, registry);
+      CollectorRegistry registry,
+      Tracer tracer) {
+    this(
+        root,
+        limits.bytes(),
+        spareBytes(root, limits.freePercent()),
+        timers,
+        clock,
+        registry,
+        tracer);
   }
 
   CachedMounts(
@@ -61,8 +71,10 @@ public final class CachedMounts implements Mounts {
       LongSupplier spareBytes,
       EventLoop timers,
       InstantSource clock,
-      CollectorRegistry registry) {
+      CollectorRegistry registry,
+      Tracer tracer) {
     this.root = root;
+    this.tracer = tracer;
     this.timers = timers;
     this.clock = clock;
     this.metrics = new ClientMetrics(registry);
@@ -213,7 +225,8 @@ public final class CachedMounts implements Mounts {
         slices,
         cache,
         new UploadMemory(uploadingBytes),
-        metrics);
+        metrics,
+        tracer);
   }
 
   private Mount serve(MountContext mount, FileMetadata metadata) throws IOException {

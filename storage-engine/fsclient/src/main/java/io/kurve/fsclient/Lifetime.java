@@ -1,6 +1,7 @@
 package io.kurve.fsclient;
 
 import io.kurve.core.failure.Stages;
+import io.kurve.core.telemetry.Span;
 import io.kurve.core.time.EventLoop;
 import java.io.IOException;
 import java.time.Duration;
@@ -106,6 +107,16 @@ final class Lifetime {
       throw e;
     } finally {
       waiting.remove(wait);
+    }
+  }
+
+  /** The same, as a step of the current operation's trace. */
+  <T extends @Nullable Object> T await(String step, CompletionStage<T> stage) {
+    Span span = Span.current().child(step);
+    try {
+      return await(stage);
+    } finally {
+      span.end();
     }
   }
 

@@ -1,5 +1,6 @@
 package io.kurve.fsclient;
 
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.fsprotocol.SliceStore;
 
 /** What the parts of one mount share. */
@@ -12,4 +13,5 @@ record MountContext(
     SliceStore store,
     DiskCache cache,
     UploadMemory uploadMemory,
-    ClientMetrics metrics) {}
+    ClientMetrics metrics,
+    Tracer tracer) {}

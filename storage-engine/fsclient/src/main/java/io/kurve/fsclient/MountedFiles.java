@@ -1,6 +1,7 @@
 package io.kurve.fsclient;
 
 import com.google.protobuf.ByteString;
+import io.kurve.core.telemetry.Span;
 import io.kurve.fsclient.v1.Handle;
 import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.DirectoryEntry;
@@ -366,7 +367,7 @@ final class MountedFiles implements FileOperations {
     long since = mount.lifetime().nanoTime();
     try {
       mount.lifetime().check();
-      return work.get();
+      return mount.tracer().isOn() ? traced(operation, work) : work.get();
     } catch (UncheckedIOException e) {
       mount.lifetime().check();
       LOG.error("{} has failed in the cache folder {}", operation, mount.folder().path(), e);
@@ -379,6 +380,23 @@ final class MountedFiles implements FileOperations {
       throw e;
     } finally {
       mount.metrics().operation(operation, mount.lifetime().nanoTime() - since);
+    }
+  }
+
+  private <T> T traced(String operation, Supplier<T> work) {
+    Span span = mount.tracer().operation("file " + operation);
+    span.tag("kurve.file_system", mount.settings().fileSystem());
+    Optional<String> failure = Optional.empty();
+    try {
+      return span.within(work::get);
+    } catch (RuntimeException e) {
+      // Other error numbers, such as that of a missing file, are answers.
+      if (!(e instanceof ErrnoException refusal) || refusal.errno() == Errno.EIO) {
+        failure = Optional.of(e.toString());
+      }
+      throw e;
+    } finally {
+      span.end(failure);
     }
   }
 }

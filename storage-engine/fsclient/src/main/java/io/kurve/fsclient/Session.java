@@ -101,7 +101,7 @@ final class Session {
   FileReply call(FileRequest.Builder request) {
     lifetime.check();
     try {
-      FileReply reply = lifetime.await(metadata.call(request.setSession(id).build()));
+      FileReply reply = lifetime.await("metaserver", metadata.call(request.setSession(id).build()));
       seenPosition.accumulateAndGet(reply.getPosition(), Math::max);
       return reply;
     } catch (KurveException e) {

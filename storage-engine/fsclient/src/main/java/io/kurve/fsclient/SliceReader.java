@@ -31,7 +31,7 @@ final class SliceReader {
   Optional<ByteBuffer> read(SliceParts parts) {
     CompletableFuture<Boolean> prefetch = prefetching.get(parts.slice().getId());
     if (prefetch != null && !mount.cache().has(parts)) {
-      lifetime.await(prefetch);
+      lifetime.await("read-ahead", prefetch);
     }
     Optional<ByteBuffer> cached = mount.cache().read(parts);
     mount.metrics().dataLookup(cached.isPresent());
@@ -60,7 +60,8 @@ final class SliceReader {
     for (Backoff backoff = Backoff.afterFailure(); ; lifetime.pause(backoff.next())) {
       String problem;
       try {
-        ByteBuffer content = lifetime.await(mount.store().get(id, parts.from(), parts.length()));
+        ByteBuffer content =
+            lifetime.await("fetch", mount.store().get(id, parts.from(), parts.length()));
         if (parts.matches(content)) {
           mount.metrics().transferred("get", parts.length());
           lifetime.inCache(() -> mount.cache().store(parts, content));

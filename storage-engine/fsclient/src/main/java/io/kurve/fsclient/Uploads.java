@@ -3,6 +3,7 @@ package io.kurve.fsclient;
 import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.telemetry.Span;
 import io.kurve.fsclient.v1.LogEntry;
 import io.kurve.fsclient.v1.Settled;
 import io.kurve.fsprotocol.v1.Commit;
@@ -138,15 +139,20 @@ final class Uploads {
   /** Waits for progress: without limit for the metaserver, but not for a store that fails. */
   void await(BooleanSupplier condition) {
     long since = lifetime.nanoTime();
-    ledger.await(() -> {
-      if (condition.getAsBoolean()) {
-        return true;
-      }
-      if (!failing.isEmpty() && lifetime.hasPassed(Backoff.STORE_TIMEOUT, since)) {
-        throw new ErrnoException(Errno.EIO);
-      }
-      return false;
-    });
+    Span span = Span.current().child("uploads");
+    try {
+      ledger.await(() -> {
+        if (condition.getAsBoolean()) {
+          return true;
+        }
+        if (!failing.isEmpty() && lifetime.hasPassed(Backoff.STORE_TIMEOUT, since)) {
+          throw new ErrnoException(Errno.EIO);
+        }
+        return false;
+      });
+    } finally {
+      span.end();
+    }
   }
 
   /** Starts the uploads of the file that are due. The caller holds the ledger. */

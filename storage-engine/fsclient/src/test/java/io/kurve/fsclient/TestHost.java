@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.fsprotocol.v1.Fallocate;
 import io.kurve.fsprotocol.v1.FileReply;
@@ -85,7 +86,13 @@ final class TestHost {
 
   private Mounts process(long limitBytes, CollectorRegistry metrics) {
     return new CachedMounts(
-        cache, limitBytes, spareBytes::get, fileSystem.clock, InstantSource.system(), metrics);
+        cache,
+        limitBytes,
+        spareBytes::get,
+        fileSystem.clock,
+        InstantSource.system(),
+        metrics,
+        Tracer.OFF);
   }
 
   private FileMetadata metadata() {

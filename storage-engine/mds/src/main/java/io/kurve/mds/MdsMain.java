@@ -5,6 +5,7 @@ import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metastore.MetaStore;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.mds.leadership.MdsPorts;
@@ -39,12 +40,12 @@ public final class MdsMain {
 
   private MdsMain() {}
 
-  public static void main(String[] arguments) {
+  public static void main(String[] arguments, Tracer tracer) {
     if (MdsArguments.SYNTAX.printHelpIfRequested(List.of(arguments))) {
       return;
     }
     try {
-      run(MdsArguments.parse(List.of(arguments)));
+      run(MdsArguments.parse(List.of(arguments)), tracer);
     } catch (KurveException refusal) {
       System.err.println("kurve mds: " + refusal.oneLine());
       System.exit(ExitCode.of(refusal.code()).number());
@@ -54,7 +55,7 @@ public final class MdsMain {
     }
   }
 
-  private static void run(MdsArguments arguments) throws IOException {
+  private static void run(MdsArguments arguments, Tracer tracer) throws IOException {
     FaultHandler faults = MdsMain::halt;
     Identity self =
         Identity.of(arguments.cluster(), ClusterKey.load(arguments.keyFile()), Role.MDS);
@@ -86,7 +87,11 @@ public final class MdsMain {
     registry.register(new ScrubMetrics(mds::scrubStatus));
     ControlServer control =
         ControlServer.start(
-            arguments.place().listen(), self, mds.services(), () -> mds.notReady().isEmpty());
+            arguments.place().listen(),
+            self,
+            mds.services(),
+            () -> mds.notReady().isEmpty(),
+            tracer);
     ObservabilityServer observability =
         ObservabilityServer.start(
             arguments.place().metrics(),

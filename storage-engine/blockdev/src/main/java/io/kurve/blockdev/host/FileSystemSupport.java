@@ -4,6 +4,7 @@ import io.kurve.blockdev.mount.ClusterBackends;
 import io.kurve.blockdev.mount.MountHost;
 import io.kurve.blockdev.mount.Mounter;
 import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.fsclient.CachedMounts;
 import io.kurve.fsprotocol.net.MetaserverClient;
@@ -22,7 +23,8 @@ record FileSystemSupport(MountHost mounts, MetaserverClient metaservers, ThreadE
       Identity identity,
       FileSystems mds,
       Mounter.Kernel kernel,
-      CollectorRegistry registry)
+      CollectorRegistry registry,
+      Tracer tracer)
       throws IOException {
     // Slice ids and sessions mean something else in another cluster.
     Path cache =
@@ -36,7 +38,12 @@ record FileSystemSupport(MountHost mounts, MetaserverClient metaservers, ThreadE
             arguments.host(),
             kernel,
             new CachedMounts(
-                cache, arguments.cache().limits(), timers, InstantSource.system(), registry),
+                cache,
+                arguments.cache().limits(),
+                timers,
+                InstantSource.system(),
+                registry,
+                tracer),
             new ClusterBackends(arguments.clusterId(), mds, metaservers));
     return new FileSystemSupport(new MountHost(mounter, cache), metaservers, timers);
   }

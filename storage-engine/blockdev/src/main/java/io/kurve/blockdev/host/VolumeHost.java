@@ -10,6 +10,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.VolumeHostService;
+import io.kurve.core.telemetry.Span;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -311,7 +312,7 @@ public final class VolumeHost implements VolumeHostService {
     try {
       BlockVolume volume = openings.open(attachment.volumeName(), takeOver, OPERATION_DEADLINE);
       try {
-        Device device = devices.make(volume, why -> failed(attachment, why));
+        Device device = createDevice(attachment, volume);
         opened(attachment, device);
         opened = true;
         LOG.info(
@@ -330,6 +331,16 @@ public final class VolumeHost implements VolumeHostService {
       if (!opened) {
         forget(attachment);
       }
+    }
+  }
+
+  private Device createDevice(VolumeAttachment attachment, BlockVolume volume)
+      throws IOException, InterruptedException {
+    Span span = Span.current().child("create device");
+    try {
+      return devices.make(volume, why -> failed(attachment, why));
+    } finally {
+      span.end();
     }
   }
 
@@ -643,7 +654,10 @@ public final class VolumeHost implements VolumeHostService {
   private <T> CompletableFuture<T> run(String what, String volumeName, Operation<T> operation) {
     CompletableFuture<T> result = new CompletableFuture<>();
     try {
-      executor.execute(() -> complete(result, what + " of volume " + volumeName, operation));
+      Span span = Span.current();
+      span.tag("kurve.volume", volumeName);
+      executor.execute(
+          span.wrap(() -> complete(result, what + " of volume " + volumeName, operation)));
     } catch (RejectedExecutionException e) {
       result.completeExceptionally(
           new KurveException(

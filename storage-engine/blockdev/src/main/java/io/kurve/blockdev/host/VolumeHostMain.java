@@ -5,11 +5,13 @@ import io.kurve.blockdev.posix.Posix;
 import io.kurve.blockdev.posix.ProcessProtection;
 import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.telemetry.Tracer;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,8 +21,15 @@ public final class VolumeHostMain {
 
   private VolumeHostMain() {}
 
-  @SuppressWarnings("SystemOut") // help, and why it does not start, are for a person
   public static void main(String[] arguments) throws InterruptedException {
+    run(arguments, () -> Tracer.OFF);
+  }
+
+  /**
+   * @param tracing is called once the process is protected, so that its threads are protected too
+   */
+  @SuppressWarnings("SystemOut") // help, and why it does not start, are for a person
+  public static void run(String[] arguments, Supplier<Tracer> tracing) throws InterruptedException {
     if (VolumeHostArguments.SYNTAX.printHelpIfRequested(List.of(arguments))) {
       return;
     }
@@ -28,7 +37,7 @@ public final class VolumeHostMain {
       VolumeHostArguments wanted = VolumeHostArguments.parse(arguments);
       Posix posix = new Posix();
       new ProcessProtection(posix).apply(); // before any other thread is there
-      start(wanted, posix);
+      start(wanted, posix, tracing.get());
     } catch (KurveException refusal) {
       System.err.println("kurve volume-host: " + refusal.oneLine());
       System.exit(ExitCode.of(refusal.code()).number());
@@ -39,7 +48,7 @@ public final class VolumeHostMain {
     new CountDownLatch(1).await();
   }
 
-  private static void start(VolumeHostArguments wanted, Posix posix)
+  private static void start(VolumeHostArguments wanted, Posix posix, Tracer tracer)
       throws IOException, InterruptedException {
     CompletableFuture<Optional<VolumeHostProcess>> started = new CompletableFuture<>();
     Thread shutDown =
@@ -52,7 +61,8 @@ public final class VolumeHostMain {
       Runtime.getRuntime().addShutdownHook(shutDown);
     }
     try {
-      started.complete(Optional.of(VolumeHostProcess.start(wanted, posix, VolumeHostMain::halt)));
+      started.complete(
+          Optional.of(VolumeHostProcess.start(wanted, posix, VolumeHostMain::halt, tracer)));
     } finally {
       started.complete(Optional.empty());
     }

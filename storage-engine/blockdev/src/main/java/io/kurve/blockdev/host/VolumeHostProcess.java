@@ -13,6 +13,7 @@ import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.protocol.control.ControlServer;
 import io.kurve.protocol.control.MdsClient;
@@ -69,12 +70,13 @@ final class VolumeHostProcess implements AutoCloseable {
 
   private VolumeHostProcess() {}
 
-  static VolumeHostProcess start(VolumeHostArguments arguments, Posix posix, FaultHandler faults)
+  static VolumeHostProcess start(
+      VolumeHostArguments arguments, Posix posix, FaultHandler faults, Tracer tracer)
       throws IOException, InterruptedException {
     VolumeHostProcess process = new VolumeHostProcess();
     boolean started = false;
     try {
-      process.startParts(arguments, posix, faults);
+      process.startParts(arguments, posix, faults, tracer);
       started = true;
       return process;
     } catch (IOException | RuntimeException e) {
@@ -87,7 +89,8 @@ final class VolumeHostProcess implements AutoCloseable {
     }
   }
 
-  private void startParts(VolumeHostArguments arguments, Posix posix, FaultHandler faults)
+  private void startParts(
+      VolumeHostArguments arguments, Posix posix, FaultHandler faults, Tracer tracer)
       throws IOException, InterruptedException {
     CollectorRegistry registry = new CollectorRegistry();
     ClusterKey key = ClusterKey.load(arguments.keyFile());
@@ -101,7 +104,8 @@ final class VolumeHostProcess implements AutoCloseable {
                 mds.metadata(),
                 registry,
                 faults,
-                arguments.clientThreads()));
+                arguments.clientThreads(),
+                tracer));
 
     DescriptorOwner descriptors = new DescriptorOwner(posix);
     Optional<KeeperLink> link = keeper(arguments, descriptors);
@@ -142,7 +146,8 @@ final class VolumeHostProcess implements AutoCloseable {
             faults);
     MountHost mounts =
         served.add(
-            FileSystemSupport.start(arguments, identity, mds.fileSystems(), mounting, registry));
+            FileSystemSupport.start(
+                arguments, identity, mds.fileSystems(), mounting, registry, tracer));
     mounts.inherit(left.stream().filter(KeptAttachment::isMount).toList());
     kernel.leftovers().clear();
     link.ifPresent(this::serveUnder);
@@ -153,7 +158,8 @@ final class VolumeHostProcess implements AutoCloseable {
         ControlServer.startOnSocket(
             arguments.places().socket(),
             identity,
-            new VolumeHostServices(host, Optional.of(mounts))));
+            new VolumeHostServices(host, Optional.of(mounts)),
+            tracer));
     ObservabilityServer observability =
         part(
             ObservabilityServer.start(

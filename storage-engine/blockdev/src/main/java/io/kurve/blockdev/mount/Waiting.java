@@ -2,6 +2,7 @@ package io.kurve.blockdev.mount;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.telemetry.Span;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.Callable;
@@ -17,12 +18,13 @@ final class Waiting {
   /** On a platform thread, since steps wait in the kernel. Fails with a KurveException. */
   static <T> CompletableFuture<T> start(String what, Callable<T> step) {
     CompletableFuture<T> result = new CompletableFuture<>();
+    Span caller = Span.current();
     Thread.ofPlatform()
         .daemon()
         .name(what)
         .start(() -> {
           try {
-            result.complete(step.call());
+            result.complete(caller.within(step::call));
           } catch (Exception e) { // the thread's top level: the caller gets it
             result.completeExceptionally(explained(what, e));
           }

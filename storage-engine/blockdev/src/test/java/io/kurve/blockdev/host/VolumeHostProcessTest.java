@@ -8,6 +8,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.protocol.control.ControlServer;
 import io.kurve.protocol.control.VolumeHostClient;
 import io.kurve.protocol.handshake.ClusterKey;
@@ -134,7 +135,7 @@ class VolumeHostProcessTest {
 
   private static VolumeHostProcess start(VolumeHostArguments arguments) throws Exception {
     return VolumeHostProcess.start(
-        arguments, new Posix(), (what, cause) -> new AssertionError(what, cause));
+        arguments, new Posix(), (what, cause) -> new AssertionError(what, cause), Tracer.OFF);
   }
 
   private VolumeHostArguments arguments() {

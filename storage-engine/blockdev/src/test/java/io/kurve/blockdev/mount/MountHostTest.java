@@ -15,6 +15,7 @@ import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.MountService.MountState;
 import io.kurve.core.metadata.MountService.Mounted;
 import io.kurve.core.metadata.Provisioning.Access;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.fsclient.CacheLimits;
 import io.kurve.fsclient.CachedMounts;
@@ -272,7 +273,8 @@ class MountHostTest {
                 new CacheLimits(64 << 20, 0),
                 loop,
                 InstantSource.system(),
-                new CollectorRegistry()),
+                new CollectorRegistry(),
+                Tracer.OFF),
             backends);
     MountHost started = new MountHost(mounter, cache);
     started.inherit(List.copyOf(kept.values()));

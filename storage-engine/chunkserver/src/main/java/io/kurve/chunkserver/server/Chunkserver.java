@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.server;
 
+import io.kurve.chunkserver.service.RequestTraces;
 import io.kurve.chunkserver.service.ServiceMetrics;
 import io.kurve.chunkserver.store.DiskContent;
 import io.kurve.consensus.wal.WalMetrics;
@@ -14,6 +15,7 @@ import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
 import io.kurve.core.metadata.ChunkserverRegistry.Newcomer;
 import io.kurve.core.metadata.ChunkserverRegistry.Registration;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.ChunkserverHeap;
@@ -57,7 +59,7 @@ public final class Chunkserver implements AutoCloseable {
   private final FaultHandler faults;
   private final CollectorRegistry registry = new CollectorRegistry();
   private final WireMetrics wireMetrics = new WireMetrics(registry);
-  private final ServiceMetrics serviceMetrics = new ServiceMetrics(registry);
+  private final ServiceMetrics serviceMetrics;
   private final Identity identity;
   private final OpenStore store;
   private final StoreMemory memory;
@@ -80,13 +82,18 @@ public final class Chunkserver implements AutoCloseable {
    *
    * @throws io.kurve.core.failure.KurveException with cause and cure when it can't start
    */
-  public Chunkserver(ChunkserverConfig config, FaultHandler faults) throws IOException {
-    this(config, FileDisk.open(config.store()), faults);
+  public Chunkserver(ChunkserverConfig config, FaultHandler faults, Tracer tracer)
+      throws IOException {
+    this(config, FileDisk.open(config.store()), faults, tracer);
   }
 
   /** On a disk that it takes over. */
-  Chunkserver(ChunkserverConfig config, Disk disk, FaultHandler faults) throws IOException {
+  Chunkserver(ChunkserverConfig config, Disk disk, FaultHandler faults, Tracer tracer)
+      throws IOException {
     this.config = config;
+    this.serviceMetrics =
+        new ServiceMetrics(
+            registry, new RequestTraces(tracer, config.cluster(), config.diskName()));
     this.faults = faults;
     ClusterKey key = ClusterKey.load(config.keyFile());
     requireExpected(config, disk);
@@ -109,7 +116,8 @@ public final class Chunkserver implements AutoCloseable {
             new HostAndPort(ports.host(), ports.control()),
             identity,
             new ChunkserverServices(endpoints),
-            () -> running != null);
+            () -> running != null,
+            Tracer.OFF);
     this.observability =
         ObservabilityServer.start(
             new HostAndPort(ports.host(), ports.metrics()),

@@ -5,6 +5,7 @@ import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
+import io.kurve.core.telemetry.Tracer;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -24,12 +25,12 @@ public final class ChunkserverMain {
 
   private ChunkserverMain() {}
 
-  public static void main(String[] arguments) {
+  public static void main(String[] arguments, Tracer tracer) {
     if (ChunkserverConfig.SYNTAX.printHelpIfRequested(List.of(arguments))) {
       return;
     }
     try {
-      run(ChunkserverConfig.parse(arguments));
+      run(ChunkserverConfig.parse(arguments), tracer);
     } catch (KurveException e) {
       System.err.println("kurve chunkserver: " + e.oneLine());
       System.exit(ExitCode.of(e.code()).number());
@@ -42,11 +43,12 @@ public final class ChunkserverMain {
     }
   }
 
-  private static void run(ChunkserverConfig config) throws IOException, InterruptedException {
+  private static void run(ChunkserverConfig config, Tracer tracer)
+      throws IOException, InterruptedException {
     log.info("starting with {}", config);
     FaultHandler faults = new ProcessHalt();
     CarrierWatch carriers = watchCarriers(faults);
-    Chunkserver chunkserver = open(config, faults);
+    Chunkserver chunkserver = open(config, faults, tracer);
     Runtime.getRuntime()
         .addShutdownHook(
             Thread.ofPlatform().name("stop").unstarted(() -> stop(chunkserver, carriers)));
@@ -54,16 +56,16 @@ public final class ChunkserverMain {
     announce(config, chunkserver.addresses());
   }
 
-  private static Chunkserver open(ChunkserverConfig config, FaultHandler faults)
+  private static Chunkserver open(ChunkserverConfig config, FaultHandler faults, Tracer tracer)
       throws IOException, InterruptedException {
     try {
-      return new Chunkserver(config, faults);
+      return new Chunkserver(config, faults, tracer);
     } catch (KurveException refusal) {
       if (refusal.code() != ErrorCode.BAD_STORE
           || !Rejoining.awaitUsableStore(config, addresses -> announce(config, addresses))) {
         throw refusal;
       }
-      return new Chunkserver(config, faults);
+      return new Chunkserver(config, faults, tracer);
     }
   }
 

@@ -6,6 +6,7 @@ import io.kurve.chunkserver.copyset.CommandReply;
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
 import io.kurve.chunkserver.copyset.DamagedBlockException;
 import io.kurve.chunkserver.layer.Demand;
+import io.kurve.chunkserver.service.RequestTraces.Work;
 import io.kurve.chunkserver.service.ServiceMetrics.Stage;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.DataReply;
@@ -303,14 +304,19 @@ final class LeaderChanges {
     change.answer(reply);
     long now = shared.nanoTime().getAsLong();
     long tookNanos = change.arrival().tookNanos(now);
+    RequestId id = change.change().origin().id();
+    shared
+        .metrics()
+        .traces()
+        .answered(Work.CHANGE, id, change.arrival(), change.proposedNanos(), now, reply);
     if (shared.slowLog().isSlow(tookNanos)) {
       long queuedMillis = (change.proposedNanos() - change.arrivedNanos()) / 1_000_000;
-      RequestId id = change.change().origin().id();
       boolean said =
           shared
               .slowLog()
               .say(
                   id,
+                  change.change().address().volume(),
                   machine.copyset(),
                   "%s after %d ms, %d ms of it before arrival here and %d ms queued before the proposal"
                       .formatted(

@@ -2,6 +2,7 @@ package io.kurve.chunkserver.service;
 
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
 import io.kurve.chunkserver.copyset.VolumeBlocks;
+import io.kurve.chunkserver.service.RequestTraces.Work;
 import io.kurve.chunkserver.service.ServiceMetrics.Stage;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.DataReply;
@@ -114,7 +115,7 @@ final class LeaderReads {
     }
     shared.metrics().took(Stage.QUEUE, begin - read.arrivedNanos());
     shared.metrics().took(Stage.DISK, shared.nanoTime().getAsLong() - begin);
-    finish(read, new DataReply.Data(target.clear(), checksums));
+    finish(read, new DataReply.Data(target.clear(), checksums), begin);
     return true;
   }
 
@@ -197,7 +198,7 @@ final class LeaderReads {
     }
     shared.metrics().took(Stage.DISK, shared.nanoTime().getAsLong() - begin);
     if (damaged.isEmpty()) {
-      finish(read, new DataReply.Data(target.clear(), checksums));
+      finish(read, new DataReply.Data(target.clear(), checksums), begin);
     } else if (mayRepair) {
       repairLater(read, damaged);
     } else {
@@ -250,13 +251,22 @@ final class LeaderReads {
   }
 
   private void finish(ReadRequest read, DataReply reply) {
+    finish(read, reply, shared.nanoTime().getAsLong());
+  }
+
+  private void finish(ReadRequest read, DataReply reply, long beganNanos) {
     long now = shared.nanoTime().getAsLong();
+    shared
+        .metrics()
+        .traces()
+        .answered(Work.READ, read.id(), read.arrival(), beganNanos, now, reply);
     long tookNanos = read.arrival().tookNanos(now);
     if (shared.slowLog().isSlow(tookNanos)) {
       shared
           .slowLog()
           .say(
               read.id(),
+              read.address().volume(),
               machine.copyset(),
               "read, %s after %d ms, %d ms of it before arrival here"
                   .formatted(

@@ -61,6 +61,7 @@ final class ObservedStateMachine implements ReplicatedStateMachine<CommandReply>
     long end = nanoTime.getAsLong();
     metrics.took(Stage.APPLY, end - begin);
     if (slowLog.isSlow(end - begin)) {
+      trace("apply", command, end - begin);
       CommandCodec.requestOf(command)
           .ifPresent(id ->
               slowLog.say(
@@ -79,6 +80,7 @@ final class ObservedStateMachine implements ReplicatedStateMachine<CommandReply>
 
   @Override
   public void becameDurable(ByteBuffer command, Duration took) {
+    trace("WAL write", command, took.toNanos());
     // A leader tells of the whole request.
     if (slowLog.isSlow(took.toNanos()) && machine.leadingTerm().isEmpty()) {
       CommandCodec.requestOf(command)
@@ -90,6 +92,13 @@ final class ObservedStateMachine implements ReplicatedStateMachine<CommandReply>
                       + took.toMillis()
                       + " ms to become durable in this replica's log",
                   nanoTime.getAsLong()));
+    }
+  }
+
+  private void trace(String step, ByteBuffer command, long tookNanos) {
+    if (metrics.traces().tracer().isOn()) {
+      CommandCodec.requestOf(command.duplicate())
+          .ifPresent(id -> metrics.traces().slowStep(step, id, tookNanos));
     }
   }
 

@@ -44,9 +44,15 @@ public final class ServiceMetrics implements CatchUp {
   private final Counter caughtUp;
   private final Counter rebuildWaits;
   private final Gauge inFlight;
+  private final RequestTraces traces;
   private volatile LongConsumer requestListener = _ -> {};
 
   public ServiceMetrics(CollectorRegistry registry) {
+    this(registry, RequestTraces.OFF);
+  }
+
+  public ServiceMetrics(CollectorRegistry registry, RequestTraces traces) {
+    this.traces = traces;
     Histogram times =
         Histogram.build("kurve_chunkserver_stage_seconds", "Request duration by stage.")
             .labelNames("stage")
@@ -114,6 +120,10 @@ public final class ServiceMetrics implements CatchUp {
     repaired.labels(disk);
     lost.labels(disk);
     scrubbed.labels(disk);
+  }
+
+  RequestTraces traces() {
+    return traces;
   }
 
   void took(Stage stage, long nanos) {

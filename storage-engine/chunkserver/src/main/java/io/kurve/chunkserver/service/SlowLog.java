@@ -2,29 +2,21 @@ package io.kurve.chunkserver.service;
 
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.RequestId;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.telemetry.SlowLines;
 import java.time.Duration;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
-/**
- * Logs slow requests, at most a hundred in ten seconds: an overload must not become one of the log,
- * too.
- */
+/** Counts all slow requests, and logs a few of them. */
 final class SlowLog {
   private static final Logger log = LoggerFactory.getLogger(SlowLog.class);
-  private static final long WINDOW_NANOS = Duration.ofSeconds(10).toNanos();
-  private static final int LINES_A_WINDOW = 100;
 
   private final long limitNanos;
   private final ServiceMetrics metrics;
-
-  /** Guards what follows. */
-  private final ReentrantLock lock = new ReentrantLock();
-
-  private long windowBegan;
-  private int lines;
-  private long unsaid;
+  private final SlowLines lines = new SlowLines();
 
   SlowLog(Duration limit, ServiceMetrics metrics) {
     this.limitNanos = limit.toNanos();
@@ -40,30 +32,19 @@ final class SlowLog {
    * @return false when there were too many
    */
   boolean say(RequestId id, CopysetKey copyset, String what, long nowNanos) {
+    return say(log.atWarn(), id, copyset, what, nowNanos);
+  }
+
+  /** The same at the leader, which knows the request's volume. */
+  boolean say(RequestId id, VolumeId volume, CopysetKey copyset, String what, long nowNanos) {
+    return say(log.atWarn().addKeyValue("volume", volume), id, copyset, what, nowNanos);
+  }
+
+  private boolean say(
+      LoggingEventBuilder line, RequestId id, CopysetKey copyset, String what, long nowNanos) {
     metrics.slowRequest();
-    long others;
-    lock.lock();
-    try {
-      if (lines == 0 || nowNanos - windowBegan >= WINDOW_NANOS) {
-        windowBegan = nowNanos;
-        lines = 0;
-      }
-      if (lines == LINES_A_WINDOW) {
-        unsaid++;
-        return false;
-      }
-      lines++;
-      others = unsaid;
-      unsaid = 0;
-    } finally {
-      lock.unlock();
-    }
-    log.warn(
-        "slow request {} in {}: {}{}",
-        id,
-        copyset,
-        what,
-        others == 0 ? "" : "; " + others + " more since the last such line");
-    return true;
+    Optional<String> leftOut = lines.admit(nowNanos);
+    leftOut.ifPresent(more -> line.log("slow request {} in {}: {}{}", id, copyset, what, more));
+    return leftOut.isPresent();
   }
 }

@@ -18,6 +18,7 @@ import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.DiskAgent.Kind;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.testkit.failure.HaltingFaultHandler;
 import java.io.IOException;
@@ -398,7 +399,7 @@ class LocalDisksTest {
             "--failure-domain",
             "a");
 
-    assertThatThrownBy(() -> new Chunkserver(config, new HaltingFaultHandler()))
+    assertThatThrownBy(() -> new Chunkserver(config, new HaltingFaultHandler(), Tracer.OFF))
         .hasMessageContaining("should hold store " + STORE)
         .hasMessageContaining(OTHER.toString());
     assertThat(head(device)).isEqualTo(before);

@@ -33,6 +33,7 @@ import io.kurve.core.metadata.Scrubbing;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import io.kurve.protocol.control.ChunkserverCommandsClient;
@@ -214,7 +215,8 @@ final class ChunkserverWorld implements AutoCloseable {
                 "--reads", reads,
                 "--failure-domain", "server-" + n),
             disk,
-            new HaltingFaultHandler());
+            new HaltingFaultHandler(),
+            Tracer.OFF);
     running.put(n, chunkserver);
     chunkserver.start();
   }

@@ -241,13 +241,13 @@ class DataServiceTest {
     world.loop.advance(Duration.ofMillis(150));
     try (LogLines lines = LogLines.ofSlowRequests()) {
       world.log.applyAll();
-      assertThat(lines.all()).hasSize(100);
+      assertThat(lines.all()).hasSize(10);
       world.loop.advance(Duration.ofSeconds(11));
       var unused = world.write(201, 101, 1, 1);
       world.loop.advance(Duration.ofMillis(150));
       world.log.applyAll();
-      assertThat(lines.all()).hasSize(101);
-      assertThat(lines.all().getLast()).contains("10.201.0", "100 more");
+      assertThat(lines.all()).hasSize(11);
+      assertThat(lines.all().getLast()).contains("10.201.0", "190 more");
     }
   }
 

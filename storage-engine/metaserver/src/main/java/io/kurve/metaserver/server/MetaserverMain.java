@@ -8,6 +8,7 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.option.CommandLine;
 import io.kurve.core.option.Option;
 import io.kurve.core.option.Syntax;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.fsprotocol.net.MetaserverEndpoint;
 import io.kurve.metaserver.tree.PageCache;
@@ -61,7 +62,8 @@ public final class MetaserverMain {
   private MetaserverMain() {}
 
   /** Serves until the process is ended. SIGTERM hands the file systems over. */
-  public static void run(List<String> arguments) throws IOException, InterruptedException {
+  public static void run(List<String> arguments, Tracer tracer)
+      throws IOException, InterruptedException {
     if (SYNTAX.printHelpIfRequested(arguments)) {
       return;
     }
@@ -76,7 +78,7 @@ public final class MetaserverMain {
         new Resources(
             cluster,
             mds.metaservers(),
-            new KurveClient(identity, name, mds.metadata(), registry, faults),
+            new KurveClient(identity, name, mds.metadata(), registry, faults, 1, tracer),
             new ThreadEventLoop("file-systems", faults).start(),
             new PageCache(Runtime.getRuntime().maxMemory() / 4),
             faults);

@@ -17,9 +17,11 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.telemetry.Span;
 import io.kurve.protocol.convert.BadMessage;
 import io.kurve.protocol.handshake.ClientHandshake;
 import io.kurve.protocol.handshake.Identity;
+import io.kurve.protocol.observability.CallObserver;
 import io.kurve.protocol.v1.SessionGrpc;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -99,20 +101,39 @@ final class ControlChannel implements AutoCloseable {
   <A, B> CompletableFuture<B> call(MethodDescriptor<A, B> method, A request, Deadline deadline) {
     // Whoever calls has waited as long as he wants to: gRPC's own pause grows to two minutes.
     channel.resetConnectBackoff();
-    return attempt(method, request, deadline, 1);
+    Span span = Span.current().remoteCall(method.getFullMethodName());
+    span.tag("server.address", server);
+    CompletableFuture<B> answer = attempt(method, request, deadline, span, 1);
+    var _ =
+        answer.whenComplete((_, thrown) ->
+            span.end(Optional.ofNullable(thrown).map(failed -> failure(failed).text())));
+    return answer;
   }
 
   private <A, B> CompletableFuture<B> attempt(
-      MethodDescriptor<A, B> method, A request, Deadline deadline, int number) {
+      MethodDescriptor<A, B> method, A request, Deadline deadline, Span span, int number) {
     CompletableFuture<Channel> open = session(deadline);
-    return open.thenCompose(with -> unary(with, method, request, deadline))
+    return open.thenCompose(with -> unary(continuing(span, with), method, request, deadline))
         .exceptionallyCompose(thrown -> {
           if (number < HANDSHAKES_PER_CALL && isSessionLost(thrown)) {
             forget(open);
-            return attempt(method, request, deadline, number + 1);
+            return attempt(method, request, deadline, span, number + 1);
           }
           return CompletableFuture.failedFuture(failure(thrown));
         });
+  }
+
+  private static Channel continuing(Span span, Channel channel) {
+    return span.ids()
+        .map(ids -> withHeader(channel, CallObserver.TRACE_PARENT, ids.traceParent()))
+        .orElse(channel);
+  }
+
+  private static <T> Channel withHeader(Channel channel, Metadata.Key<T> key, T value) {
+    Metadata headers = new Metadata();
+    headers.put(key, value);
+    return ClientInterceptors.intercept(
+        channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
   private static boolean isSessionLost(Throwable thrown) {
@@ -158,12 +179,7 @@ final class ControlChannel implements AutoCloseable {
     return unary(channel, SessionGrpc.getOpenMethod(), handshake.hello(), deadline)
         .thenCompose(challenge ->
             unary(channel, SessionGrpc.getProveMethod(), handshake.answer(challenge), deadline))
-        .thenApply(welcome -> {
-          Metadata shown = new Metadata();
-          shown.put(ServerSession.PROOF, handshake.sessionProof());
-          return ClientInterceptors.intercept(
-              channel, MetadataUtils.newAttachHeadersInterceptor(shown));
-        });
+        .thenApply(welcome -> withHeader(channel, ServerSession.PROOF, handshake.sessionProof()));
   }
 
   static <A, B> CompletableFuture<B> unary(

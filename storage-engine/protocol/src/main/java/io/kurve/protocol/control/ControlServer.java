@@ -6,8 +6,10 @@ import io.grpc.netty.NettyServerBuilder;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.protocol.data.BindFailure;
 import io.kurve.protocol.handshake.Identity;
+import io.kurve.protocol.observability.CallObserver;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -29,6 +31,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 
 /**
  * Serves the control plane, each call on a virtual thread of its own. A caller first proves with
@@ -48,6 +51,11 @@ public final class ControlServer implements AutoCloseable {
   private static final int MAX_CALLS_PER_CONNECTION = 256;
   private static final int MAX_CONNECTIONS = 4096;
 
+  /** The calls that start a trace. Heartbeats and queries only continue their caller's trace. */
+  private static final Pattern CHANGES =
+      Pattern.compile(
+          ".*/(Create|Clone|Resize|Rollback|Flatten|Delete|Undelete|Restore|Purge|Fence|Attach|Detach|Mount|Unmount)[A-Za-z]*");
+
   private final Server server;
   private final ExecutorService executor;
   private final Optional<EventLoopGroup> ownLoops;
@@ -61,9 +69,9 @@ public final class ControlServer implements AutoCloseable {
     this.host = host;
   }
 
-  /** For a server that is ready as soon as it listens. */
+  /** For a server that is ready as soon as it listens, and has no traces. */
   public static ControlServer start(HostAndPort bind, Identity self, ControlServices services) {
-    return start(bind, self, services, () -> true);
+    return start(bind, self, services, () -> true, Tracer.OFF);
   }
 
   /**
@@ -74,14 +82,19 @@ public final class ControlServer implements AutoCloseable {
    * @throws KurveException IN_USE when the address is taken, INVALID_ARGUMENT when it isn't ours
    */
   public static ControlServer start(
-      HostAndPort bind, Identity self, ControlServices services, BooleanSupplier ready) {
+      HostAndPort bind,
+      Identity self,
+      ControlServices services,
+      BooleanSupplier ready,
+      Tracer tracer) {
     ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     Server server =
         configured(
                 NettyServerBuilder.forAddress(new InetSocketAddress(bind.host(), bind.port())),
                 self,
                 services,
-                ready)
+                ready,
+                tracer)
             .executor(executor)
             .build();
     try {
@@ -99,6 +112,12 @@ public final class ControlServer implements AutoCloseable {
    * @throws KurveException IN_USE when another process serves there
    */
   public static ControlServer startOnSocket(Path socket, Identity self, ControlServices services) {
+    return startOnSocket(socket, self, services, Tracer.OFF);
+  }
+
+  /** The same with traces. */
+  public static ControlServer startOnSocket(
+      Path socket, Identity self, ControlServices services, Tracer tracer) {
     removeStale(socket);
     ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     EventLoopGroup loops =
@@ -109,7 +128,8 @@ public final class ControlServer implements AutoCloseable {
                 NettyServerBuilder.forAddress(UnixDomainSocketAddress.of(socket)),
                 self,
                 services,
-                () -> true)
+                () -> true,
+                tracer)
             .channelType(NioServerDomainSocketChannel.class)
             .bossEventLoopGroup(loops)
             .workerEventLoopGroup(loops)
@@ -133,7 +153,11 @@ public final class ControlServer implements AutoCloseable {
   }
 
   private static NettyServerBuilder configured(
-      NettyServerBuilder builder, Identity self, ControlServices services, BooleanSupplier ready) {
+      NettyServerBuilder builder,
+      Identity self,
+      ControlServices services,
+      BooleanSupplier ready,
+      Tracer tracer) {
     List<ServerServiceDefinition> bound =
         switch (services) {
           case MdsServices mds -> MdsMethods.bind(mds);
@@ -146,6 +170,8 @@ public final class ControlServer implements AutoCloseable {
         .addService(new ServerSession.Service())
         .addService(new HealthService(bound, ready))
         .addTransportFilter(new ServerSession.PerConnection(self, MAX_CONNECTIONS))
+        // The last interceptor runs first, so calls that the guard refuses are not observed.
+        .intercept(new CallObserver(tracer, CHANGES.asMatchPredicate(), _ -> Optional.empty()))
         .intercept(new ServerSession.Guard())
         .maxInboundMessageSize(
             services instanceof MdsServices ? MAX_MESSAGE_BYTES : MAX_COMMAND_BYTES)

@@ -19,6 +19,7 @@ import io.kurve.core.metadata.Scrubbing;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.telemetry.Span;
 import io.kurve.protocol.handshake.Identity;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -126,6 +127,7 @@ public final class MdsClient implements AutoCloseable {
     private final MethodDescriptor<A, B> method;
     private final A request;
     private final Deadline deadline;
+    private final Span caller = Span.current();
 
     /** While all are away. */
     private final Deadline awayDeadline =
@@ -156,9 +158,8 @@ public final class MdsClient implements AutoCloseable {
       int asked = preferred.get();
       number++;
       Deadline timeout = timeout();
-      return servers
-          .get(asked)
-          .call(method, request, timeout)
+      return caller
+          .within(() -> servers.get(asked).call(method, request, timeout))
           .exceptionallyCompose(thrown -> {
             if (timeout.isExpired()) {
               silent = asked;

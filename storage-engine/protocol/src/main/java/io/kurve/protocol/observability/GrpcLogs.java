@@ -11,12 +11,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings what gRPC logs into this process's log, one line each: it says with a stack trace on the
- * standard error that a name is not known, or that somebody has sent it what is no HTTP/2.
+ * Brings what gRPC and OpenTelemetry log into this process's log, one line each. They would print a
+ * stack trace on standard error when a name is unknown or a peer is down.
  */
 public final class GrpcLogs extends Handler {
   /** Held here: java.util.logging forgets a logger, with its handlers, that nobody holds. */
   private static final Logger GRPC = Logger.getLogger("io.grpc");
+
+  private static final Logger OPEN_TELEMETRY = Logger.getLogger("io.opentelemetry");
 
   private static final int MOST_CHARACTERS = 300;
 
@@ -31,6 +33,9 @@ public final class GrpcLogs extends Handler {
   /** For a server, whose log is all that is read. */
   public static void intoTheLog() {
     install(Level.INFO);
+    OPEN_TELEMETRY.setUseParentHandlers(false);
+    OPEN_TELEMETRY.addHandler(
+        new GrpcLogs(Level.WARNING, LoggerFactory.getLogger("io.kurve.Traces")::warn));
   }
 
   /** For a command, which says itself what went wrong. */

@@ -11,6 +11,7 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.telemetry.Tracer;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.v1.MetadataGrpc;
 import io.kurve.protocol.v1.health.HealthCheckRequest;
@@ -34,7 +35,10 @@ final class HealthServiceTest extends ControlFixture {
   @BeforeEach
   void start() {
     address =
-        opened(ControlServer.start(ANY_PORT, identity(Role.MDS), fake.mds(), ready::get)).address();
+        opened(
+                ControlServer.start(
+                    ANY_PORT, identity(Role.MDS), fake.mds(), ready::get, Tracer.OFF))
+            .address();
     channel = NettyChannelBuilder.forAddress(address.host(), address.port()).usePlaintext().build();
     AutoCloseable _ = opened(channel::shutdownNow);
   }

@@ -1,14 +1,11 @@
-package io.kurve.dist;
+package io.kurve.dist.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.joran.JoranConfigurator;
-import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,16 +15,9 @@ final class UnreachablePeerFilterTest {
 
   @Test
   void onlyThatAPeerIsAwayIsLeftOut() throws Exception {
-    Path log = folder.resolve("log");
-    LoggerContext context = new LoggerContext();
-    context.setMDCAdapter(new LogbackMDCAdapter());
-    context.putProperty("kurve.log.file", log.toString());
-    JoranConfigurator configurator = new JoranConfigurator();
-    configurator.setContext(context);
-    configurator.doConfigure(
-        Objects.requireNonNull(
-            Thread.currentThread().getContextClassLoader().getResource("logback-playground.xml")));
-    try {
+    TestLog log = TestLog.in(folder);
+    LoggerContext context = log.loggers();
+    try (log) {
       String core = "com.alipay.sofa.jraft.core.";
       Logger group = context.getLogger(core + "ReplicatorGroupImpl");
       group.error("Fail to check replicator connection to peer={}, remoting exception", "2-x:1");
@@ -42,10 +32,8 @@ final class UnreachablePeerFilterTest {
       jraft.error("Fail to connect {}, remoting exception: {}.", "2-x:1", "no connection");
       jraft.error("Fail to run RpcResponseClosure, the request is {}.", "vote");
       context.getLogger("io.kurve.test").error("Fail to connect to the disk");
-    } finally {
-      context.stop();
     }
-    assertThat(Files.readString(log))
+    assertThat(Files.readString(log.file()))
         .doesNotContain("remoting exception")
         .contains("RpcResponseClosure")
         .contains("add timer")

@@ -1,4 +1,4 @@
-package io.kurve.dist;
+package io.kurve.dist.log;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
