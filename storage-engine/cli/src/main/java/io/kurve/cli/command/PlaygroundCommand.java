@@ -393,6 +393,33 @@ public final class PlaygroundCommand implements Callable<Integer> {
     return 0;
   }
 
+  @Command(
+      name = "telemetry",
+      description = {
+        "Shows or changes the log level, the log format and the traces of the named servers, or of all.",
+        "Running servers follow within a second. A dash stands for the server's environment, or the default."
+      },
+      mixinStandardHelpOptions = true)
+  int telemetry(
+      @Parameters(paramLabel = "PROCESS", arity = "0..*") @Nullable List<String> processes,
+      @Mixin TelemetryOptions options,
+      @Mixin Folder folder,
+      @Mixin OutputOption output)
+      throws IOException {
+    List<TelemetryOptions.Server> servers =
+        TelemetryOptions.servers(
+            existing(folder)
+                .telemetry()
+                .change(
+                    Objects.requireNonNullElse(processes, List.of()),
+                    options.reset,
+                    options.changes()));
+    session
+        .console()
+        .result(output.json(), Map.of("processes", servers), () -> TelemetryOptions.text(servers));
+    return 0;
+  }
+
   private Playground existing(Folder folder) {
     Layout layout = layout(folder.directory);
     Settings settings =

@@ -11,6 +11,9 @@ final class FinalLogLines {
 
   private static final Pattern ERROR =
       Pattern.compile("[-0-9T:.Z+]+ ERROR \\S+ \\[.*?] (?<why>.+)");
+  private static final Pattern JSON_ERROR =
+      Pattern.compile(
+          "\\{\"time\":\"[^\"]*\",\"level\":\"ERROR\",.*?\"message\":\"(?<why>(?:[^\"\\\\]++|\\\\.)*+)\"");
   private static final Pattern EXCEPTION =
       Pattern.compile("[a-z]+(\\.[A-Za-z0-9_$]+)+: (?<why>.+)");
 
@@ -30,6 +33,10 @@ final class FinalLogLines {
   /** With the exception that the log has on the next line. */
   private static Optional<String> error(List<String> log) {
     for (int i = log.size() - 1; i >= 0; i--) {
+      var json = JSON_ERROR.matcher(log.get(i));
+      if (json.lookingAt()) {
+        return Optional.of(json.group("why"));
+      }
       var error = ERROR.matcher(log.get(i));
       if (error.matches()) {
         var exception = EXCEPTION.matcher(i + 1 < log.size() ? log.get(i + 1) : "");

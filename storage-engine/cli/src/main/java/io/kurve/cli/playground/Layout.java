@@ -15,6 +15,7 @@ import java.util.stream.Stream;
  *   D/NAME/pid                   "pid start-time": whom to signal, and nobody else
  *   D/NAME/log, log.1, log.2     its log, the older parts numbered; they do not grow on
  *   D/NAME/out                   what it prints besides: why it did not start, its final log lines
+ *   D/NAME/telemetry             the settings of its log and its traces
  *   D/NAME/ready                 written by the process when it serves
  *   D/mds-1/metadata/            the metadata store, or
  *   D/etcd-1/data/               that of all MDS
@@ -65,6 +66,10 @@ public record Layout(Path directory) {
 
   Path outFile(String name) {
     return process(name).resolve("out");
+  }
+
+  Path telemetryFile(String name) {
+    return process(name).resolve("telemetry");
   }
 
   Path readyFile(String name) {

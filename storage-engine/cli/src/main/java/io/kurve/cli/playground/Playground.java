@@ -590,6 +590,15 @@ public final class Playground {
     return layout.logs(name);
   }
 
+  public PlaygroundTelemetry telemetry() {
+    return new PlaygroundTelemetry(
+        layout,
+        roles.all().stream()
+            .filter(spec -> !spec.role().equals(Roles.ETCD))
+            .map(Roles.Spec::name)
+            .toList());
+  }
+
   public Layout layout() {
     return layout;
   }

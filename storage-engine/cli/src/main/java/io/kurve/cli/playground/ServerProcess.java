@@ -4,6 +4,7 @@ import io.kurve.cli.output.ShellWord;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.telemetry.SettingsFile;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -240,6 +241,7 @@ final class ServerProcess {
     command.add("-XX:+ExitOnOutOfMemoryError");
     command.add("-Dlogback.configurationFile=logback-playground.xml");
     command.add("-Dkurve.log.file=" + layout.logFile(name));
+    command.add("-D" + SettingsFile.VARIABLE + "=" + layout.telemetryFile(name));
     command.add(FolderWatch.flag(layout, name));
     command.add("-cp");
     command.add(System.getProperty("java.class.path"));

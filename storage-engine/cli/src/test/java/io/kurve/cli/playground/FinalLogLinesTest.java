@@ -33,6 +33,18 @@ class FinalLogLinesTest {
   }
 
   @Test
+  void itsLastErrorIsFoundInAJsonLogToo() {
+    String line =
+        "{\"time\":\"T\",\"level\":\"%s\",\"role\":\"mds\",\"message\":\"%s\",\"volume\":\"a\"}";
+    assertThat(
+            FinalLogLines.of(
+                List.of(),
+                List.of(
+                    line.formatted("ERROR", "halting: no space"), line.formatted("INFO", "bye"))))
+        .isEqualTo("halting: no space");
+  }
+
+  @Test
   void elseWhatItPrintedLast() {
     assertThat(
             FinalLogLines.of(
