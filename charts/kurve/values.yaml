@@ -54,6 +54,19 @@ csi:
     # resizer: sig-storage/csi-resizer:v2.3.0
     # snapshotter: sig-storage/csi-snapshotter:v8.7.0
 
+# For the operator, the CSI driver and all clusters; a KurveCluster can override both. A change restarts no pod.
+logging: {}
+  # error, warn, info or debug.
+  # level: info
+  # text, or json for one object per line.
+  # format: text
+tracing: {}
+  # An OTLP/HTTP receiver. Without one, traces are off.
+  # endpoint: http://collector.monitoring:4318
+  # I/O is traced if it is sampled or slow. 0 turns either off.
+  # sampleOneIn: 1000
+  # slowMilliseconds: 100
+
 # A ResourceQuota that admits the critical priority classes in this namespace. GKE needs it.
 resourceQuota:
   create: true

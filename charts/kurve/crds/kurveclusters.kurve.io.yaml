@@ -296,6 +296,46 @@ spec:
                 description: "The image for all pods of the cluster. Defaults to the\
                   \ operator's image."
                 type: "string"
+              logging:
+                description: "The level and the format of the logs. A change restarts\
+                  \ no pod."
+                properties:
+                  format:
+                    description: "text, or json for one object per line."
+                    pattern: "^(text|json)$"
+                    type: "string"
+                  level:
+                    description: "error, warn, info or debug."
+                    pattern: "^(error|warn|info|debug)$"
+                    type: "string"
+                  raftLevel:
+                    description: "The level of the chunkservers' Raft library. Defaults\
+                      \ to error."
+                    pattern: "^(error|warn|info|debug)$"
+                    type: "string"
+                  roles:
+                    description: "The levels of single roles, which override level."
+                    properties:
+                      chunkserver:
+                        pattern: "^(error|warn|info|debug)$"
+                        type: "string"
+                      diskAgent:
+                        pattern: "^(error|warn|info|debug)$"
+                        type: "string"
+                      keeper:
+                        pattern: "^(error|warn|info|debug)$"
+                        type: "string"
+                      mds:
+                        pattern: "^(error|warn|info|debug)$"
+                        type: "string"
+                      metaserver:
+                        pattern: "^(error|warn|info|debug)$"
+                        type: "string"
+                      volumeHost:
+                        pattern: "^(error|warn|info|debug)$"
+                        type: "string"
+                    type: "object"
+                type: "object"
               mds:
                 default:
                   replicas: 3
@@ -1061,6 +1101,28 @@ spec:
                     x-kubernetes-validations:
                     - message: "the scrub rate must be 1Mi to 16Gi"
                       rule: "!quantity(self).isGreaterThan(quantity('16Gi'))"
+                type: "object"
+              tracing:
+                description: "OpenTelemetry traces. A change restarts no pod."
+                properties:
+                  endpoint:
+                    description: "The URL of an OTLP/HTTP receiver, such as http://collector.monitoring:4318,\
+                      \ or off."
+                    maxLength: 1000
+                    pattern: "^(off|https?://[-A-Za-z0-9.:\\[\\]]+(/[-A-Za-z0-9._~/]*)?)$"
+                    type: "string"
+                  sampleOneIn:
+                    description: "One in this many I/O requests is traced. With 0,\
+                      \ none is sampled."
+                    maximum: 1000000.0
+                    minimum: 0.0
+                    type: "integer"
+                  slowMilliseconds:
+                    description: "An I/O request that takes this long is traced. With\
+                      \ 0, none counts as slow."
+                    maximum: 1000000.0
+                    minimum: 0.0
+                    type: "integer"
                 type: "object"
               zones:
                 description: "Places replicas of the same data in different racks\

@@ -98,6 +98,20 @@ topologySpreadConstraints:
   secret: {secretName: kurve-clusters, optional: true, defaultMode: 288}
 - name: scratch
   emptyDir: {medium: Memory, sizeLimit: 64Mi}
+- {{ include "kurve.telemetryVolume" . }}
+{{- end }}
+
+{{/* These three give a container the settings of telemetry.yaml. */}}
+{{- define "kurve.telemetryVariable" -}}
+{name: KURVE_TELEMETRY_FILES, value: /etc/kurve-telemetry/defaults}
+{{- end }}
+
+{{- define "kurve.telemetryMount" -}}
+{name: telemetry, mountPath: /etc/kurve-telemetry, readOnly: true}
+{{- end }}
+
+{{- define "kurve.telemetryVolume" -}}
+{name: telemetry, configMap: {name: kurve-telemetry-defaults, optional: true}}
 {{- end }}
 
 {{/* Takes the account's name and its namespace; binds it to the ClusterRole and the Role of that name. */}}

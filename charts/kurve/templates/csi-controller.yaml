@@ -73,11 +73,13 @@ spec:
             - {{ .Values.csi.volumesPerNode | quote }}
             - --metrics
             - 0.0.0.0:7440
+          env: [{{ include "kurve.telemetryVariable" . }}]
           resources: {{ toJson .Values.csi.controller.resources }}
           volumeMounts:
             - {name: socket, mountPath: /csi}
             - {name: clusters, mountPath: /etc/kurve/clusters, readOnly: true}
             - {name: scratch, mountPath: /tmp}
+            - {{ include "kurve.telemetryMount" . }}
           {{- include "kurve.restrictedContainer" . | nindent 10 }}
           {{- include "kurve.probes" . | nindent 10 }}
         {{- $own := dict "provisioner" "--retry-interval-max=30s" "attacher" "--retry-interval-max=15s" "resizer" "--handle-volume-inuse-error=false" }}

@@ -56,6 +56,7 @@ spec:
             - 0.0.0.0:7440
           env:
             - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            - {{ include "kurve.telemetryVariable" . }}
           resources: {{ toJson .Values.csi.node.resources }}
           terminationMessagePolicy: FallbackToLogsOnError
           # Read-only, so that no mount point can be created where the kubelet would not see it.
@@ -67,6 +68,7 @@ spec:
             - {name: devices, mountPath: /dev}
             - {name: clusters, mountPath: /etc/kurve/clusters, readOnly: true}
             - {name: scratch, mountPath: /tmp}
+            - {{ include "kurve.telemetryMount" . }}
             # mount and blkid keep their tables here.
             - {name: run, mountPath: /run}
           {{- include "kurve.probes" . | nindent 10 }}

@@ -57,7 +57,7 @@ rules:
   - {apiGroups: [""], resources: [pods], verbs: [watch]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [patch]}
-  - {apiGroups: [""], resources: [services], verbs: [list, create, patch, delete]}
+  - {apiGroups: [""], resources: [services, configmaps], verbs: [list, create, patch, delete]}
   - {apiGroups: [apps], resources: [statefulsets, daemonsets, deployments], verbs: [list, create, patch, delete]}
   - {apiGroups: [batch], resources: [jobs, cronjobs], verbs: [get, list, create, patch, delete]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, create, patch, delete]}
@@ -100,10 +100,14 @@ spec:
             - --image-pull-secrets
             - {{ join "," . | quote }}
             {{- end }}
+          env: [{{ include "kurve.telemetryVariable" . }}]
           resources: {{ toJson .Values.operator.resources }}
-          volumeMounts: [{name: scratch, mountPath: /tmp}]
+          volumeMounts:
+            - {name: scratch, mountPath: /tmp}
+            - {{ include "kurve.telemetryMount" . }}
           {{- include "kurve.restrictedContainer" . | nindent 10 }}
           {{- include "kurve.probes" . | nindent 10 }}
       volumes:
         - name: scratch
           emptyDir: {medium: Memory, sizeLimit: 64Mi}
+        - {{ include "kurve.telemetryVolume" . }}

@@ -53,6 +53,26 @@ class ChartApiTest {
   }
 
   @Test
+  void logsAndTracesAreSetInAConfigMapAndChangeNoPod() throws Exception {
+    List<JsonNode> plain = render("image=k:1");
+    List<JsonNode> set =
+        render(
+            "image=k:1,logging.level=debug,tracing.endpoint=http://c:4318,tracing.sampleOneIn=1000000,tracing.slowMilliseconds=0");
+
+    String name = "kurve-telemetry-defaults";
+    assertThat(find(plain, "ConfigMap", name).at("/data/defaults").asText()).isEmpty();
+    assertThat(find(set, "ConfigMap", name).at("/data/defaults").asText().lines())
+        .containsExactly(
+            "KURVE_LOG=debug",
+            "OTEL_EXPORTER_OTLP_ENDPOINT=http://c:4318",
+            "KURVE_TRACE_ONE_IN=1000000",
+            "KURVE_TRACE_SLOW_MS=0");
+    assertThat(set.stream().filter(object -> !plain.contains(object))).hasSize(1);
+    assertThat(set.stream().filter(object -> object.toString().contains("KURVE_TELEMETRY_FILES")))
+        .hasSize(3);
+  }
+
+  @Test
   void aClassHasItsOwnOptionsOrElseTheCommonOnes() throws Exception {
     List<JsonNode> objects =
         render(

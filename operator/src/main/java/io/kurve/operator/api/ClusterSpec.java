@@ -108,6 +108,10 @@ public record ClusterSpec(
             value = "self.all(one, self.exists_one(other, other.name == one.name))",
             message = "each object store needs a name of its own")
         @Nullable List<ObjectStoreSpec> objectStores,
+    @JsonPropertyDescription("The level and the format of the logs. A change restarts no pod.")
+        @Nullable LoggingSpec logging,
+    @JsonPropertyDescription("OpenTelemetry traces. A change restarts no pod.")
+        @Nullable TracingSpec tracing,
     @JsonPropertyDescription("Resources, placement and patches for the pods of each role.")
         @Nullable Roles roles,
     @JsonPropertyDescription(

@@ -1,5 +1,6 @@
 package io.kurve.operator.cluster;
 
+import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
@@ -219,6 +220,7 @@ public final class Clusters {
         context,
         reconciliation.name(),
         Optional.of(secret.contact(reconciliation.manifests().mdsAddresses())));
+    owned.apply(ConfigMap.class, reconciliation.manifests().telemetry());
     for (PodRole role : List.of(PodRole.DISK_AGENT, PodRole.KEEPER)) {
       owned.apply(DaemonSet.class, reconciliation.manifests().daemonSet(role));
     }

@@ -1,5 +1,6 @@
 package io.kurve.operator.cluster;
 
+import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ObjectReference;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
@@ -204,6 +205,7 @@ final class Teardown {
       return wiping;
     }
     owned.of(DaemonSet.class, PodRole.DISK_AGENT).forEach(owned::delete);
+    owned.all(ConfigMap.class).forEach(owned::delete);
     owned.all(Service.class).forEach(owned::delete);
     owned.all(PodDisruptionBudget.class).forEach(owned::delete);
     for (PodRole role :

@@ -177,6 +177,12 @@ public final class Manifests {
         : MetastoreAccess.external(templates, external);
   }
 
+  /** The ConfigMap with the settings of the servers' logs and traces. */
+  public ObjectNode telemetry() {
+    return templates.fill(
+        "telemetry-files", Map.of("cluster", cluster, "files", TelemetryFiles.of(spec)));
+  }
+
   public ObjectNode daemonSet(PodRole role) {
     if (role == PodRole.VOLUME_HOST) {
       return workload(role, Map.of(), List.of("privileged", "object-stores"));
@@ -333,6 +339,9 @@ public final class Manifests {
       PodRole role, Map<String, ?> more, List<String> layers, boolean usesMetastore) {
     ObjectNode workload = fill(role.label(), role, more);
     ObjectNode pod = fill("pod", role, more);
+    if (TelemetryFiles.areReadBy(role)) {
+      Templates.merge(pod, fill("telemetry", role, more));
+    }
     layers.forEach(layer -> Templates.merge(pod, fill(layer, role, more)));
     Templates.merge(pod, workload.at("/spec/template"));
     if (usesMetastore) {
