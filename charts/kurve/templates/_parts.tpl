@@ -39,12 +39,14 @@ livenessProbe:
 {app.kubernetes.io/name: kurve, app.kubernetes.io/component: {{ . }}}
 {{- end }}
 
-{{/* The labels and annotations of a workload and of its pods. Takes `component` and the workload's `values`. */}}
+{{/*
+The labels and annotations of a workload and of its pods. Takes `component` and the workload's `values`.
+The pods opt out of service meshes, unless those values say otherwise (ADR 126).
+*/}}
 {{- define "kurve.metadata" -}}
-labels: {{ merge (include "kurve.selector" .component | fromYaml) (.values.labels | default dict) | toJson }}
-{{- with .values.annotations }}
-annotations: {{ toJson . }}
-{{- end }}
+{{- $noIstio := dict "sidecar.istio.io/inject" "false" "istio.io/dataplane-mode" "none" -}}
+labels: {{ merge (include "kurve.selector" .component | fromYaml) (.values.labels | default dict) $noIstio | toJson }}
+annotations: {{ merge dict (.values.annotations | default dict) (dict "linkerd.io/inject" "disabled") | toJson }}
 {{- end }}
 
 {{/*

@@ -123,16 +123,21 @@ public final class Manifests {
     return Placing.of(spec, role);
   }
 
+  /**
+   * The MDS speaks gRPC, but its port is declared as TCP: a session is bound to its connection, and
+   * a proxy that knows of gRPC would pool the connections (ADR 126).
+   */
   public ObjectNode service(PodRole role, String pod) {
     List<Map<String, Object>> ports =
         role == PodRole.ETCD
-            ? List.of(port("client", ETCD_CLIENT_PORT), port("peer", ETCD_PEER_PORT))
-            : List.of(port("control", MDS_PORT));
+            ? List.of(
+                port("client", ETCD_CLIENT_PORT, "https"), port("peer", ETCD_PEER_PORT, "https"))
+            : List.of(port("control", MDS_PORT, "tcp"));
     return fill("service", role, Map.of("pod", pod, "ports", ports));
   }
 
-  private static Map<String, Object> port(String name, int number) {
-    return new TreeMap<>(Map.of("name", name, "port", number));
+  private static Map<String, Object> port(String name, int number, String appProtocol) {
+    return new TreeMap<>(Map.of("name", name, "port", number, "appProtocol", appProtocol));
   }
 
   public ObjectNode etcd() {

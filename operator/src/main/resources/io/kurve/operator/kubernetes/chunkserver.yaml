@@ -44,7 +44,7 @@ spec:
             - "7411"
             - --metrics-port
             - "7412"
-          ports: [{name: metrics, containerPort: 7412}]
+          ports: [{name: data, containerPort: 7410}, {name: control, containerPort: 7411}, {name: metrics, containerPort: 7412}]
           # So the budget counts it only when its replicas count, with or without an operator (rule 35).
           readinessProbe:
             httpGet: {path: /caught-up, port: metrics}

@@ -15,8 +15,9 @@ spec:
       containers:
         - name: kurve
           args: [disk-agent, --cluster-id, "${clusterId}", --key-file, /tmp/cluster.key, --listen, "0.0.0.0:7420", --device, "/dev/${claim}"]
+          ports: [{name: control, containerPort: 7420}]
           readinessProbe:
-            tcpSocket: {port: 7420}
+            tcpSocket: {port: control}
             periodSeconds: 3
           resources:
             requests: {cpu: 20m, memory: 96Mi}

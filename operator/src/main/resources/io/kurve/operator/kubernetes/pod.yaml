@@ -4,6 +4,10 @@ metadata:
     app.kubernetes.io/name: kurve
     kurve.io/cluster: "${cluster}"
     kurve.io/role: "${role}"
+    # No service mesh: storage must start and serve while the mesh is down (ADR 126).
+    sidecar.istio.io/inject: "false"
+    istio.io/dataplane-mode: none
+  annotations: {linkerd.io/inject: disabled}
 spec:
   serviceAccountName: kurve-server
   imagePullSecrets: "${pullSecrets}"
