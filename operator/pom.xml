@@ -59,6 +59,8 @@
           <excludes>
             <!-- They need an API server: `e2e/run api` starts one, and names them. -->
             <exclude>**/*ApiTest.java</exclude>
+            <!-- They need only Helm, which `e2e/run api` fetches. -->
+            <exclude>**/*HelmTest.java</exclude>
           </excludes>
         </configuration>
       </plugin>

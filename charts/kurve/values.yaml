@@ -75,6 +75,20 @@ resourceQuota:
 openshift:
   enabled: false
 
+# NetworkPolicies that admit only Kurve's own pods and those listed here. See docs/how-to/network.md.
+networkPolicy:
+  enabled: false
+  # Who may read metrics: peers, as in a NetworkPolicy.
+  metricsFrom:
+    - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}
+  # Programs that use the embedded client or the command line from pods of their own. Pods with claims need no entry.
+  clientsFrom: []
+  # The nodes' addresses, such as [10.0.0.0/24]. Needed only if you move pods of Kurve to the host network.
+  nodeCidrs: []
+  # Egress rules, as in a NetworkPolicy, for S3, an external etcd and an OTLP collector. The default allows everything.
+  # Kurve's own pods, DNS and the API server need no rule.
+  egress: [{}]
+
 # The StorageClasses kurve-ext4, kurve-xfs, kurve-block and kurve-shared.
 storageClasses:
   create: true

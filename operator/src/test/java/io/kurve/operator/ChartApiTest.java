@@ -1,11 +1,14 @@
 package io.kurve.operator;
 
+import static io.kurve.operator.Helm.RELEASE;
+import static io.kurve.operator.Helm.find;
+import static io.kurve.operator.Helm.helm;
+import static io.kurve.operator.Helm.render;
+import static io.kurve.operator.Helm.succeed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import io.kurve.operator.Helm.Outcome;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -14,10 +17,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The chart as Helm renders and installs it. The scenario {@code chart} runs its hooks. */
 class ChartApiTest {
-
-  private static final String RELEASE = "kurve ../charts/kurve --namespace chart-test";
-
-  private record Outcome(int exitCode, String output) {}
 
   @Test
   void everyPodHasThePullSecretsAndItsOwnPlacement() throws Exception {
@@ -220,34 +219,5 @@ class ChartApiTest {
     } finally {
       succeed("uninstall kurve --namespace chart-test --no-hooks");
     }
-  }
-
-  private static List<JsonNode> render(String values) throws IOException, InterruptedException {
-    KubernetesSerialization yaml = new KubernetesSerialization();
-    return Stream.of(succeed("template " + RELEASE + " --set " + values).split("(?m)^---$"))
-        .filter(document -> document.contains("\nkind: "))
-        .map(document -> yaml.unmarshal("---" + document, JsonNode.class))
-        .toList();
-  }
-
-  private static JsonNode find(List<JsonNode> objects, String kind, String name) {
-    return objects.stream()
-        .filter(object -> object.path("kind").asText().equals(kind))
-        .filter(object -> object.at("/metadata/name").asText().equals(name))
-        .findFirst()
-        .orElseThrow();
-  }
-
-  private static String succeed(String arguments) throws IOException, InterruptedException {
-    Outcome outcome = helm(arguments);
-    assertThat(outcome.exitCode()).as(outcome.output()).isZero();
-    return outcome.output();
-  }
-
-  private static Outcome helm(String arguments) throws IOException, InterruptedException {
-    Process process =
-        new ProcessBuilder(("helm " + arguments).split(" ")).redirectErrorStream(true).start();
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    return new Outcome(process.waitFor(), output);
   }
 }

@@ -1,0 +1,32 @@
+# Installs Kurve and one cluster. Replace the words in capitals; see docs/how-to/argocd.md.
+# It has no finalizer, so deleting the Application leaves Kurve running.
+apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata:
+  name: kurve
+  namespace: argocd
+spec:
+  project: default
+  source:
+    repoURL: YOUR_REPOSITORY
+    targetRevision: YOUR_TAG
+    path: charts/kurve
+    helm:
+      releaseName: kurve
+      valuesObject:
+        image: YOUR_REGISTRY/kurve:0.1.0
+        networkPolicy: {enabled: true}
+        cluster:
+          spec:
+            chunkservers:
+              # Kurve formats every empty disk that matches.
+              devices: [{byId: "nvme-YOUR_MODEL_*"}]
+  destination:
+    server: https://kubernetes.default.svc
+    namespace: kurve-system
+  syncPolicy:
+    # No automatic pruning: a wrong path or revision must not remove the CSI driver or the resource definitions.
+    automated: {prune: false, selfHeal: true}
+    syncOptions: [CreateNamespace=true]
+    managedNamespaceMetadata:
+      labels: {pod-security.kubernetes.io/enforce: privileged}
