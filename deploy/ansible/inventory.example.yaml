@@ -1,0 +1,19 @@
+# Copy this file, and replace the words in capitals. See docs/how-to/ansible.md.
+all:
+  children:
+    # Every node that runs pods with Kurve volumes or has disks for Kurve.
+    kurve_nodes:
+      hosts:
+        NODE1:
+        NODE2:
+        NODE3:
+  vars:
+    # The chart's values.
+    kurve_values:
+      image: YOUR_REGISTRY/kurve:0.1.0
+      networkPolicy: {enabled: true}
+      cluster:
+        spec:
+          chunkservers:
+            # Kurve formats every empty disk that matches.
+            devices: [{byId: "nvme-YOUR_MODEL_*"}]
