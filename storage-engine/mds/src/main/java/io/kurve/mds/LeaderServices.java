@@ -23,6 +23,7 @@ import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.Timings;
 import io.kurve.mds.leadership.TurnLimit;
 import io.kurve.mds.leadership.WriteGate;
+import io.kurve.mds.metrics.Census;
 import io.kurve.mds.pool.PoolService;
 import io.kurve.mds.recovery.LostMajorities;
 import io.kurve.mds.recovery.Recovery;
@@ -98,6 +99,7 @@ final class LeaderServices {
   private final EmptySegments emptySegments;
   private final ScrubService scrub;
   private final MdsServices services;
+  private final Census census;
   private boolean loaded;
   private boolean lookingForOlderCopy;
   private @Nullable KurveException ended;
@@ -221,6 +223,7 @@ final class LeaderServices {
             new FormatService(context, detector),
             new PoolService(context, detector, growth, spaces),
             new UsageSurvey(context, detector));
+    this.census = new Census(context, detector, spaces, services, this::isNewest);
   }
 
   interface Listener {
@@ -247,6 +250,10 @@ final class LeaderServices {
 
   MdsServices services() {
     return services;
+  }
+
+  Census census() {
+    return census;
   }
 
   /** Why nothing is answered but the cluster's status. */

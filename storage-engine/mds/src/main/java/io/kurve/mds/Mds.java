@@ -3,7 +3,6 @@ package io.kurve.mds;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.HostAndPort;
-import io.kurve.core.metadata.ScrubStatus;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.EventLoop;
@@ -13,6 +12,7 @@ import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.OtherLeader;
 import io.kurve.mds.leadership.Timings;
+import io.kurve.mds.metrics.ClusterFigures;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.protocol.control.MdsMethods;
 import io.kurve.protocol.control.MdsServices;
@@ -141,17 +141,23 @@ public final class Mds implements AutoCloseable {
     return services;
   }
 
-  /** For metrics, so not counted as a request; empty unless this MDS serves. */
-  CompletionStage<Optional<ScrubStatus>> scrubStatus() {
+  /** For metrics, so not counted as a request. Empty unless this MDS leads from start to end. */
+  CompletionStage<Optional<ClusterFigures>> figures() {
     return CompletableFuture.supplyAsync(() -> Optional.ofNullable(leaderServices), ports.loop())
         .thenCompose(leader ->
             leader
-                .map(term -> term.services().scrubbing().scrubStatus().thenApply(Optional::of))
+                .map(this::figuresOf)
                 .orElseGet(() -> CompletableFuture.completedStage(Optional.empty())))
         .exceptionallyCompose(failure ->
             LeaderContext.cause(failure) instanceof KurveException
                 ? CompletableFuture.completedStage(Optional.empty())
                 : CompletableFuture.failedStage(failure));
+  }
+
+  private CompletionStage<Optional<ClusterFigures>> figuresOf(LeaderServices term) {
+    return term.census()
+        .take()
+        .thenApply(figures -> figures.filter(_ -> refusal(term, Precondition.LEADER).isEmpty()));
   }
 
   /** Ends when for the first time it serves, or stands by for another that leads. */

@@ -10,6 +10,7 @@ import io.kurve.core.time.SystemRandom;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.Timings;
+import io.kurve.mds.metrics.ClusterMetrics;
 import io.kurve.protocol.control.ChunkserverCommandsClient;
 import io.kurve.protocol.control.ControlServer;
 import io.kurve.protocol.handshake.ClusterKey;
@@ -84,7 +85,7 @@ public final class MdsMain {
             arguments.repair(),
             arguments.place().advertised().orElse(arguments.place().listen()),
             new MdsMetrics(registry));
-    registry.register(new ScrubMetrics(mds::scrubStatus));
+    registry.register(new ClusterMetrics(mds::figures));
     ControlServer control =
         ControlServer.start(
             arguments.place().listen(),

@@ -89,6 +89,9 @@ class LargeClusterTest {
     assertThat(cluster.await(services.inspection().status()).reasons()).hasSizeLessThan(3);
     assertThat(cluster.await(services.inspection().copysets())).hasSize(cluster.copysets);
     measured(cluster, "cluster status");
+    assertThat(Scrape.of(cluster.await(cluster.mds.figures())))
+        .containsEntry("kurve_volumes{default,active}", (double) volumes);
+    measured(cluster, "a scrape");
   }
 
   private static void useVolumes(SyntheticCluster cluster, int segments) {

@@ -12,14 +12,12 @@ import io.kurve.core.metadata.ScrubStatus;
 import io.kurve.core.metadata.ScrubSteps.Damage;
 import io.kurve.core.metadata.Scrubbing;
 import io.kurve.core.metadata.Volume;
-import io.prometheus.client.CollectorRegistry;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class ScrubTest {
@@ -320,15 +318,27 @@ class ScrubTest {
     fake().repairable.add(place(1, 0));
     fake().damage.put(place(2, 1), new Damage(chunks.get(1), 2, 3));
     runPass();
-    Optional<ScrubStatus> status = cluster.await(cluster.mds.scrubStatus());
-    CollectorRegistry registry = new CollectorRegistry();
-    registry.register(new ScrubMetrics(() -> CompletableFuture.completedStage(status)));
 
-    assertThat(registry.getSampleValue("kurve_scrub_repaired_blocks")).isEqualTo(1);
-    assertThat(
-            registry.getSampleValue(
-                "kurve_scrub_damaged_blocks", new String[] {"state"}, new String[] {"lost"}))
-        .isEqualTo(2);
-    assertThat(registry.getSampleValue("kurve_scrub_active_disks")).isZero();
+    assertThat(Scrape.of(cluster))
+        .containsEntry("kurve_scrub_repaired_blocks", 1.0)
+        .containsEntry("kurve_scrub_damaged_blocks{lost}", 2.0)
+        .containsEntry("kurve_scrub_active_disks", 0.0);
+  }
+
+  @Test
+  void theMetricsFollowAPass() {
+    fill(4);
+    String progress = "kurve_scrub_progress_ratio{1,disk-1,server-1}";
+    String lastPass = "kurve_scrub_last_pass_timestamp_seconds{1,disk-1,server-1}";
+
+    cluster.await(scrub().startScrub());
+    assertThat(Scrape.of(cluster)).containsEntry(progress, 0.0).containsEntry(lastPass, 0.0);
+
+    cluster.run(Duration.ofSeconds(20));
+    assertThat(Scrape.of(cluster))
+        .containsEntry(progress, 1.0)
+        .hasEntrySatisfying(
+            lastPass,
+            time -> assertThat(time).isGreaterThan((double) TestCluster.BIRTH.getEpochSecond()));
   }
 }

@@ -63,6 +63,19 @@ class StandbyTest {
   }
 
   @Test
+  void onlyTheLeaderExportsTheClustersFigures() {
+    Mds old = cluster.mds;
+    assertThat(cluster.await(old.figures())).isPresent();
+    assertThat(cluster.await(standby.figures())).isEmpty();
+
+    cluster.mds = standby;
+    cluster.await(old.stop());
+    cluster.until(() -> cluster.await(standby.figures()).isPresent());
+
+    assertThat(cluster.await(old.figures())).isEmpty();
+  }
+
+  @Test
   void aStandbyThatDoesNotReachTheStoreIsNotReadyAndNamesNobody() {
     session.cutOff(true);
     cluster.run(Duration.ofSeconds(2));

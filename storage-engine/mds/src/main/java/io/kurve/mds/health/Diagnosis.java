@@ -35,7 +35,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /** Finds every reason; one line per disk and per kind of trouble, never one per copyset. */
@@ -361,7 +360,7 @@ final class Diagnosis {
         ReasonCode.COPYSET_DEGRADED,
         copyset ->
             detector.hasQuorumLately(copyset)
-                && lately(copyset) < copyset.membership().voters().size(),
+                && detector.votersServingLately(copyset) < copyset.membership().voters().size(),
         "are missing a replica: reads and writes continue",
         "start the chunkservers that are down");
   }
@@ -452,14 +451,6 @@ final class Diagnosis {
             + away.stream()
                 .map(id -> topologyTable.chunkserver(id).map(Names::of).orElse(id.toString()))
                 .collect(Collectors.joining(", "));
-  }
-
-  private long lately(CopysetRecord copyset) {
-    return count(copyset, member -> detector.servesLately(member, copyset.copyset().id()) ? 1 : 0);
-  }
-
-  private static long count(CopysetRecord copyset, ToLongFunction<ReplicaId> each) {
-    return copyset.membership().voters().stream().mapToLong(each).sum();
   }
 
   private long seconds(ChunkserverRecord disk) {

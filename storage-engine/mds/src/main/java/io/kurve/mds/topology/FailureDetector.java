@@ -258,12 +258,15 @@ public final class FailureDetector {
 
   /** Whether it can commit anything, as far as heartbeats tell. */
   public boolean hasQuorumLately(CopysetRecord copyset) {
-    List<ReplicaId> voters = copyset.membership().voters();
+    return votersServingLately(copyset) > copyset.membership().voters().size() / 2;
+  }
+
+  public int votersServingLately(CopysetRecord copyset) {
     int serving = 0;
-    for (ReplicaId member : voters) {
+    for (ReplicaId member : copyset.membership().voters()) {
       serving += servesLately(member, copyset.copyset().id()) ? 1 : 0;
     }
-    return serving > voters.size() / 2;
+    return serving;
   }
 
   /** Whether it answers its leader and lacks next to nothing, in this start of its store. */

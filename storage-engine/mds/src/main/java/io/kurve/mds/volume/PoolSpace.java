@@ -188,7 +188,7 @@ public final class PoolSpace {
     return stored;
   }
 
-  long extents() {
+  public long extents() {
     return extents;
   }
 

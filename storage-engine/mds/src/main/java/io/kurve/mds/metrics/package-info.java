@@ -1,0 +1,5 @@
+/** The cluster's figures as Prometheus metrics (docs/METRICS.md, ADR 120). */
+@NullMarked
+package io.kurve.mds.metrics;
+
+import org.jspecify.annotations.NullMarked;
