@@ -43,6 +43,7 @@ final class CachedMount implements Mount {
   private final Uploads uploads;
   private final Reads reads;
   private final Writes writes;
+  private final FileSystemMetrics.OfMount meter;
   private final MountedFiles files;
   private volatile Usage usage = Usage.getDefaultInstance();
   private boolean left;
@@ -68,7 +69,8 @@ final class CachedMount implements Mount {
     uploads = new Uploads(mount, inodes, credit, ids);
     reads = new Reads(mount, inodes);
     writes = new Writes(mount, inodes, credit, uploads, clock);
-    files = new MountedFiles(mount, inodes, handles, reads, writes, uploads);
+    meter = mount.metrics().mount(mount.settings().fileSystem());
+    files = new MountedFiles(mount, inodes, handles, reads, writes, uploads, meter);
   }
 
   CachedMount start() throws IOException {
@@ -197,6 +199,7 @@ final class CachedMount implements Mount {
     lifetime.leaveFolder(mount.ledger()::close);
     uploads.abandon();
     mount.cache().addMounts(-1);
+    meter.end();
     try {
       if (deleteFolder && lifetime.state() != MountStatus.State.SUSPENDED) {
         String why = lifetime.problem().orElse("the unmount was forced");
@@ -221,6 +224,7 @@ final class CachedMount implements Mount {
 
   private void tick() {
     uploads.sealOlderThan(SEAL_AGE);
+    meter.pendingFor(uploads.oldestAge());
     mount.cache().refresh();
     // Waiting calls look at their deadlines, and at the cache's new limits.
     mount.ledger().wake();

@@ -7,8 +7,6 @@ import io.prometheus.client.Histogram;
 
 /** The metrics of all mounts of a host. */
 final class ClientMetrics {
-  private static final String PREFIX = "kurve_fsclient_";
-
   private final Histogram operations;
   private final Counter failures;
   private final Counter lookups;
@@ -17,36 +15,45 @@ final class ClientMetrics {
   private final Gauge pendingBytes;
   private final Gauge pendingSlices;
   private final Gauge cachedBytes;
+  private final FileSystemMetrics fileSystems;
 
   ClientMetrics(CollectorRegistry registry) {
+    fileSystems = new FileSystemMetrics(registry);
     operations =
-        Histogram.build(PREFIX + "operation_seconds", "How long file operations took.")
+        Histogram.build("kurve_fsclient_operation_seconds", "How long file operations took.")
             .labelNames("operation")
             .buckets(0.0001, 0.001, 0.01, 0.1, 1, 10)
             .register(registry);
     failures =
-        Counter.build(PREFIX + "io_errors_total", "File operations that ended with EIO.")
+        Counter.build("kurve_fsclient_io_errors_total", "File operations that ended with EIO.")
             .labelNames("operation")
             .register(registry);
     lookups =
-        Counter.build(PREFIX + "cache_lookups_total", "Hits and misses of the client's caches.")
+        Counter.build(
+                "kurve_fsclient_cache_lookups_total", "Hits and misses of the client's caches.")
             .labelNames("cache", "result")
             .register(registry);
     storeBytes =
-        Counter.build(PREFIX + "store_bytes_total", "Bytes of slices uploaded and fetched.")
+        Counter.build("kurve_fsclient_store_bytes_total", "Bytes of slices uploaded and fetched.")
             .labelNames("operation")
             .register(registry);
     storeErrors =
-        Counter.build(PREFIX + "store_errors_total", "Uploads and fetches that failed.")
+        Counter.build("kurve_fsclient_store_errors_total", "Uploads and fetches that failed.")
             .labelNames("operation")
             .register(registry);
     pendingBytes =
-        Gauge.build(PREFIX + "pending_bytes", "Bytes written but not committed yet.")
+        Gauge.build("kurve_fsclient_pending_bytes", "Bytes written but not committed yet.")
             .register(registry);
     pendingSlices =
-        Gauge.build(PREFIX + "pending_slices", "Slices not committed yet.").register(registry);
+        Gauge.build("kurve_fsclient_pending_slices", "Slices not committed yet.")
+            .register(registry);
     cachedBytes =
-        Gauge.build(PREFIX + "read_cache_bytes", "The size of the read cache.").register(registry);
+        Gauge.build("kurve_fsclient_read_cache_bytes", "The size of the read cache.")
+            .register(registry);
+  }
+
+  FileSystemMetrics.OfMount mount(String fileSystem) {
+    return fileSystems.mount(fileSystem);
   }
 
   void operation(String name, long nanos) {

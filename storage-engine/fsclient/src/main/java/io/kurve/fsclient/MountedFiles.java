@@ -44,6 +44,7 @@ final class MountedFiles implements FileOperations {
   private final Writes writes;
   private final Uploads uploads;
   private final Locks locks;
+  private final FileSystemMetrics.OfMount meter;
 
   MountedFiles(
       MountContext mount,
@@ -51,8 +52,10 @@ final class MountedFiles implements FileOperations {
       Handles handles,
       Reads reads,
       Writes writes,
-      Uploads uploads) {
+      Uploads uploads,
+      FileSystemMetrics.OfMount meter) {
     this.mount = mount;
+    this.meter = meter;
     this.inodes = inodes;
     this.handles = handles;
     this.reads = reads;
@@ -185,7 +188,9 @@ final class MountedFiles implements FileOperations {
 
   @Override
   public void read(long inode, long offset, ByteBuffer into) {
+    int start = into.position();
     runOnFile("read", inode, file -> reads.read(file, offset, into));
+    meter.read(into.position() - start);
   }
 
   @Override
@@ -195,6 +200,7 @@ final class MountedFiles implements FileOperations {
         inode,
         file -> {
           int written = writes.write(request, file, offset, data, Posix.appends(flags));
+          meter.written(written);
           if (Posix.syncs(flags)) {
             sync(file, handle);
           }
@@ -379,7 +385,9 @@ final class MountedFiles implements FileOperations {
       }
       throw e;
     } finally {
-      mount.metrics().operation(operation, mount.lifetime().nanoTime() - since);
+      long nanos = mount.lifetime().nanoTime() - since;
+      mount.metrics().operation(operation, nanos);
+      meter.operation(operation, nanos);
     }
   }
 

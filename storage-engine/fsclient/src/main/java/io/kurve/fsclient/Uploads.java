@@ -70,6 +70,18 @@ final class Uploads {
     return pendingBytes.get();
   }
 
+  /** Zero if nothing is pending. */
+  Duration oldestAge() {
+    synchronized (ledger) {
+      long now = lifetime.nanoTime();
+      return Duration.ofNanos(
+          files.stream()
+              .mapToLong(file -> now - file.pending.getFirst().begunNanos)
+              .max()
+              .orElse(0));
+    }
+  }
+
   /** Why uploads are failing. */
   Optional<String> problem() {
     return problem;

@@ -35,6 +35,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * A host with one mount, and the kernel in front of it: it numbers requests, and resends one to a
@@ -327,7 +328,10 @@ final class TestHost {
   }
 
   double metric(String name, Map<String, String> labels) {
-    String[] keys = labels.keySet().stream().sorted().toArray(String[]::new);
+    String[] keys =
+        Stream.of("volume", "operation", "cache", "result")
+            .filter(labels::containsKey)
+            .toArray(String[]::new);
     String[] values = Arrays.stream(keys).map(labels::get).toArray(String[]::new);
     return Objects.requireNonNull(registry.getSampleValue("kurve_fsclient_" + name, keys, values));
   }

@@ -80,6 +80,7 @@ final class DataRequests {
     } else if (count == 0) {
       pending.succeed();
     } else {
+      pending.dataBytes = count;
       pending.follow(volume.read(offset, buffer.payload(count), flights.reads()));
     }
   }
@@ -100,6 +101,7 @@ final class DataRequests {
     } else if (isPastEnd(offset, count)) {
       pending.fail(Errno.ENOSPC);
     } else {
+      pending.dataBytes = count;
       FlushBarrier.Phase phase = barrier.arrived();
       follow(
           volume.write(offset, buffer.payload(count), flight),
@@ -172,6 +174,7 @@ final class DataRequests {
         pending.succeed();
         return;
       }
+      pending.dataBytes = length;
       FlushBarrier.Phase phase = barrier.arrived();
       follow(
           punch
@@ -221,9 +224,14 @@ final class DataRequests {
   }
 
   /** The metrics of one operation, looked up once. */
-  private record Meter(Operation operation, Histogram.Child seconds, Counter.Child failed) {
+  private record Meter(
+      Operation operation, Histogram.Child seconds, Counter.Child bytes, Counter.Child failed) {
     private Meter(FuseMetrics metrics, String volume, Operation operation) {
-      this(operation, metrics.seconds(volume, operation), metrics.failures(volume, operation));
+      this(
+          operation,
+          metrics.seconds(volume, operation),
+          metrics.bytes(volume, operation),
+          metrics.failures(volume, operation));
     }
   }
 
@@ -241,6 +249,7 @@ final class DataRequests {
     private final int bodyBytes;
     private final Runnable afterwards;
     private final Histogram.Timer timer;
+    private long dataBytes;
 
     private Pending(Meter meter, RequestBuffer buffer, long unique, int bodyBytes) {
       this(meter, buffer, unique, bodyBytes, () -> {});
@@ -269,6 +278,7 @@ final class DataRequests {
     }
 
     private void succeed() {
+      meter.bytes().inc((double) dataBytes);
       replies.done(buffer, unique, bodyBytes, afterwards);
       timer.close();
     }

@@ -23,6 +23,7 @@ public final class FuseMetrics {
 
   private final Histogram seconds;
   private final Counter failures;
+  private final Counter bytes;
 
   public FuseMetrics(CollectorRegistry registry) {
     this.seconds =
@@ -31,6 +32,11 @@ public final class FuseMetrics {
                 "From the kernel's request to the answer, by volume and operation.")
             .labelNames("volume", "operation")
             .exponentialBuckets(FIRST_BUCKET_SECONDS, 2, 20)
+            .register(registry);
+    this.bytes =
+        Counter.build(
+                "kurve_blockdev_bytes_total", "Bytes of the kernel's requests that succeeded.")
+            .labelNames("volume", "operation")
             .register(registry);
     this.failures =
         Counter.build(
@@ -44,6 +50,10 @@ public final class FuseMetrics {
     return seconds.labels(volume, operation.label());
   }
 
+  Counter.Child bytes(String volume, Operation operation) {
+    return bytes.labels(volume, operation.label());
+  }
+
   Counter.Child failures(String volume, Operation operation) {
     return failures.labels(volume, operation.label());
   }
@@ -52,6 +62,7 @@ public final class FuseMetrics {
   void forget(String volume) {
     for (Operation operation : Operation.values()) {
       seconds.remove(volume, operation.label());
+      bytes.remove(volume, operation.label());
       failures.remove(volume, operation.label());
     }
   }

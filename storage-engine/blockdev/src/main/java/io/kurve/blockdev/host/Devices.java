@@ -83,6 +83,7 @@ public final class Devices {
       }
     } catch (IOException | RuntimeException e) {
       mount.close();
+      mounts.forgetMetrics(opened.volume().name());
       throw e;
     }
   }

@@ -1,0 +1,111 @@
+package io.kurve.fsclient;
+
+import io.prometheus.client.CollectorRegistry;
+import io.prometheus.client.Counter;
+import io.prometheus.client.Gauge;
+import io.prometheus.client.Histogram;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/** The metrics of each file system. Its series end with its last mount on this host. */
+final class FileSystemMetrics {
+  private static final List<String> OPERATIONS = List.of("read", "write", "fsync");
+
+  private final Histogram seconds;
+  private final Counter bytes;
+  private final Gauge oldestPending;
+
+  // Guarded by this.
+  private final List<OfMount> mounts = new ArrayList<>();
+
+  FileSystemMetrics(CollectorRegistry registry) {
+    seconds =
+        Histogram.build("kurve_fsclient_io_seconds", "How long reads, writes and syncs took.")
+            .labelNames("volume", "operation")
+            .exponentialBuckets(25e-6, 2, 20)
+            .register(registry);
+    bytes =
+        Counter.build("kurve_fsclient_io_bytes_total", "Bytes that were read and written.")
+            .labelNames("volume", "operation")
+            .register(registry);
+    oldestPending =
+        Gauge.build(
+                "kurve_fsclient_oldest_pending_seconds",
+                "The age of the oldest written data that is not committed yet.")
+            .labelNames("volume")
+            .register(registry);
+  }
+
+  synchronized OfMount mount(String fileSystem) {
+    OfMount mount = new OfMount(fileSystem);
+    mounts.add(mount);
+    refresh(fileSystem);
+    return mount;
+  }
+
+  private void refresh(String fileSystem) {
+    mounts.stream()
+        .filter(mount -> mount.fileSystem.equals(fileSystem))
+        .map(mount -> mount.pendingFor)
+        .max(Comparator.naturalOrder())
+        .ifPresentOrElse(
+            age -> oldestPending.labels(fileSystem).set((double) age.toSeconds()),
+            () -> forget(fileSystem));
+  }
+
+  private void forget(String fileSystem) {
+    oldestPending.remove(fileSystem);
+    for (String operation : OPERATIONS) {
+      seconds.remove(fileSystem, operation);
+      bytes.remove(fileSystem, operation);
+    }
+  }
+
+  /** Holds its series, so that a call that outlives the mount does not create them again. */
+  final class OfMount {
+    private final String fileSystem;
+    private final List<Histogram.Child> times;
+    private final Counter.Child read;
+    private final Counter.Child written;
+    private Duration pendingFor = Duration.ZERO;
+
+    private OfMount(String fileSystem) {
+      this.fileSystem = fileSystem;
+      times = OPERATIONS.stream().map(operation -> seconds.labels(fileSystem, operation)).toList();
+      read = bytes.labels(fileSystem, "read");
+      written = bytes.labels(fileSystem, "write");
+    }
+
+    /** Ignores operations on names and attributes. */
+    void operation(String name, long nanos) {
+      int index = OPERATIONS.indexOf(name);
+      if (index >= 0) {
+        times.get(index).observe(nanos / 1e9);
+      }
+    }
+
+    void read(int count) {
+      read.inc(count);
+    }
+
+    void written(int count) {
+      written.inc(count);
+    }
+
+    void pendingFor(Duration age) {
+      synchronized (FileSystemMetrics.this) {
+        pendingFor = age;
+        refresh(fileSystem);
+      }
+    }
+
+    void end() {
+      synchronized (FileSystemMetrics.this) {
+        mounts.remove(this);
+        refresh(fileSystem);
+      }
+    }
+  }
+}
