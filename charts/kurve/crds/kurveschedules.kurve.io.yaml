@@ -50,6 +50,11 @@ spec:
                       \ claim, and of copies of the metadata."
                     minimum: 1.0
                     type: "integer"
+                  maxAge:
+                    description: "The age at which a claim's last backup raises the\
+                      \ alert KurveBackupTooOld, such as 8d. Defaults to 36h."
+                    pattern: "^[1-9][0-9]{0,2}(m|h|d)$"
+                    type: "string"
                   objectStore:
                     description: "An entry of the cluster's spec.objectStores."
                     pattern: "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"

@@ -20,6 +20,7 @@ import io.kurve.operator.failover.Failover;
 import io.kurve.operator.failover.KubeletLeases;
 import io.kurve.operator.failover.Repeater;
 import io.kurve.operator.kubernetes.Statuses;
+import io.kurve.operator.metrics.OperatorMetrics;
 import io.kurve.protocol.observability.ObservabilityServer;
 import io.prometheus.client.CollectorRegistry;
 import io.prometheus.client.hotspot.StandardExports;
@@ -57,6 +58,8 @@ public final class OperatorMain {
   private static final Duration FAILOVER_PAUSE = Duration.ofSeconds(2);
   private static final Duration BACKUP_PAUSE = Duration.ofSeconds(5);
 
+  private static final Duration INVENTORY_PAUSE = Duration.ofSeconds(30);
+
   private OperatorMain() {}
 
   /** Serves until the process is ended, which it does itself when it loses the lead. */
@@ -84,6 +87,7 @@ public final class OperatorMain {
     KubeletLeases leases = new KubeletLeases(client, () -> Duration.ofNanos(System.nanoTime()));
     Repeater.start("observing kubelet leases", FAILOVER_PAUSE, leases::observe);
     Failover failover = new Failover(client, InstantSource.system(), leases, clusters::connect);
+    OperatorMetrics figures = new OperatorMetrics(InstantSource.system());
     LeaderCallbacks leadership =
         new LeaderCallbacks(
             () -> {
@@ -92,6 +96,10 @@ public final class OperatorMain {
               Repeater.start(
                   "schedules", BACKUP_PAUSE, new Schedules(context, clusters)::reconcile);
               Repeater.start("restores", BACKUP_PAUSE, new Restores(context, clusters)::reconcile);
+              Repeater.start(
+                  "inventory",
+                  INVENTORY_PAUSE,
+                  () -> figures.update(last -> last.refreshed(client, clusters)));
             },
             () -> {},
             _ -> {});
@@ -113,6 +121,7 @@ public final class OperatorMain {
     operator.start();
     CollectorRegistry registry = new CollectorRegistry();
     new StandardExports().register(registry);
+    registry.register(figures);
     var _ =
         ObservabilityServer.start(
             metrics,

@@ -15,6 +15,8 @@ import io.fabric8.kubernetes.model.annotation.Categories;
 import io.fabric8.kubernetes.model.annotation.Group;
 import io.fabric8.kubernetes.model.annotation.ShortNames;
 import io.fabric8.kubernetes.model.annotation.Version;
+import io.kurve.core.unit.TimeSpan;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -91,7 +93,17 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
               "The number of complete backups to keep for each claim, and of copies of the metadata.")
           @Default("30")
           @Min(1)
-          int keep) {}
+          int keep,
+      @JsonPropertyDescription(
+              "The age at which a claim's last backup raises the alert KurveBackupTooOld, such as 8d. Defaults to 36h.")
+          @Pattern("^[1-9][0-9]{0,2}(m|h|d)$")
+          @Nullable String maxAge) {
+
+    /** The default suits a daily schedule. */
+    public Duration ageLimit() {
+      return maxAge == null ? Duration.ofHours(36) : TimeSpan.parse(maxAge);
+    }
+  }
 
   /** What the runs have achieved. */
   @JsonInclude(JsonInclude.Include.NON_NULL)

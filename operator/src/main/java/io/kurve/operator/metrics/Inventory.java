@@ -1,0 +1,59 @@
+package io.kurve.operator.metrics;
+
+import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.api.KurveSchedule;
+import io.kurve.operator.cluster.Clusters;
+import io.kurve.operator.cluster.VolumeNames;
+import io.kurve.operator.kubernetes.OptionalKinds;
+import io.kurve.operator.kubernetes.Owned;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What the operator's metrics are made from.
+ *
+ * @param names of volumes, by cluster and handle
+ */
+public record Inventory(
+    Map<String, Map<String, String>> names, List<Binding> bindings, List<KurveSchedule> schedules) {
+
+  static final Inventory EMPTY = new Inventory(Map.of(), List.of(), List.of());
+
+  /** A PersistentVolume of Kurve's, and the claim that it is bound to. */
+  record Binding(String handle, String namespace, String claim, Instant created) {
+    static Optional<Binding> of(PersistentVolume volume) {
+      return Optional.ofNullable(volume.getSpec().getCsi())
+          .filter(csi -> VolumeHandle.CSI_DRIVER.equals(csi.getDriver()))
+          .filter(_ -> "Bound".equals(volume.getStatus().getPhase()))
+          .flatMap(csi ->
+              Optional.ofNullable(volume.getSpec().getClaimRef())
+                  .map(claim ->
+                      new Binding(
+                          csi.getVolumeHandle(),
+                          claim.getNamespace(),
+                          claim.getName(),
+                          Instant.parse(volume.getMetadata().getCreationTimestamp()))));
+    }
+  }
+
+  /** A cluster whose MDS does not answer keeps its names: alerts need them most then. */
+  public Inventory refreshed(KubernetesClient client, Clusters clusters) {
+    Map<String, Map<String, String>> current = new HashMap<>();
+    for (KurveCluster cluster : client.resources(KurveCluster.class).list().getItems()) {
+      String name = Owned.name(cluster);
+      current.put(name, VolumeNames.of(clusters, name).orElse(names.getOrDefault(name, Map.of())));
+    }
+    return new Inventory(
+        current,
+        client.persistentVolumes().list().getItems().stream()
+            .flatMap(volume -> Binding.of(volume).stream())
+            .toList(),
+        OptionalKinds.list(client.resources(KurveSchedule.class)).orElse(List.of()));
+  }
+}
