@@ -89,6 +89,27 @@ networkPolicy:
   # Kurve's own pods, DNS and the API server need no rule.
   egress: [{}]
 
+# See docs/how-to/monitoring.md. The PodMonitor and the PrometheusRule are created only if the cluster has their CRDs.
+monitoring:
+  # For all three objects. Your Prometheus may select by a label, such as {release: kube-prometheus-stack}.
+  labels: {}
+  podMonitor:
+    create: true
+    interval: 30s
+  rules:
+    create: true
+    # Where you publish docs/RUNBOOK.md. Alerts link to their sections in it.
+    runbookUrl: ""
+    # Changes by alert: enabled, expr, for, labels and annotations. For example, {KurveDiskDown: {for: 10m}}.
+    alerts: {}
+  # A ConfigMap with the label grafana_dashboard: "1", which Grafana's sidecar loads.
+  dashboard:
+    create: true
+    # Empty means the release's namespace.
+    namespace: ""
+    labels: {}
+    annotations: {}
+
 # The StorageClasses kurve-ext4, kurve-xfs, kurve-block and kurve-shared.
 storageClasses:
   create: true

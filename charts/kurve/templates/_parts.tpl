@@ -150,6 +150,15 @@ subjects: [{kind: ServiceAccount, name: {{ .name }}, namespace: {{ .namespace }}
 {{- end }}
 
 {{/*
+Takes the root and a kind of the Prometheus operator; not empty if the cluster serves that kind. Some clusters have
+only a few of its CRDs. `helm template` knows no kinds at all, so there the API group has to do.
+*/}}
+{{- define "kurve.hasPrometheusKind" -}}
+{{- $served := (first .).Capabilities.APIVersions }}
+{{- if or ($served.Has (print "monitoring.coreos.com/v1/" (last .))) (and ($served.Has "monitoring.coreos.com/v1") (not ($served.Has "v1/Pod"))) }}true{{ end }}
+{{- end }}
+
+{{/*
 Takes a sidecar's `name` and the `values` of csi.sidecars. The defaults are here and not in values.yaml:
 the default registry must not be put before an image that the user has named (ADR 071).
 */}}

@@ -178,7 +178,7 @@ final class TidyTest {
     return fetched == null ? found.group("name") : fetched.substring(fetched.indexOf(':') + 1);
   }
 
-  private static List<Path> javaFiles(String kind) throws IOException {
+  static List<Path> javaFiles(String kind) throws IOException {
     List<Path> files = new ArrayList<>();
     try (Stream<Path> modules = Files.list(ROOT.resolve("storage-engine"))) {
       for (Path room :
