@@ -18,7 +18,7 @@ api() {
 values() { api query "query=$1" | jq --raw-output '[.result[].value[1]] | join(" ")'; }
 
 # labels LABEL QUERY: the label's distinct values, sorted.
-labels() { api query "query=$2" | jq --raw-output --arg label "$1" '[.result[].metric[$label]] | unique | join(" ")'; }
+labels() { api query "query=$2" | jq --raw-output --arg name "$1" '[.result[].metric[$name]] | unique | join(" ")'; }
 
 # Debian's build has no Kubernetes discovery. This lists the ports of all pods as that discovery does.
 discover() {
