@@ -127,9 +127,6 @@ final class Sizes {
   static CsiException noSpace(
       Status.Code code, Cluster cluster, String pool, KurveException refusal) {
     ByteSize free = new ByteSize(cluster.freeBytes(pool));
-    String where =
-        "; run these commands after `kubectl --namespace KURVE_NAMESPACE exec %s-mds-0 --`"
-            .formatted(cluster.name());
     return new CsiException(
         code,
         "KurveCluster %s has %s free%s: %s"
@@ -138,7 +135,9 @@ final class Sizes {
                 free,
                 pool.equals(Pool.DEFAULT) ? "" : " in pool " + pool,
                 refusal.text()),
-        refusal.cure() + (refusal.cure().contains("`") ? where : ""));
+        refusal
+            .cure()
+            .replaceAll("`kurve ([^`]+)`", "`kubectl kurve $1 --cluster " + cluster.name() + "`"));
   }
 
   /**

@@ -255,7 +255,9 @@ public final class Mds implements AutoCloseable {
   private KurveException notLeader(Optional<HostAndPort> leader) {
     return KurveException.notLeader(
         address + " is not the leader" + leader.map(known -> "; the leader is " + known).orElse(""),
-        leader.isPresent() ? "ask the leader" : "ask another MDS, or try again",
+        leader.isPresent()
+            ? "ask the leader"
+            : "ask another MDS, or try again; if none leads, check that the metadata store has a majority",
         leader);
   }
 

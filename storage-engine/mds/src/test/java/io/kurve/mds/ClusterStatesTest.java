@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
+import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.CopysetKey;
@@ -496,5 +497,46 @@ class ClusterStatesTest {
                 .refusal(ClusterBootstrap.bootstrap(cluster.session, other, cluster.policy))
                 .code())
         .isEqualTo(ErrorCode.REFUSED);
+  }
+
+  private List<Reason> withWriteLatencies(int... millis) {
+    for (int disk = 1; disk <= millis.length; disk++) {
+      cluster.disk(disk).writeLatency = Duration.ofMillis(millis[disk - 1]);
+    }
+    cluster.run(Duration.ofSeconds(2));
+    return status().reasons();
+  }
+
+  @Test
+  void aDiskThatIsFarSlowerThanItsPoolIsNamedWithTheCommandThatReplacesIt() {
+    assertThat(withWriteLatencies(2, 250, 3))
+        .singleElement()
+        .satisfies(slow -> {
+          assertThat(slow.code()).isEqualTo("DISK_SLOW");
+          assertThat(slow.text()).contains("disk-2", "takes 250 ms, and 2 ms on other disks");
+          assertThat(slow.cure())
+              .contains("`kurve disk remove " + cluster.disk(2).id.orElseThrow() + "`");
+        });
+    assertThat(status().health()).isEqualTo(Health.DEGRADED);
+    assertThat(withWriteLatencies(300, 250, 3)).hasSize(2);
+    assertThat(withWriteLatencies(2, 99, 3)).isEmpty();
+  }
+
+  @Test
+  void disksThatAreAlikeAreSlowOnlyFromOneSecondAndNoneIsToBeRemoved() {
+    assertThat(withWriteLatencies(200, 900, 300)).isEmpty();
+    assertThat(withWriteLatencies(0, 900, 0)).as("nothing to compare with").isEmpty();
+    assertThat(withWriteLatencies(1000, 1200, 1100))
+        .hasSize(3)
+        .allMatch(slow -> slow.code().equals("DISK_SLOW") && !slow.cure().contains("remove"));
+  }
+
+  @Test
+  void aStuckDrainNamesItsDiskAndTheCommandThatCancelsIt() {
+    ChunkserverId disk = cluster.disk(3).id.orElseThrow();
+    cluster.await(cluster.mds.services().volumes().drain(disk, true));
+    Reason stuck = status().reasons().getFirst();
+    assertThat(stuck.text()).startsWith("the drain of disk-3");
+    assertThat(stuck.cure()).endsWith("`kurve disk undrain " + disk + "`");
   }
 }

@@ -43,6 +43,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -570,5 +571,20 @@ class FileSystemsTest {
 
   private MetaserverRegistry registry() {
     return cluster.mds.services().metaservers();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "failed: Connection refused, OBJECT_STORE_UNAVAILABLE",
+    "was answered with 403 SignatureDoesNotMatch, OBJECT_STORE_DENIED",
+    "was answered with 404 NoSuchBucket, FILE_SYSTEM_PROBLEM"
+  })
+  void aFailingBucketHasItsOwnReasonWithTheMetaserversRemedy(String answer, String code) {
+    createOnS3();
+    String cause = "collection fails: S3 at http://127.0.0.1:1/files: GET a/owner " + answer;
+    first.bucketFailure = Optional.of(cause + " — check it");
+    cluster.run(A_WHILE);
+    assertThat(cluster.await(cluster.mds.services().inspection().status()).reasons())
+        .containsExactly(new Reason(code, "s3", "file system s3: " + cause, "check it"));
   }
 }

@@ -223,7 +223,7 @@ class ProvisioningTest {
     cluster.await(
         cluster.mds.services().volumes().delete(volume.id(), Optional.of(Duration.ofHours(1))));
     assertThat(cluster.refusal(mds().provision("r", more, Optional.empty())).cure())
-        .contains("`kurve volume purge NAME`");
+        .contains("`kurve volume purge %s --id %d`".formatted(volume.name(), volume.id().value()));
   }
 
   @Test

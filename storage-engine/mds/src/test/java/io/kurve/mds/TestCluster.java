@@ -87,6 +87,7 @@ final class TestCluster {
     DiskLabels labels = DiskLabels.DEFAULT;
     int slotsUsed;
     long rebuiltBytes;
+    Duration writeLatency = Duration.ZERO;
 
     /** How many extent slots the control area can describe in all. */
     int describableSlots = Integer.MAX_VALUE;
@@ -403,7 +404,8 @@ final class TestCluster {
         disk.failure,
         reports,
         disk.outOfService,
-        disk.rebuiltBytes);
+        disk.rebuiltBytes,
+        disk.writeLatency);
   }
 
   private List<ReplicaId> caughtUp(FakeChunkservers.FakeCopyset copyset, Disk disk) {

@@ -42,6 +42,7 @@ final class Heartbeat {
   private final KnownAddresses addresses;
   private final Copysets copysets;
   private final RebuildTraffic rebuilds;
+  private final WriteLatency latency;
   private final Consumer<ReplicaId> introduction;
   private final Set<CopysetKey> postponed = new TreeSet<>();
   private boolean failing;
@@ -62,6 +63,7 @@ final class Heartbeat {
       KnownAddresses addresses,
       Copysets copysets,
       RebuildTraffic rebuilds,
+      WriteLatency latency,
       Consumer<ReplicaId> introduction) {
     this.registry = registry;
     this.newcomer = newcomer;
@@ -70,6 +72,7 @@ final class Heartbeat {
     this.addresses = addresses;
     this.copysets = copysets;
     this.rebuilds = rebuilds;
+    this.latency = latency;
     this.introduction = introduction;
   }
 
@@ -80,7 +83,11 @@ final class Heartbeat {
       copysets.all().forEach(CopysetReplica::repairAgain);
     }
     rebuilds.findNewLearners(copysets.all());
-    ChunkserverReport report = reporter.report(durable).withRebuiltBytes(rebuilds.receivedBytes());
+    ChunkserverReport report =
+        reporter
+            .report(durable)
+            .withRebuiltBytes(rebuilds.receivedBytes())
+            .withWriteLatency(latency.sustained());
     last = report;
     try {
       HeartbeatReply reply =

@@ -37,6 +37,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,7 +100,9 @@ final class RunningChunkserver {
     Map<ReplicaId, ReplicaService> replicas = new ConcurrentHashMap<>();
     RebuildThrottle throttle = new RebuildThrottle(System::nanoTime);
     parts.metrics().onRequestAnswered(throttle::requestTook);
-    parts.store().disk().onDurableWrite(throttle::logWriteTook);
+    WriteLatency latency = new WriteLatency(System::nanoTime);
+    LongConsumer throttled = throttle::logWriteTook;
+    parts.store().disk().onDurableWrite(throttled.andThen(latency::writeTook));
     this.rebuilds = new RebuildTraffic(throttle, parts.metrics());
     ServiceLimits limits = ServiceLimits.forHeap(Runtime.getRuntime().maxMemory());
     this.copysets =
@@ -152,6 +155,7 @@ final class RunningChunkserver {
             addresses,
             copysets,
             rebuilds,
+            latency,
             other -> introduce(other, parts.transport()));
     parts.store().disk().onFailedWrite(heartbeat::reportFailureBeforeHalt);
     this.checkpointer = new Checkpointer(copysets, parts.store().wal(), System::nanoTime);

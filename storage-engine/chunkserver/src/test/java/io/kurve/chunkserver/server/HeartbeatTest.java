@@ -51,6 +51,7 @@ import io.kurve.testkit.time.SeededRandom;
 import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -99,6 +100,7 @@ class HeartbeatTest {
   private Runnable afterDurableWrite = () -> {};
   private final ChunkStore store = openStore();
   private final StoreMemory memory = new StoreMemory(store);
+  private final WriteLatency latency = new WriteLatency(loop::nanoTime);
   private final Heartbeat heartbeat =
       new Heartbeat(
           mds,
@@ -115,6 +117,7 @@ class HeartbeatTest {
           copysets,
           new RebuildTraffic(
               new RebuildThrottle(() -> 0), new ServiceMetrics(new CollectorRegistry())),
+          latency,
           introduced::add);
 
   /** Orders both copysets with each answer. */
@@ -309,5 +312,15 @@ class HeartbeatTest {
     heartbeat.beat();
 
     assertThat(mds.reports.getLast().seen().metastoreRevision()).isEqualTo(5);
+  }
+
+  @Test
+  void theReportHasTheDisksWriteLatency() throws InterruptedException {
+    Duration slow = Duration.ofSeconds(10);
+    for (int window = 0; window < 3; window++) {
+      latency.writeTook(slow.toNanos());
+    }
+    heartbeat.beat();
+    assertThat(mds.reports.getLast().writeLatency()).isEqualTo(slow);
   }
 }

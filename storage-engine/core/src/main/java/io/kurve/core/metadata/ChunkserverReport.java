@@ -7,6 +7,7 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.StoreStart;
 import io.kurve.core.log.LogPosition;
 import io.kurve.core.log.Membership;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -15,6 +16,7 @@ import java.util.Optional;
  *
  * @param outOfService replicas that are here and can't run
  * @param rebuiltBytes how much this start of the chunkserver has received for new replicas
+ * @param writeLatency how long durable writes have taken for half a minute; zero if unknown
  */
 public record ChunkserverReport(
     ReplicaId replica,
@@ -24,7 +26,8 @@ public record ChunkserverReport(
     Optional<String> diskFailure,
     List<CopysetReport> copysets,
     List<OutOfService> outOfService,
-    long rebuiltBytes) {
+    long rebuiltBytes,
+    Duration writeLatency) {
 
   /** Of a chunkserver that has received no new replica. */
   public ChunkserverReport(
@@ -35,18 +38,31 @@ public record ChunkserverReport(
       Optional<String> diskFailure,
       List<CopysetReport> copysets,
       List<OutOfService> outOfService) {
-    this(replica, start, seen, capacity, diskFailure, copysets, outOfService, 0);
+    this(replica, start, seen, capacity, diskFailure, copysets, outOfService, 0, Duration.ZERO);
   }
 
   public ChunkserverReport withRebuiltBytes(long bytes) {
     return new ChunkserverReport(
-        replica, start, seen, capacity, diskFailure, copysets, outOfService, bytes);
+        replica, start, seen, capacity, diskFailure, copysets, outOfService, bytes, writeLatency);
+  }
+
+  public ChunkserverReport withWriteLatency(Duration latency) {
+    return new ChunkserverReport(
+        replica, start, seen, capacity, diskFailure, copysets, outOfService, rebuiltBytes, latency);
   }
 
   /** The same, of a disk that fails. */
   public ChunkserverReport withDiskFailure(String why) {
     return new ChunkserverReport(
-        replica, start, seen, capacity, Optional.of(why), copysets, outOfService, rebuiltBytes);
+        replica,
+        start,
+        seen,
+        capacity,
+        Optional.of(why),
+        copysets,
+        outOfService,
+        rebuiltBytes,
+        writeLatency);
   }
 
   /**

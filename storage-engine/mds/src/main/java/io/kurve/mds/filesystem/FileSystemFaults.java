@@ -2,6 +2,7 @@ package io.kurve.mds.filesystem;
 
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.SharedFileSystem.Report;
+import io.kurve.core.object.BucketFault;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -11,6 +12,8 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments) {
   public enum Kind {
     UNSERVED,
     PROBLEM,
+    BUCKET_UNAVAILABLE,
+    BUCKET_DENIED,
     MOUNT_UNRESPONSIVE
   }
 
@@ -47,15 +50,7 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments) {
 
   private static Stream<Fault> reported(FileSystemRecord record, Report report) {
     String name = record.name();
-    String remedy =
-        record.phase() instanceof Phase.Emptying
-            ? "make the bucket reachable, or leave its objects behind with `kurve fs purge "
-                + name
-                + " --keep-objects`"
-            : "see the metaserver's log";
-    Stream<Fault> problem =
-        report.problem().stream()
-            .map(text -> new Fault(Kind.PROBLEM, name, subject(record) + ": " + text, remedy));
+    Stream<Fault> problem = report.problem().stream().map(line -> problem(record, line));
     Stream<Fault> mounts =
         report.sessions().stream()
             .filter(session -> !session.isLive())
@@ -68,6 +63,28 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments) {
                     "check that the host is running; if it is gone, run `kurve fs evict %s --session %d`"
                         .formatted(name, session.id())));
     return Stream.concat(problem, mounts);
+  }
+
+  /** The metaserver's line has the cause and, after a dash, the remedy. */
+  private static Fault problem(FileSystemRecord record, String line) {
+    String[] parts = line.split(" — ", 2);
+    String remedy = parts.length == 2 ? parts[1] : "see the metaserver's log";
+    Kind kind =
+        BucketFault.in(line)
+            .map(fault ->
+                switch (fault.kind()) {
+                  case UNAVAILABLE -> Kind.BUCKET_UNAVAILABLE;
+                  case DENIED -> Kind.BUCKET_DENIED;
+                })
+            .orElse(Kind.PROBLEM);
+    return new Fault(
+        kind,
+        record.name(),
+        subject(record) + ": " + parts[0],
+        record.phase() instanceof Phase.Emptying
+            ? "%s; or leave its objects behind with `kurve fs purge %s --keep-objects`"
+                .formatted(remedy, record.name())
+            : remedy);
   }
 
   private static String subject(FileSystemRecord record) {

@@ -8,6 +8,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.ChunkserverReport.OutOfService;
+import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.PoolCapacity;
 import io.kurve.core.metastore.MetaStore.Warning;
@@ -33,6 +34,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -127,6 +129,8 @@ final class Diagnosis {
         switch (fault.kind()) {
           case UNSERVED -> ReasonCode.FILE_SYSTEM_UNSERVED;
           case PROBLEM -> ReasonCode.FILE_SYSTEM_PROBLEM;
+          case BUCKET_UNAVAILABLE -> ReasonCode.OBJECT_STORE_UNAVAILABLE;
+          case BUCKET_DENIED -> ReasonCode.OBJECT_STORE_DENIED;
           case MOUNT_UNRESPONSIVE -> ReasonCode.MOUNT_UNRESPONSIVE;
         };
     add(code, fault.fileSystem(), fault.text(), fault.remedy());
@@ -159,7 +163,10 @@ final class Diagnosis {
 
   private void disk(ChunkserverRecord disk) {
     String object = Names.of(disk);
-    String cureProcess = "start its chunkserver, or see its log";
+    String cureProcess =
+        "check that server "
+            + disk.failureDomain()
+            + " is up; then start its chunkserver, or see its log";
     switch (detector.state(disk)) {
       case ONLINE -> {}
       case UNSTABLE ->
@@ -183,7 +190,8 @@ final class Diagnosis {
                   + seconds(disk)
                   + " s ago",
               "check the disk and its cable (dmesg, smartctl); if its chunkserver has exited,"
-                  + " restart it; if the failure recurs, replace the disk");
+                  + " restart it; if the failure recurs, "
+                  + replacement(disk));
       case UNCONFIRMED ->
           add(
               ReasonCode.STORE_UNCONFIRMED,
@@ -204,6 +212,12 @@ final class Diagnosis {
                 "stop the copy's chunkserver and remove the copied disk"));
     reports(disk);
     space(disk);
+  }
+
+  /** By its number, because a new disk in the same slot may get the same name. */
+  static String replacement(ChunkserverRecord disk) {
+    return "replace the disk: run `kurve disk remove %s`, and add a disk to %s unless another server has space"
+        .formatted(disk.id(), disk.failureDomain());
   }
 
   /** Who is called because of it learns whether somebody works on that server. */
@@ -403,14 +417,32 @@ final class Diagnosis {
                 "wait: rebuilding continues automatically for copysets that have a majority"));
     Map<CopysetId, String> stuck = outlook.stuck();
     if (!stuck.isEmpty()) {
+      Optional<ChunkserverRecord> drained = drainedMember(stuck.keySet());
       add(
           ReasonCode.NO_DISK_TO_MOVE_TO,
           Names.of(List.copyOf(stuck.keySet())),
-          "%d of %d copysets can't be rebuilt: %s"
+          "%s%d of %d copysets can't be rebuilt: %s"
               .formatted(
-                  stuck.size(), topologyTable.copysets().size(), stuck.values().iterator().next()),
-          "add a disk to their pool, on a server (and in a zone) that holds none of their replicas, or bring the old disk back");
+                  drained.map(disk -> "the drain of " + Names.of(disk) + " is stuck: ").orElse(""),
+                  stuck.size(),
+                  topologyTable.copysets().size(),
+                  stuck.values().iterator().next()),
+          "add a disk to their pool, on a server (and in a zone) that holds none of their replicas, or "
+              + drained
+                  .map(disk -> "cancel the drain with `kurve disk undrain " + disk.id() + "`")
+                  .orElse("bring the old disk back"));
     }
+  }
+
+  /** A working disk of these copysets that is being drained. */
+  private Optional<ChunkserverRecord> drainedMember(Set<CopysetId> copysets) {
+    return topologyTable.drains().keySet().stream()
+        .flatMap(id -> topologyTable.chunkserver(id).stream())
+        .filter(disk -> detector.state(disk) == DiskState.ONLINE)
+        .filter(disk ->
+            topologyTable.copysetsOf(disk.replica()).stream()
+                .anyMatch(copyset -> copysets.contains(copyset.copyset().id())))
+        .findFirst();
   }
 
   private void aggregate(

@@ -39,6 +39,7 @@ public final class PoolDiagnosis {
     founding();
     zones();
     capacity();
+    reasons.addAll(new SlowDisks(topology, detector, pool).find());
   }
 
   List<Reason> reasons() {
@@ -166,7 +167,7 @@ public final class PoolDiagnosis {
                     new ByteSize(used).toHuman(),
                     new ByteSize(capacity).toHuman(),
                     used == capacity ? ": segments that are not mapped yet can't be written" : ""),
-            Diagnosis.FREE_SPACE_REMEDY));
+            Diagnosis.FREE_SPACE_REMEDY + space.purgeHint()));
     long shortfall = space.shortfallBytes();
     if (shortfall > 0) {
       add(

@@ -22,6 +22,8 @@ public enum ReasonCode {
   DISK_UNSTABLE(Health.DEGRADED),
   /** A disk that reported errors of its device. */
   DISK_FAILED(Health.DEGRADED),
+  /** A disk whose durable writes take far too long. */
+  DISK_SLOW(Health.DEGRADED),
   /** A store that is older than what it had reported, or of another cluster's past. */
   STORE_UNCONFIRMED(Health.DEGRADED),
   /** A chunkserver whose software cannot read the cluster's format. */
@@ -76,6 +78,10 @@ public enum ReasonCode {
   FILE_SYSTEM_UNSERVED(Health.DEGRADED),
   /** A file system whose metaserver reports a problem. */
   FILE_SYSTEM_PROBLEM(Health.DEGRADED),
+  /** A file system whose S3 server does not answer its metaserver, or fails. */
+  OBJECT_STORE_UNAVAILABLE(Health.DEGRADED),
+  /** A file system whose S3 server does not accept its metaserver's keys. */
+  OBJECT_STORE_DENIED(Health.DEGRADED),
   /** A mount of a file system that has not renewed its session for a minute. */
   MOUNT_UNRESPONSIVE(Health.DEGRADED),
   /** The metadata store refuses to drop its history, and grows. */

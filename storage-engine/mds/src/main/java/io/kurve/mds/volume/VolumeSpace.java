@@ -8,6 +8,7 @@ import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.state.Versioned;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -227,10 +228,7 @@ public final class VolumeSpace {
     ByteSize most = new ByteSize(granules * Geometry.VOLUME_GRANULE_BYTES);
     return (most.bytes() <= beforeBytes ? "" : "ask for at most " + most.toArgument() + ", ")
         + "delete volumes, purge deleted ones, or add disks"
-        + (binnedBytes() == 0
-            ? ""
-            : "; `kurve volume list --deleted` shows the recycle bin, and `kurve volume purge NAME`"
-                + " frees a deleted volume's space now")
+        + purgeHint()
         + (snapshotBytes() == 0
             ? ""
             : "; snapshots count with " + new ByteSize(snapshotBytes()).toExact())
@@ -241,5 +239,19 @@ public final class VolumeSpace {
         + (volumes().anyMatch(VolumeRecord::isHidden)
             ? "; file systems take space too, also deleted ones: see `kurve fs list`"
             : "");
+  }
+
+  /** The end of a remedy; empty unless the recycle bin has a volume of this pool. */
+  public String purgeHint() {
+    return volumes()
+        .filter(volume -> volume.state() == Volume.State.DELETED && !volume.isInternal())
+        .max(Comparator.comparingLong(VolumeRecord::sizeBytes))
+        .map(largest ->
+            "; `kurve volume list --deleted` shows the recycle bin, and `kurve volume purge %s --id %d` permanently destroys its largest volume (%s)"
+                .formatted(
+                    largest.name(),
+                    largest.id().value(),
+                    new ByteSize(largest.sizeBytes()).toExact()))
+        .orElse("");
   }
 }

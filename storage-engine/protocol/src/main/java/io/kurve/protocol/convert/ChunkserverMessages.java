@@ -214,6 +214,7 @@ public final class ChunkserverMessages {
         .addAllOutOfService(
             report.outOfService().stream().map(ChunkserverMessages::outOfService).toList())
         .setRebuiltBytes(report.rebuiltBytes())
+        .setWriteLatencyNanos(report.writeLatency().toNanos())
         .build();
   }
 
@@ -233,7 +234,8 @@ public final class ChunkserverMessages {
                         record.getWhy(),
                         record.getNeedsMove()))
                 .toList(),
-            request.getRebuiltBytes()));
+            request.getRebuiltBytes(),
+            Duration.ofNanos(request.getWriteLatencyNanos())));
   }
 
   private static OutOfServiceRecord outOfService(OutOfService replica) {

@@ -163,7 +163,9 @@ class SnapshotCallsTest extends ControlFixture {
           new Capacity(512, 17, 1L << 30, 12345, 2, 3, 400),
           Optional.empty(),
           List.of(),
-          List.of());
+          List.of(),
+          7,
+          Duration.ofMillis(250));
   private static final HeartbeatReply HEARTBEAT =
       new HeartbeatReply(AUTHORITY, Map.of(), List.of(), Map.of(), true, 2, Map.of(COPYSET, 40), 0);
 
