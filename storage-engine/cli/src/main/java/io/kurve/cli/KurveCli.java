@@ -18,6 +18,7 @@ import io.kurve.cli.command.Session;
 import io.kurve.cli.command.SnapshotCommand;
 import io.kurve.cli.command.StoreCommand;
 import io.kurve.cli.command.VolumeCommand;
+import io.kurve.cli.command.WhyCommand;
 import io.kurve.cli.config.ClusterFile;
 import io.kurve.cli.output.Console;
 import io.kurve.cli.output.ShownCommands;
@@ -78,7 +79,7 @@ public final class KurveCli {
   public static int run(PrintStream output, PrintStream errors, String... arguments) {
     PrintStream out = new PrintStream(output, false, StandardCharsets.UTF_8);
     Console console = new Console(out, errors);
-    console.show(new ShownCommands(System.getProperty("kurve.command", "kurve")));
+    console.show(ShownCommands.of(System.getProperty("kurve.command", "kurve"), System.getenv()));
     try (Connections connections = new GrpcConnections()) {
       String[] words = withHelp(arguments);
       return commandLine(new Session(console, connections), words).execute(words);
@@ -121,7 +122,8 @@ public final class KurveCli {
             new CopysetCommand(session),
             new MetadataCommand(session),
             new RecoverCommand(session),
-            new BenchCommand(session));
+            new BenchCommand(session),
+            new WhyCommand(session));
     String first = words.length == 0 ? "" : words[0];
     List<Object> named =
         all.stream()

@@ -111,7 +111,14 @@ public final class ClusterCommand {
                 status.usedBytes(),
                 format.map(ClusterFormat::version),
                 format.map(ClusterFormat::supported)),
-            () -> text(health, status, format) + Reasons.table("NOTICE", notices));
+            () -> text(health, status, format) + Reasons.table("NOTICE", notices) + hint(status));
+  }
+
+  /** The MDS knows nothing of nodes and pods. */
+  private String hint(ClusterStatus status) {
+    return session.console().commands().kubectlOptions().isPresent() && !status.reasons().isEmpty()
+        ? "\n`kurve why` adds what Kubernetes knows, and the commands that fit there\n"
+        : "";
   }
 
   record UpgradeView(int format, int previousFormat) {}

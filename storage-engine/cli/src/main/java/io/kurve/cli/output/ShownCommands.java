@@ -1,5 +1,7 @@
 package io.kurve.cli.output;
 
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -19,9 +21,12 @@ import java.util.stream.Stream;
  * @param called how this program was called
  * @param choice the option that chose the cluster of the running command, with its value; empty
  *     without one, since then the next command finds the same one
+ * @param kubectlOptions what the kubectl plugin was given, such as --context, each after a blank;
+ *     empty unless the plugin has called this program
  */
-public record ShownCommands(String called, String choice) {
+public record ShownCommands(String called, String choice, Optional<String> kubectlOptions) {
   private static final Pattern COMMAND = Pattern.compile("`(?:\\./)?kurve ([^`]+)`");
+  private static final Pattern KUBECTL = Pattern.compile("(`|\\| )kubectl( kurve)?(?= )");
 
   /** Commands for a cluster; others are for a machine, a store or a server. */
   private static final Set<String> FOR_A_CLUSTER =
@@ -42,18 +47,31 @@ public record ShownCommands(String called, String choice) {
   private static final String FOLDER = "--dir ";
 
   public ShownCommands(String called) {
-    this(called, "");
+    this(called, "", Optional.empty());
+  }
+
+  /** The kubectl plugin says in two variables how it was called. */
+  public static ShownCommands of(String called, Map<String, String> variables) {
+    return new ShownCommands(
+        variables.getOrDefault("KURVE_COMMAND", called),
+        "",
+        Optional.ofNullable(variables.get("KURVE_KUBECTL_OPTIONS")));
   }
 
   /**
    * @param option --dir or --cluster
    */
   public ShownCommands choosing(String option, String value) {
-    return new ShownCommands(called, option + " " + ShellWord.of(value));
+    return new ShownCommands(called, option + " " + ShellWord.of(value), kubectlOptions);
   }
 
   public String in(String text) {
-    return COMMAND.matcher(text).replaceAll(found -> Matcher.quoteReplacement(completed(found)));
+    // Without its --context, a pasted command could act on another Kubernetes cluster.
+    String placed =
+        KUBECTL
+            .matcher(text)
+            .replaceAll("$0" + Matcher.quoteReplacement(kubectlOptions.orElse("")));
+    return COMMAND.matcher(placed).replaceAll(found -> Matcher.quoteReplacement(completed(found)));
   }
 
   private String completed(MatchResult found) {

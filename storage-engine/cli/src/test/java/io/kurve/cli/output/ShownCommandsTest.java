@@ -2,6 +2,7 @@ package io.kurve.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -63,5 +64,20 @@ class ShownCommandsTest {
     assertThat(ShellWord.of("~/ü")).isEqualTo("'~/ü'");
     assertThat(FOLDER.choosing("--dir", "it's $1").in("`kurve disk list`"))
         .isEqualTo("`./kurve disk list --dir 'it'\\''s $1'`");
+  }
+
+  @Test
+  void underTheKubectlPluginEveryCommandKeepsItsContext() {
+    ShownCommands shown =
+        ShownCommands.of(
+            "kurve",
+            Map.of(
+                "KURVE_COMMAND", "kubectl kurve --context '$prod'",
+                "KURVE_KUBECTL_OPTIONS", " --context '$prod'"));
+    assertThat(
+            shown.in("`kurve disk list`, `kubectl kurve fs list`, `kubectl get x | kubectl apply`"))
+        .isEqualTo(
+            "`kubectl kurve --context '$prod' disk list`, `kubectl kurve --context '$prod' fs list`,"
+                + " `kubectl --context '$prod' get x | kubectl --context '$prod' apply`");
   }
 }
