@@ -81,7 +81,9 @@ final class MetadataServers {
             Reason.MetastoreLost,
             "%d of %d members of etcd have no data; etcd is not bootstrapped again and no disk is touched — restore the members' volumes, or restore a copy of the metadata (docs/how-to/metadata-kubernetes.md)"
                 .formatted(empty, members))
-        : Finding.not(Reason.EtcdStarting, why);
+        : Finding.not(
+            Reason.EtcdStarting,
+            why + " — etcd needs a majority; if this lasts, `kubectl kurve why` says what to do");
   }
 
   /** The first ones only once etcd serves: they would end, and be started ever more slowly. */

@@ -1,0 +1,337 @@
+package io.kurve.dist;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kurve.core.metadata.HostAndPort;
+import io.kurve.protocol.observability.ObservabilityServer;
+import io.prometheus.client.CollectorRegistry;
+import io.prometheus.client.Gauge;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The script kubectl-kurve, with stand-ins for kubectl and for the launcher in the pod. */
+@Timeout(300)
+final class KubectlPluginTest {
+  private static final Path PLUGIN = Page.ROOT.resolve("kubectl-kurve");
+  private static final Path STAND_INS = Page.ROOT.resolve("dist/src/test/resources/kubectl-plugin");
+  private static final String MDS = "mds-0|mds|kurve|then|True|127.0.0.1||kurve|\n";
+
+  @TempDir Path fake = Path.of("");
+  private final Map<String, String> variables = new HashMap<>();
+  private String shell = "sh";
+
+  private record Result(int exit, String out, String err) {
+    JsonNode json() throws IOException {
+      return new ObjectMapper().readTree(out);
+    }
+  }
+
+  @BeforeEach
+  void oneMdsRuns() throws IOException {
+    write("pods", MDS);
+    write("stdin", "");
+    write("java", "-cp \"" + System.getProperty("java.class.path") + "\"");
+    for (String folder : List.of("pod", "tmp")) {
+      Files.createDirectory(fake.resolve(folder));
+    }
+  }
+
+  @AfterEach
+  void noTemporaryFileIsLeftOnEitherSide() {
+    assertThat(fake.resolve("tmp")).isEmptyDirectory();
+    assertThat(fake.resolve("pod")).isEmptyDirectory();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sh", "bash"})
+  void argumentsArriveUnchangedAndKubectlGetsItsOwn(String userShell) throws Exception {
+    shell = userShell;
+    String odd = "it's a $name; * \"x\"";
+    Result result =
+        run(
+            "--context",
+            "a b",
+            "volume",
+            "undelete",
+            odd,
+            "",
+            "--as",
+            "new",
+            "--token=T",
+            "-nstorage");
+
+    assertThat(result).isEqualTo(new Result(0, "{\"disks\":[]}\n", ""));
+    assertThat(lines("arguments")).containsExactly("volume", "undelete", odd, "", "--as", "new");
+    assertThat(lines("calls").getFirst())
+        .startsWith("--context a b --token T get pods --namespace storage");
+    assertThat(lines("environment"))
+        .contains("KURVE_COMMAND=kubectl kurve --context 'a b' --namespace storage");
+  }
+
+  @Test
+  void theCommandsExitCodeAndMessageAreAllThatIsShown() throws Exception {
+    assertThat(run("volume", "info", "x"))
+        .isEqualTo(new Result(3, "", "kurve: there is no such volume\n"));
+  }
+
+  @Test
+  void aLostConnectionIsNoBugAndTheCommandIsNotRepeated() throws Exception {
+    write("pods", MDS + MDS.replace("mds-0", "mds-1"));
+    write("cut", "");
+    Result result = run("volume", "info", "x", "-o", "json");
+    assertThat(result.exit()).isEqualTo(7);
+    assertThat(result.json().at("/error/code").asText()).isEqualTo("UNKNOWN_OUTCOME");
+    assertThat(lines("calls")).filteredOn(call -> call.contains("--stdin")).hasSize(1);
+  }
+
+  @Test
+  void aPodOnADeadNodeIsPassedOverAndWithoutAnyTheUserIsSentToWhy() throws Exception {
+    String down = "dead|mds|kurve|then|True||||\ncrashed|mds|kurve||False||||\n";
+    write("pods", down + "unready|mds|kurve|then|False||||\n");
+    assertThat(run("disk", "list").exit()).isZero();
+    assertThat(read("calls"))
+        .contains("--stdin --namespace storage --container kurve unready")
+        .doesNotContain("crashed");
+
+    write("pods", down);
+    Result result = run("disk", "list", "--output=json");
+    assertThat(result.exit()).isEqualTo(7);
+    assertThat(result.json().at("/error/cure").asText())
+        .isEqualTo("`kubectl kurve why` names the cause");
+  }
+
+  @Test
+  void oneOfSeveralClustersMustBeChosen() throws Exception {
+    write("pods", MDS + "second-mds-0|mds|second|then|True||||\n");
+    assertThat(run("disk", "list").err()).contains("several KurveClusters: kurve second");
+    assertThat(run("disk", "list", "--cluster", "third").exit()).isEqualTo(3);
+    assertThat(run("disk", "list", "-n", "other").exit()).isEqualTo(3);
+    assertThat(run("disk", "list", "--cluster", "second").exit()).isZero();
+    assertThat(read("calls")).contains("second-mds-0").doesNotContain(" mds-0");
+    assertThat(lines("environment")).contains("KURVE_COMMAND=kubectl kurve --cluster second");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "volume attach v", "volume detach v --force", "fs mount f /mnt", "store check /dev/sdb",
+            "playground",
+        "bench machine", "mds --help", "cluster make-key k", "volume resize v --socket=/s",
+            "disk list --dir d"
+      })
+  void aNodeLocalCommandIsRefusedWithTheReason(String command) throws Exception {
+    Result result = run((command + " -o json").split(" "));
+    assertThat(result.exit()).isEqualTo(9);
+    assertThat(result.json().at("/error/text").asText())
+        .endsWith(" it")
+        .contains("so kubectl can't");
+    assertThat(fake.resolve("calls")).doesNotExist();
+  }
+
+  @Test
+  void theUsageNeedsNoCluster() throws Exception {
+    for (Result result : List.of(run(), run("--help"), run("why", "-h"))) {
+      assertThat(result.out()).startsWith("Usage: kubectl kurve");
+    }
+    assertThat(run("disk", "list", "--context").exit()).isEqualTo(2);
+    assertThat(fake.resolve("calls")).doesNotExist();
+  }
+
+  @Test
+  void standardInputIsLeftToTheCallersLoop() throws Exception {
+    write("stdin", "a\nb\n");
+    Result result =
+        finish(
+            start(
+                List.of(
+                    "sh", "-c", "while read -r _; do \"$0\" disk list; done", PLUGIN.toString())));
+    assertThat(result.out().lines()).hasSize(2);
+  }
+
+  @Test
+  void keysReachOnlyACommandWithABucketAndNeverKubectlsArguments() throws Exception {
+    variables.put("AWS_SECRET_ACCESS_KEY", "s3 'key' $x");
+    Files.write(fake.resolve("stdin"), randomBytes(32));
+    assertThat(run("disk", "list").exit()).isZero();
+    assertThat(read("environment")).doesNotContain("AWS_");
+
+    assertThat(
+            run(
+                    "backup",
+                    "verify",
+                    "v@s",
+                    "--s3",
+                    "http://127.0.0.1/b",
+                    "--encryption-key-file",
+                    "/dev/stdin")
+                .exit())
+        .isZero();
+    assertThat(lines("environment")).contains("AWS_SECRET_ACCESS_KEY=s3 'key' $x");
+    assertThat(fake.resolve("key")).hasBinaryContent(randomBytes(32));
+    assertThat(read("calls")).doesNotContain("s3 'key'");
+    assertThat(run("backup", "verify", "v@s", "--encryption-key-file=missing").exit()).isEqualTo(3);
+  }
+
+  @Test
+  void metadataIsExportedToAndImportedFromTheUsersMachine() throws Exception {
+    byte[] metadata = randomBytes(300_000);
+    Files.write(fake.resolve("metadata"), metadata);
+    write("pods", MDS + "etcd-0|etcd|kurve|then|True||||\n");
+    String name = "yes \"a\" copy";
+
+    assertThat(run("metadata", "export", "-o", "json", name).json().get("file").asText())
+        .isEqualTo(name);
+    assertThat(fake.resolve(name)).hasBinaryContent(metadata);
+    assertThat(Files.getPosixFilePermissions(fake.resolve(name)))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    assertThat(String.join(" ", lines("arguments")))
+        .endsWith("metadata-file --cluster-id c1 --metastore etcd:a:2379 --etcd-ca /ca");
+    assertThat(run("metadata", "export", name).exit()).isEqualTo(4);
+
+    write("metadata", "");
+    assertThat(run("metadata", "import", name)).isEqualTo(new Result(0, "imported\n", ""));
+    assertThat(fake.resolve("metadata")).hasBinaryContent(metadata);
+    assertThat(read("calls")).doesNotContain(" mds-0");
+  }
+
+  @Test
+  void theDashboardIsForwardedAndEndsInThePodWithThePlugin() throws Exception {
+    Process plugin = start(List.of(shell, PLUGIN.toString(), "dashboard", "--port", "18000"));
+    assertThat(plugin.inputReader(StandardCharsets.UTF_8).readLine())
+        .isEqualTo("the dashboard is at http://127.0.0.1:18000/");
+    assertThat(read("calls")).contains("--address 127.0.0.1 pod/mds-0 18000:41000");
+    ProcessHandle inPod = ProcessHandle.of(Long.parseLong(read("pid").strip())).orElseThrow();
+
+    plugin.toHandle().destroy();
+    assertThat(finish(plugin).exit()).isEqualTo(143);
+    assertThat(inPod.isAlive()).isFalse();
+    assertThat(run("dashboard", "--port=1").err())
+        .contains("port 1 can't be forwarded: unable to listen");
+    assertThat(run("dashboard", "--port", "70000").exit()).isEqualTo(2);
+  }
+
+  @Test
+  void whyRunsInAnotherPodWhenNoMdsDoesAndItsCommandsKeepTheContext() throws Exception {
+    write("pods", "dead|mds|kurve|then|True||||\noperator-1|operator||then|True||||\n");
+    write(
+        "kurveclusters,kurvedisks,kurveschedules,nodes,storageclasses",
+        """
+        {"items": [{"kind": "KurveCluster", "metadata": {"name": "kurve"}},
+          {"kind": "StorageClass", "provisioner": "csi.kurve.io", "metadata": {"name": "fast"}}]}\
+        """);
+    write(
+        "pods,persistentvolumeclaims,events",
+        """
+        {"items": [{"kind": "PersistentVolumeClaim", "metadata": {"name": "data", "namespace": "shop"},
+          "spec": {"storageClassName": "fast"}}]}\
+        """);
+
+    Result result = run("why", "pvc", "data", "--context", "prod", "-o", "json");
+    assertThat(result.json().get("problems").findValuesAsText("code"))
+        .as(result.err())
+        .contains("CLAIM_PENDING", "METASTORE_NO_QUORUM");
+    assertThat(result.out())
+        .contains("`kubectl --context prod --namespace storage describe statefulset");
+    assertThat(run("why", "pvc/nobody").exit()).isEqualTo(3);
+    assertThat(run("why", "node/n").exit()).isEqualTo(2);
+  }
+
+  @Test
+  void theSupportBundleHasLogsAndMetricsAndNoCredentials() throws Exception {
+    write(
+        "log",
+        "started with -Dssl.keyStorePassword=hush -Xmx1g at https://me:hush@host/x, Bearer hush\n");
+    Files.copy(STAND_INS.resolve("kurveclusters.json"), fake.resolve("kurveclusters"));
+    CollectorRegistry registry = new CollectorRegistry();
+    Gauge.build("kurve_cluster_health", "Health.").register(registry).set(1);
+    try (ObservabilityServer server =
+        ObservabilityServer.start(
+            new HostAndPort("127.0.0.1", 0),
+            registry,
+            new ObservabilityServer.Probes(Optional::empty, Optional::empty))) {
+      write(
+          "pods",
+          "mds-0|mds|kurve|then|True|127.0.0.1|%d|kurve|kurve\ndead|keeper|kurve|then|True|||kurve|\n"
+              .formatted(server.address().port()));
+      assertThat(run("support-bundle", "b.tar.gz", "-o", "json").json().get("missing").asInt())
+          .isOne();
+    }
+    assertThat(finish(start(List.of("tar", "-xzf", "b.tar.gz", "--strip-components=1"))).exit())
+        .isZero();
+
+    assertThat(read("metrics/mds-0.txt")).startsWith("# HELP").contains("kurve_cluster_health 1.0");
+    assertThat(read("logs/mds-0.kurve.previous.log"))
+        .isEqualTo(
+            "started with -Dssl.keyStorePassword=REDACTED -Xmx1g at https://REDACTED@host/x, Bearer REDACTED\n");
+    assertThat(read("status/kurve.volume-list-deleted.json")).isNotEmpty();
+    assertThat(read("why.txt")).contains("NO_SUCH_CLUSTER");
+    assertThat(read("missing.txt")).isEqualTo("logs/dead.kurve.log: error dialing backend\n");
+    assertThat(new ObjectMapper().readTree(read("resources/kurveclusters.json")).toString())
+        .doesNotContain("hush")
+        .contains("DEBUG", "s3-keys", "disk1", "tolerated", "/tmp/cluster.key");
+    assertThat(read("calls")).doesNotContain("secrets", "configmaps");
+  }
+
+  private static byte[] randomBytes(int count) {
+    byte[] bytes = new byte[count];
+    new Random(1).nextBytes(bytes);
+    return bytes;
+  }
+
+  private Result run(String... arguments) throws Exception {
+    List<String> command = new ArrayList<>(List.of(shell, PLUGIN.toString()));
+    command.addAll(List.of(arguments));
+    return finish(start(command));
+  }
+
+  private Process start(List<String> command) throws IOException {
+    ProcessBuilder builder =
+        new ProcessBuilder(command)
+            .directory(fake.toFile())
+            .redirectInput(fake.resolve("stdin").toFile())
+            .redirectError(fake.resolve("stderr").toFile());
+    builder.environment().clear();
+    builder.environment().putAll(variables);
+    builder.environment().put("FAKE", fake.toString());
+    builder.environment().put("TMPDIR", fake.resolve("tmp").toString());
+    builder
+        .environment()
+        .put("PATH", STAND_INS + ":" + System.getProperty("java.home") + "/bin:/usr/bin:/bin");
+    return builder.start();
+  }
+
+  private Result finish(Process process) throws Exception {
+    String out = process.inputReader(StandardCharsets.UTF_8).readAllAsString();
+    return new Result(process.waitFor(), out, read("stderr"));
+  }
+
+  private void write(String name, String content) throws IOException {
+    Files.writeString(fake.resolve(name), content);
+  }
+
+  private String read(String name) throws IOException {
+    return Files.readString(fake.resolve(name));
+  }
+
+  private List<String> lines(String name) throws IOException {
+    return read(name).lines().toList();
+  }
+}
