@@ -23,7 +23,7 @@ END
 
 # wrapper NAME COMMAND...: in .run/bin, to work from anywhere.
 wrapper() {
-  printf '#!/bin/bash\nexport KUBECONFIG=%q\nexec%s "$@"\n' "$run/keys/admin.kubeconfig" "$(printf ' %q' "${@:2}")" >"$run/bin/$1"
+  printf '#!/bin/bash\nexport KUBECONFIG=%q PATH=%q:$PATH\nexec%s "$@"\n' "$run/keys/admin.kubeconfig" "$run/bin" "$(printf ' %q' "${@:2}")" >"$run/bin/$1"
   chmod +x "$run/bin/$1"
 }
 
@@ -46,7 +46,9 @@ start_api_server() {
   account scheduler system:kube-scheduler ""
   account proxy system:kube-proxy ""
   for node in $nodes; do account "node$node" "system:node:node$node" system:nodes; done
-  wrapper kubectl nsenter --net=/run/netns/$net "$tools/kubectl" --cache-dir "$run/kubectl-cache"
+  # Not --cache-dir: kubectl refuses options before a plugin's name.
+  wrapper kubectl nsenter --net=/run/netns/$net env "KUBECACHEDIR=$run/kubectl-cache" "$tools/kubectl"
+  wrapper kubectl-kurve "$root/kubectl-kurve"
   wrapper helm nsenter --net=/run/netns/$net "$tools/helm"
   wrapper csi-sanity "$e2e/lib/csi-sanity"
 
