@@ -163,9 +163,7 @@ class SnapshotCallsTest extends ControlFixture {
           new Capacity(512, 17, 1L << 30, 12345, 2, 3, 400),
           Optional.empty(),
           List.of(),
-          List.of(),
-          7,
-          Duration.ofMillis(250));
+          List.of());
   private static final HeartbeatReply HEARTBEAT =
       new HeartbeatReply(AUTHORITY, Map.of(), List.of(), Map.of(), true, 2, Map.of(COPYSET, 40), 0);
 
@@ -264,6 +262,8 @@ class SnapshotCallsTest extends ControlFixture {
   @Test
   void heartbeatsCarryTheFormatAndTheSlots() {
     assertThat(ChunkserverMessages.report(ChunkserverMessages.report(REPORT))).isEqualTo(REPORT);
+    ChunkserverReport slow = REPORT.withWriteLatency(Duration.ofMillis(250));
+    assertThat(ChunkserverMessages.report(ChunkserverMessages.report(slow))).isEqualTo(slow);
     assertThat(ChunkserverMessages.answer(ChunkserverMessages.answer(HEARTBEAT)))
         .isEqualTo(HEARTBEAT);
   }
