@@ -12,8 +12,12 @@ import (
 	"github.com/cloudnativelabs/kube-router/v2/pkg/controllers/netpol"
 	"github.com/cloudnativelabs/kube-router/v2/pkg/healthcheck"
 	"github.com/cloudnativelabs/kube-router/v2/pkg/options"
-	"k8s.io/client-go/informers"
+	core "k8s.io/api/core/v1"
+	networking "k8s.io/api/networking/v1"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/clientcmd"
 )
 
@@ -34,12 +38,16 @@ func main() {
 	config.EnableIPv4 = true
 
 	never := make(chan struct{})
-	watches := informers.NewSharedInformerFactory(client, 0)
-	pods := watches.Core().V1().Pods().Informer()
-	namespaces := watches.Core().V1().Namespaces().Informer()
-	policies := watches.Networking().V1().NetworkPolicies().Informer()
-	watches.Start(never)
-	watches.WaitForCacheSync(never)
+	watch := func(api cache.Getter, resource string, example runtime.Object) cache.SharedIndexInformer {
+		all := cache.NewListWatchFromClient(api, resource, core.NamespaceAll, fields.Everything())
+		informer := cache.NewSharedIndexInformer(all, example, 0, cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc})
+		go informer.Run(never)
+		cache.WaitForCacheSync(never, informer.HasSynced)
+		return informer
+	}
+	pods := watch(client.CoreV1().RESTClient(), "pods", &core.Pod{})
+	namespaces := watch(client.CoreV1().RESTClient(), "namespaces", &core.Namespace{})
+	policies := watch(client.NetworkingV1().RESTClient(), "networkpolicies", &networking.NetworkPolicy{})
 
 	tables, sets, err := netpol.NewIPTablesHandlers(config)
 	if err != nil {
