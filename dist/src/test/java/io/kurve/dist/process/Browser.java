@@ -23,6 +23,7 @@ final class Browser implements AutoCloseable {
   static final String FOREIGN_HOST = "foreign.test";
 
   private static final Path SCREENSHOTS = Path.of("target/screenshots");
+  private static final int MARGIN_PIXELS = 14;
   private static final Pattern PORT = Pattern.compile("started successfully on port (\\d+)\\.");
 
   private final ObjectMapper json = new ObjectMapper();
@@ -142,8 +143,27 @@ final class Browser implements AutoCloseable {
 
   /** Saves the whole page in dist/target/screenshots, for people to look at. */
   void screenshot(String name) throws Exception {
+    screenshotDownTo("body", name);
+  }
+
+  void screenshotDownTo(String selector, String name) throws Exception {
     evaluate("scrollTo(0, 0)");
-    JsonNode picture = devTools("Page.captureScreenshot", Map.of("captureBeyondViewport", true));
+    JsonNode box =
+        evaluate("document.querySelector('%s').getBoundingClientRect()".formatted(selector));
+    Map<String, Integer> clip =
+        Map.of(
+            "x",
+            0,
+            "y",
+            0,
+            "width",
+            evaluate("innerWidth").asInt(),
+            "height",
+            box.get("bottom").asInt() + MARGIN_PIXELS,
+            "scale",
+            1);
+    JsonNode picture =
+        devTools("Page.captureScreenshot", Map.of("captureBeyondViewport", true, "clip", clip));
     Files.write(
         Files.createDirectories(SCREENSHOTS).resolve(name + ".png"),
         Base64.getDecoder().decode(picture.get("data").asText()));

@@ -5,6 +5,7 @@ import static io.kurve.dist.process.SampleCluster.status;
 import static io.kurve.dist.process.SampleCluster.volumeName;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Claim;
 import io.kurve.core.metadata.ClusterInspection.Activity;
@@ -86,13 +87,23 @@ final class DashboardPageTest {
 
   @Test
   void healthComesFirstAndEverySectionHasItsFacts() throws Exception {
+    mds.answer(
+        "status",
+        status(
+            Health.DEGRADED,
+            new Reason(
+                "DISK_FAILED",
+                "nvme1 on node-3",
+                "too many I/O errors",
+                "see `dmesg`, then run `kurve disk remove cs-6`")));
     open();
 
     assertThat(browser.text("main > section:first-of-type"))
         .contains("Degraded", "DISK_FAILED", "nvme1 on node-3", "too many I/O errors");
     assertThat(browser.texts("#health code"))
         .containsExactly("dmesg", "kurve disk remove cs-6 --cluster " + mds.clusterFile);
-    assertThat(browser.text("#capacity")).contains("42 %", "6 TiB of 14 TiB", "4 TiB");
+    assertThat(browser.text("#capacity"))
+        .contains("42 % used, 6 TiB of 14 TiB", "57 % reserved", "new volume 4 TiB");
     assertThat(browser.texts(".node")).hasSize(4).startsWith("node-3 1 of 2 disks online");
     assertThat(browser.texts("#disks tbody tr").getFirst())
         .startsWith("nvme1 cs-6 node-3 default failed");
@@ -131,6 +142,7 @@ final class DashboardPageTest {
                     .asInt()
                 > PLOTTED_POINTS);
     String light = browser.evaluate(background).asText();
+    browser.screenshotDownTo("#volumes", "overview");
     browser.screenshot("light");
     browser.prefer("dark");
     assertThat(browser.evaluate(background).asText()).isNotEqualTo(light);
@@ -187,7 +199,8 @@ final class DashboardPageTest {
     IoLoad second = new IoLoad(flow(300, 4096, 0.005), IoLoad.Flow.NONE, Duration.ZERO);
     mds.answer(
         "activity",
-        new Activity(Map.of(new VolumeId(1), first, new VolumeId(2), second), NO_REBUILD));
+        new Activity(
+            Map.of(new VolumeId(1), first, new VolumeId(2), second), NO_REBUILD, Map.of()));
     open();
     assertThat(browser.texts(".legend"))
         .containsExactly(
@@ -200,7 +213,7 @@ final class DashboardPageTest {
             "Read 300/s Write 0/s", "Read 1.17 MiB/s Write 0 B/s", "Read 5 ms Write –");
 
     IoLoad stalled = new IoLoad(IoLoad.Flow.NONE, IoLoad.Flow.NONE, Duration.ofSeconds(42));
-    mds.answer("activity", new Activity(Map.of(new VolumeId(77), stalled), NO_REBUILD));
+    mds.answer("activity", new Activity(Map.of(new VolumeId(77), stalled), NO_REBUILD, Map.of()));
     browser.awaitText("#health", "no answer for 42 s");
     assertThat(browser.texts(VOLUME_ROWS).getFirst())
         .contains(volumeName(77), "I/O waiting for 42 s");
@@ -289,6 +302,20 @@ final class DashboardPageTest {
     assertThat(browser.text("main"))
         .doesNotContain("There are no", "No replica", "0 B", "NaN", "undefined");
     browser.screenshot("unreachable");
+  }
+
+  @Test
+  void aMissingLeaderIsNamedAsTheCause() throws Exception {
+    mds.answers.put(
+        "status",
+        () -> {
+          throw KurveException.notLeader(
+              "no MDS leads", "check the metadata store", Optional.empty());
+        });
+    browser.open(dashboard.url.toString());
+
+    browser.awaitText("#health", "no MDS leads What to do check the metadata store");
+    assertThat(browser.text("h1")).isEqualTo("The MDS does not answer");
   }
 
   @Test

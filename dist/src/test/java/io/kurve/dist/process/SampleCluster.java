@@ -66,7 +66,7 @@ final class SampleCluster {
                 "DISK_FAILED",
                 "nvme1 on node-3",
                 "the disk has had too many I/O errors; its replicas are being rebuilt on other disks",
-                "check the device with `dmesg`; if it is broken, run `kurve disk remove cs-6`")));
+                "check the disk and its cable with `dmesg` and `smartctl`; if it fails again, replace it")));
     mds.answer(
         "listPools",
         List.of(
@@ -217,7 +217,8 @@ final class SampleCluster {
                     flow(2400 * reading / id, 8192, 0.0004 + 0.0002 * reading),
                     flow(900 * writing / id, 32_768, 0.0014 * writing + 0.0001 * (id % 7)),
                     Duration.ZERO)),
-        new Rebuild(30, 18, 0, 2 * TIB, 380L << 20, Optional.of(Duration.ofMinutes(55)), moves));
+        new Rebuild(30, 18, 0, 2 * TIB, 380L << 20, Optional.of(Duration.ofMinutes(55)), moves),
+        Map.of(Pool.DEFAULT, 8 * TIB));
   }
 
   static Flow flow(double requestsPerSecond, int requestBytes, double latencySeconds) {

@@ -103,6 +103,16 @@ class ActivityTest {
   }
 
   @Test
+  void aMappedSegmentIsReservedBeforeItIsWritten() {
+    VolumeId volume = cluster.create("v", 2 * GIB).id();
+    assertThat(activity().reservedBytes()).containsOnly(entry("default", 0L));
+
+    cluster.await(mds().metadata().segment(volume, cluster.open("v", "h").attachment(), 0, true));
+
+    assertThat(activity().reservedBytes()).containsOnly(entry("default", GIB));
+  }
+
+  @Test
   void aRebuildCountsItsReplicasFromLeftToDone() {
     assertThat(activity().rebuild().left()).isZero();
     ChunkserverId drained = cluster.disk(1).id.orElseThrow();

@@ -22,8 +22,8 @@ import java.util.function.UnaryOperator;
  * @param commands completes the commands in a remedy
  */
 record ClusterSources(Connections.Cluster mds, UnaryOperator<String> commands) {
-  /** Longer than the client waits for one unresponsive MDS before it tries the next. */
-  private static final Duration LIMIT = ofSeconds(6);
+  /** Longer than the client's own limit, whose error names the cause. */
+  private static final Duration LIMIT = ofSeconds(15);
 
   /** The more a call costs the cluster, the longer its interval. */
   List<Source> all() {

@@ -33,6 +33,7 @@ final class Feed {
    *
    * @param version changes with each answer of the source; absent before the first one
    * @param data absent also if the page has this version already
+   * @param waitingMs how long the running attempt has taken; 0 without one
    * @param problem why the latest attempt failed
    */
   record State(
@@ -40,6 +41,7 @@ final class Feed {
       Optional<Object> data,
       Optional<Long> ageMs,
       long intervalMs,
+      long waitingMs,
       Optional<Problem> problem) {}
 
   record Problem(ErrorCode code, String text, String cure) {}
@@ -49,6 +51,7 @@ final class Feed {
   private final Source source;
   private final LongSupplier clock;
   private CompletableFuture<Void> attempt = CompletableFuture.completedFuture(null);
+  private long attemptNanos;
   private long dueNanos;
   private Optional<Answer> answer = Optional.empty();
   private Optional<KurveException> failure = Optional.empty();
@@ -70,6 +73,7 @@ final class Feed {
   synchronized CompletableFuture<Void> refreshIfDue() {
     long now = clock.getAsLong();
     if (attempt.isDone() && now - dueNanos >= 0) {
+      attemptNanos = now;
       attempt = CompletableFuture.runAsync(() -> read(now), Thread::startVirtualThread);
     }
     return attempt;
@@ -112,8 +116,13 @@ final class Feed {
     return new State(
         answer.map(Answer::version),
         answer.filter(last -> !known.contains(last.version())).map(Answer::data),
-        answer.map(last -> Duration.ofNanos(clock.getAsLong() - last.askedNanos()).toMillis()),
+        answer.map(last -> millisSince(last.askedNanos())),
         source.interval().toMillis(),
+        attempt.isDone() ? 0 : millisSince(attemptNanos),
         failure.map(why -> new Problem(why.code(), why.text(), commands.apply(why.cure()))));
+  }
+
+  private long millisSince(long nanos) {
+    return Duration.ofNanos(clock.getAsLong() - nanos).toMillis();
   }
 }

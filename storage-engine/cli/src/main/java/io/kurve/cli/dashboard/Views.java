@@ -63,10 +63,10 @@ final class Views {
         .toList();
   }
 
-  record ActivityView(Map<Long, IoLoad> loads, Rebuild rebuild) {}
+  record ActivityView(Map<Long, IoLoad> loads, Rebuild rebuild, Map<String, Long> reservedBytes) {}
 
   static ActivityView activity(Activity activity) {
-    return new ActivityView(byId(activity.loads()), activity.rebuild());
+    return new ActivityView(byId(activity.loads()), activity.rebuild(), activity.reservedBytes());
   }
 
   static <T> Map<Long, T> byId(Map<VolumeId, T> values) {

@@ -13,15 +13,26 @@ export function usage(used, total) {
   return el('span', { class: 'usage' }, spaceBar(used, total), `${size(used)} of ${size(total)}`);
 }
 
+function gauge(word, bytes, capacity, help) {
+  return el('div', { class: 'gauge', title: help },
+    el('strong', {}, percent(bytes, capacity)), ' ',
+    muted(`${word}, ${size(bytes)} of ${size(capacity)}`),
+    spaceBar(bytes, capacity));
+}
+
 export class Capacity {
   #section = new Section('capacity');
   #pools = this.#section.add('pools');
 
   render(feeds) {
     const status = feeds.data('status');
-    this.#section.qualify(feeds, 'pools');
-    this.#section.summarize(status && `${size(status.used_bytes)} of ${size(status.capacity_bytes)} used, without counting replicas`);
-    fill(this.#pools, (feeds.data('pools') ?? []).map((pool) => {
+    const pools = feeds.data('pools') ?? [];
+    this.#section.qualify(feeds, 'pools', { activity: 'Reserved space', volumes: 'Volumes' });
+    this.#section.summarize(
+      status && pools.length !== 1 && `${size(status.used_bytes)} of ${size(status.capacity_bytes)} used`,
+      status && 'without counting replicas');
+    fill(this.#pools, pools.map((pool) => {
+      const reserved = feeds.data('activity')?.reserved_bytes[pool.name];
       const volumes = feeds.data('volumes')?.filter((volume) => volume.pool === pool.name);
       const sizeIn = (state) => volumes && sum(volumes.filter((one) => one.state === state), (one) => one.size_bytes);
       const fact = (term, value) => el('div', {}, el('dt', {}, term), el('dd', {}, value));
@@ -30,9 +41,9 @@ export class Capacity {
           el('h3', {}, name(pool.name)),
           pool.health !== 'OK' && badge(POOL_TONES[pool.health], pool.health.toLowerCase()),
           muted(`${count(pool.replicas, 'replica')} · ${count(pool.disks, 'disk')} in ${count(pool.failure_domains, pool.failure_domain.toLowerCase())}`)),
-        el('p', {}, el('strong', {}, percent(pool.used_bytes, pool.capacity_bytes)), ' ',
-          muted(`${size(pool.used_bytes)} of ${size(pool.capacity_bytes)} used`)),
-        spaceBar(pool.used_bytes, pool.capacity_bytes),
+        gauge('used', pool.used_bytes, pool.capacity_bytes, 'What has been written'),
+        reserved !== undefined && gauge('reserved', reserved, pool.capacity_bytes,
+          'Mapped segments, written or not, and writes after snapshots. At 100 %, first writes to a segment wait.'),
         el('dl', {},
           fact('Size of its volumes', size(sizeIn('ACTIVE'))),
           fact('In the recycle bin', size(sizeIn('DELETED'))),
@@ -52,7 +63,8 @@ function scrubCell({ scrub }) {
 }
 
 const COLUMNS = [
-  { title: 'Disk', value: (disk) => `${disk.name} cs-${disk.id}`, cell: (disk) => [name(disk.name), ' ', muted(`cs-${disk.id}`)] },
+  { title: 'Disk', value: (disk) => disk.name, cell: (disk) => name(disk.name) },
+  { title: 'ID', value: (disk) => `cs-${disk.id}` },
   { title: 'Node', value: (disk) => disk.node, cell: (disk) => name(disk.node) },
   { title: 'Zone', value: (disk) => disk.zone, optional: true },
   { title: 'Pool', value: (disk) => disk.pool },
@@ -78,7 +90,7 @@ export class Disks {
   constructor() {
     this.#nodes.addEventListener('click', ({ target }) => {
       const node = target.closest('[data-node]');
-      if (node) this.#table.search(node.dataset.node);
+      if (node) this.#table.toggleSearch(node.dataset.node);
     });
   }
 

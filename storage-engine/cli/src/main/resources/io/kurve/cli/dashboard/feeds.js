@@ -6,6 +6,9 @@ import { clock, duration } from './format.js';
 /** Beyond a feed's own interval: a poll, a slow call and the way back. */
 const SLACK_MS = 8000;
 
+/** The dashboard keeps trying the MDS for longer than a person should be left in doubt. */
+const STATUS_WAIT_MS = 5000;
+
 export class Feeds {
   #feeds = {};
 
@@ -40,12 +43,20 @@ export class Feeds {
   }
 
   problem(name) {
-    return this.#feeds[name]?.problem;
+    const feed = this.#feeds[name];
+    if (name === 'status' && !feed.problem && feed.waiting_ms >= STATUS_WAIT_MS) {
+      return {
+        code: 'DEADLINE_EXCEEDED',
+        text: `no MDS has answered for ${duration(feed.waiting_ms / 1000)}`,
+        cure: 'check that an MDS is running and that its metadata store has a majority',
+      };
+    }
+    return feed?.problem;
   }
 
   isCurrent(name) {
     const feed = this.#feeds[name];
-    return Boolean(feed?.data) && !this.disconnected && !feed.problem
+    return Boolean(feed?.data) && !this.disconnected && !this.problem(name)
       && Date.now() - feed.readAt < feed.interval_ms + SLACK_MS;
   }
 
@@ -57,14 +68,13 @@ export class Feeds {
 
 /** A section of the page. It says so when the feeds that it shows are old or missing. */
 export class Section {
-  #note = el('p', { class: 'note', role: 'status' });
+  #note = el('p', { class: 'note' });
   #summary = el('span', { class: 'summary' });
 
   constructor(id) {
     this.root = document.getElementById(id);
     this.header = this.root.querySelector('header');
-    this.header.append(this.#summary);
-    this.root.append(this.#note);
+    this.header.append(this.#summary, this.#note);
   }
 
   add(className) {

@@ -1,6 +1,6 @@
 // The cluster's health with each cause and remedy, or why the health is unknown.
 
-import { badge, el, fill, name, prose } from './dom.js';
+import { badge, el, fill, prose } from './dom.js';
 import { clock, count, duration } from './format.js';
 
 const HEALTH = {
@@ -61,7 +61,7 @@ function lastKnown(feeds) {
 function item(reason) {
   const tone = reason.tone ?? (reason.stalls ? 'bad' : 'warn');
   return el('li', {},
-    el('div', { class: 'what' }, badge(tone, reason.code), name(reason.object)),
+    el('div', { class: 'what' }, badge(tone, reason.code), el('p', {}, reason.object)),
     el('div', {}, el('h3', {}, 'Cause'), el('p', {}, prose(reason.text))),
     reason.cure && el('div', {}, el('h3', {}, 'What to do'), el('p', {}, prose(reason.cure))));
 }
@@ -92,7 +92,7 @@ export class Health {
     fill(this.#root,
       el('div', { class: 'verdict' },
         el('h1', { role: 'status' }, verdict.word),
-        el('p', {}, alsoFound ? `The storage works, but this page found ${count(findings.length, 'problem')}.` : verdict.text)),
+        el('p', {}, alsoFound ? `The disks and servers work, but see ${count(findings.length, 'other problem')} below.` : verdict.text)),
       el('ul', {}, (this.#expanded ? reasons : reasons.slice(0, FIRST_REASONS)).map(item)),
       reasons.length > FIRST_REASONS && el('button', { type: 'button', class: 'more' },
         this.#expanded ? 'Show fewer' : `Show all ${reasons.length}`),

@@ -111,7 +111,7 @@ export class Plots {
 
     const reporting = Object.keys(feeds.data('activity')?.loads ?? {}).length;
     this.#section.summarize(
-      latest && !this.selection && `all volumes · ${count(reporting, 'volume')} reporting`,
+      latest && !this.selection && `${count(reporting, 'attached volume')} together`,
       latest && this.selection && !latest.load && 'not attached, or its host does not report',
       latest?.load?.longest_wait >= 5 && `a request has waited for ${duration(latest.load.longest_wait)}`);
     fill(this.#subject, this.selection

@@ -47,7 +47,7 @@ export class Snapshots {
 function scheduled(feeds) {
   const volumes = new Map(feeds.data('volumes')?.map((volume) => [volume.id, volume.name]));
   return Object.values(feeds.data('claims')?.by_volume ?? {}).flat().flatMap((claim) => claim.backups.map((backup) => ({
-    name: `latest of schedule ${backup.schedule}`,
+    name: `${backup.schedule} (latest)`,
     volume: volumes.get(claim.volume.value) ?? UNKNOWN,
     claim: claimName(claim),
     schedule: backup.schedule,

@@ -47,7 +47,7 @@ export class Rebuilds {
       active && replicas(rebuild),
       rebuild?.stuck > 0 && el('p', {}, badge('warn', 'stuck'),
         ` No disk can take ${count(rebuild.stuck, 'replica')}. The health section says what to do.`),
-      flattening?.map((volume) => progress(['flattening ', name(volume.name)], origins[volume.id].flattened_percent, 100, [])));
+      flattening?.map((volume) => progress(`flattening ${volume.name}`, origins[volume.id].flattened_percent, 100, [])));
     this.#table.show(
       rebuild?.running.map((move) => ({ ...move, from: disk(move.from), to: disk(move.to) })),
       !active && 'No replica is being rebuilt.');

@@ -65,8 +65,9 @@ export class Table {
     this.#render();
   }
 
-  search(text) {
-    this.#search.value = text;
+  /** Searches for the text, or stops doing so. */
+  toggleSearch(text) {
+    this.#search.value = this.#search.value === text ? '' : text;
     this.#turnTo(0);
   }
 

@@ -53,6 +53,7 @@ class FeedTest {
     CompletableFuture<Void> first = feed.refreshIfDue();
     nanos.addAndGet(Duration.ofMinutes(5).toNanos());
     CompletableFuture<Void> second = feed.refreshIfDue();
+    assertThat(feed.state(Set.of(), cure -> cure).waitingMs()).isEqualTo(300_000L);
     late.complete("late");
     CompletableFuture.allOf(first, second).join();
 

@@ -32,10 +32,12 @@ public interface ClusterInspection {
 
   /**
    * @param loads of the volumes whose clients have reported within their lease
+   * @param reservedBytes of each pool, by its name: mapped segments and writes after snapshots
    */
-  record Activity(Map<VolumeId, IoLoad> loads, Rebuild rebuild) {
+  record Activity(Map<VolumeId, IoLoad> loads, Rebuild rebuild, Map<String, Long> reservedBytes) {
     public Activity {
       loads = Map.copyOf(loads);
+      reservedBytes = Map.copyOf(reservedBytes);
     }
   }
 

@@ -29,8 +29,10 @@ import io.kurve.mds.volume.RecycleBin;
 import io.kurve.mds.volume.VolumeSpace;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Answers about the cluster, from the image and what was heard. */
@@ -101,7 +103,17 @@ public final class Inspection implements ClusterInspection {
 
   @Override
   public CompletionStage<Activity> activity() {
-    return context.gate().read(() -> new Activity(work.leases().loads(), work.moves().rebuild()));
+    return context
+        .gate()
+        .read(() -> new Activity(work.leases().loads(), work.moves().rebuild(), reservedBytes()));
+  }
+
+  private Map<String, Long> reservedBytes() {
+    return spaces.all().stream()
+        .map(VolumeSpace::pool)
+        .collect(
+            Collectors.toMap(
+                pool -> pool.layout().name(), pool -> pool.stored() * Geometry.CHUNK_BYTES));
   }
 
   private ClusterStatus statusNow() {

@@ -38,14 +38,16 @@ public final class ActivityMessages {
 
   public static ActivityReply activity(Activity activity) {
     ActivityReply.Builder reply =
-        ActivityReply.newBuilder().setRebuild(rebuild(activity.rebuild()));
+        ActivityReply.newBuilder()
+            .setRebuild(rebuild(activity.rebuild()))
+            .putAllReservedBytes(activity.reservedBytes());
     new TreeMap<>(activity.loads()).forEach((id, load) -> reply.addLoads(load(id.value(), load)));
     return reply.build();
   }
 
   public static Activity activity(ActivityReply reply) {
     Map<VolumeId, IoLoad> loads = loads(reply.getLoadsList(), Ids::volume);
-    return new Activity(loads, rebuild(reply.getRebuild()));
+    return new Activity(loads, rebuild(reply.getRebuild()), reply.getReservedBytesMap());
   }
 
   private static IoLoadRecord load(long id, IoLoad load) {

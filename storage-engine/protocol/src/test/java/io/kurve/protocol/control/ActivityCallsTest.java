@@ -43,7 +43,8 @@ class ActivityCallsTest {
     Activity activity =
         new Activity(
             Map.of(Samples.VOLUME_ID, LOAD),
-            new Rebuild(3, 5, 2, 1L << 33, 1 << 20, Optional.of(Duration.ZERO), List.of(move)));
+            new Rebuild(3, 5, 2, 1L << 33, 1 << 20, Optional.of(Duration.ZERO), List.of(move)),
+            Map.of("ssd", 1L << 40));
 
     new GoldenFile(ActivityCallsTest.class, "control-activity-v1.hex")
         .assertWrites(ActivityMessages.activity(activity).toByteArray());
