@@ -20,6 +20,7 @@ import io.kurve.operator.failover.Failover;
 import io.kurve.operator.failover.KubeletLeases;
 import io.kurve.operator.failover.Repeater;
 import io.kurve.operator.kubernetes.Statuses;
+import io.kurve.operator.metrics.ClaimAnnouncements;
 import io.kurve.operator.metrics.OperatorMetrics;
 import io.kurve.protocol.observability.ObservabilityServer;
 import io.prometheus.client.CollectorRegistry;
@@ -99,7 +100,9 @@ public final class OperatorMain {
               Repeater.start(
                   "inventory",
                   INVENTORY_PAUSE,
-                  () -> figures.update(last -> last.refreshed(client, clusters)));
+                  () ->
+                      ClaimAnnouncements.send(
+                          figures.update(last -> last.refreshed(client, clusters)), clusters));
             },
             () -> {},
             _ -> {});

@@ -28,10 +28,11 @@ public final class OperatorMetrics extends Collector {
     this.clock = clock;
   }
 
-  /** From one thread. */
-  public void update(UnaryOperator<Inventory> next) {
+  /** From one thread. Returns the new inventory. */
+  public Inventory update(UnaryOperator<Inventory> next) {
     Inventory updated = next.apply(inventory);
     inventory = updated;
+    return updated;
   }
 
   @Override
