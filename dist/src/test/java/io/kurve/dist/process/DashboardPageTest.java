@@ -37,7 +37,7 @@ final class DashboardPageTest {
   private static final String VOLUME_ROWS = "#volumes tbody tr";
   private static final Rebuild NO_REBUILD = new Rebuild(0, 0, 0, 0, 0, Optional.empty(), List.of());
 
-  /** The README's screenshot has 28, which fill the plots. */
+  /** 28 fill the plots, for a screenshot in the README. */
   private static final int PLOTTED_POINTS = Integer.getInteger("kurve.dashboard.points", 2);
 
   private Browser browser;
