@@ -147,6 +147,8 @@ public abstract class ReplicatedLogContract extends ReplicatedLogFixture {
     write(leader, "one", 20);
     LogPosition first = checkpoint(leader);
     write(leader, "two", 20);
+    // A follower that still lacks dropped entries would fetch the checkpoint, which keeps the log.
+    awaitEqual(cluster.replicas());
     LogPosition second = checkpoint(leader);
     assertThat(second.index()).isGreaterThan(first.index());
     await(
