@@ -9,6 +9,7 @@ import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.cluster.VolumeNames;
 import io.kurve.operator.kubernetes.OptionalKinds;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -51,9 +52,7 @@ public record Inventory(
     }
     return new Inventory(
         current,
-        client.persistentVolumes().list().getItems().stream()
-            .flatMap(volume -> Binding.of(volume).stream())
-            .toList(),
+        Pages.extract(client.persistentVolumes(), Binding::of),
         OptionalKinds.list(client.resources(KurveSchedule.class)).orElse(List.of()));
   }
 }
