@@ -21,18 +21,21 @@ groups:
         expr: |-
           max by (kurve_cluster, code) (kurve_cluster_reasons)
           or (kurve:cluster_reasons and on (kurve_cluster) kurve:mds_missing)
+      # A leader with outdated metadata exports only the health and its reason.
+      - record: kurve:details_missing
+        expr: group by (kurve_cluster) (kurve:mds_missing or kurve:cluster_reasons{code=~"METASTORE_BEHIND|METASTORE_RECOVERING"} > 0)
       - record: kurve:disk_not_online
         expr: |-
           group by (kurve_cluster, id, disk, server, pool, state) (kurve_disk_info{state!="online"})
-          or (kurve:disk_not_online and on (kurve_cluster) kurve:mds_missing)
+          or (kurve:disk_not_online and on (kurve_cluster) kurve:details_missing)
       - record: kurve:pool_reserved:ratio
         expr: |-
           max by (kurve_cluster, pool) (kurve_pool_reserved_bytes / (kurve_pool_capacity_bytes > 0))
-          or (kurve:pool_reserved:ratio and on (kurve_cluster) kurve:mds_missing)
+          or (kurve:pool_reserved:ratio and on (kurve_cluster) kurve:details_missing)
       - record: kurve:pool_available:ratio
         expr: |-
           max by (kurve_cluster, pool) (kurve_pool_available_bytes / (kurve_pool_capacity_bytes > 0))
-          or (kurve:pool_available:ratio and on (kurve_cluster) kurve:mds_missing)
+          or (kurve:pool_available:ratio and on (kurve_cluster) kurve:details_missing)
 
       - alert: KurveNoMdsLeader
         expr: kurve:mds_missing

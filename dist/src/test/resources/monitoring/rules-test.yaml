@@ -106,6 +106,16 @@ tests:
       - {alertname: KurveDiskDown, eval_time: 21m, exp_alerts: []}
       - {alertname: KurveClusterDegraded, eval_time: 21m, exp_alerts: []}
 
+  - name: a disk stays down while the metadata is being recovered
+    interval: 1m
+    input_series:
+      - {series: 'kurve_mds_leader{kurve_cluster="a"}', values: 1+0x12}
+      - {series: 'kurve_cluster_reasons{kurve_cluster="a", code="METASTORE_RECOVERING"}', values: 0+0x3 1+0x7 0}
+      - {series: 'kurve_disk_info{kurve_cluster="a", id="1", disk="sdb", server="node1", pool="default", state="offline"}', values: 1+0x3 stale}
+    alert_rule_test:
+      - {alertname: KurveDiskDown, eval_time: 11m, exp_alerts: *KurveDiskDown}
+      - {alertname: KurveDiskDown, eval_time: 12m, exp_alerts: []}
+
   - name: the alerts of a deleted cluster end
     interval: 1m
     input_series:
