@@ -13,9 +13,12 @@ import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -44,6 +47,9 @@ public final class CachedMounts implements Mounts {
   private final DiskCache cache;
   private final AtomicLong uploadingBytes = new AtomicLong();
   private final Set<String> inUse = ConcurrentHashMap.newKeySet();
+
+  /** By mount id. An entry outlasts a failed salvage, because the data is still only here. */
+  private final Map<String, FileSystemMetrics.OfMount> unsalvaged = new ConcurrentHashMap<>();
 
   /**
    * @param timers is used from any thread, and only for its clock and timers
@@ -176,6 +182,9 @@ public final class CachedMounts implements Mounts {
     try {
       Ledger ledger = new Ledger(folder, read(folder), lifetime);
       MountSettings old = ledger.state().settings();
+      if (!ledger.state().slices().isEmpty()) {
+        unsalvaged.computeIfAbsent(mountId, _ -> pendingFromNow(old.fileSystem()));
+      }
       long oldSession = ledger.state().session();
       try {
         if (oldSession == 0 && old.bootId().equals(bootId)) {
@@ -196,11 +205,19 @@ public final class CachedMounts implements Mounts {
         }
       }
       lifetime.end(MountStatus.State.CLOSED);
+      Optional.ofNullable(unsalvaged.remove(mountId)).ifPresent(FileSystemMetrics.OfMount::end);
       Folders.delete(folder.path());
       inUse.remove(mountId);
     } catch (IOException | KurveException | ErrnoException e) {
       throw giveUp(folder, lifetime, e);
     }
+  }
+
+  private FileSystemMetrics.OfMount pendingFromNow(String fileSystem) {
+    long since = timers.nanoTime();
+    FileSystemMetrics.OfMount meter = metrics.mount(fileSystem);
+    meter.pendingFor(() -> Duration.ofNanos(timers.nanoTime() - since));
+    return meter;
   }
 
   @Override

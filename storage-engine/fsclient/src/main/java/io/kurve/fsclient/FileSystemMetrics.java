@@ -8,6 +8,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /** The metrics of each file system. Its series end with its last mount on this host. */
 final class FileSystemMetrics {
@@ -41,18 +43,23 @@ final class FileSystemMetrics {
   synchronized OfMount mount(String fileSystem) {
     OfMount mount = new OfMount(fileSystem);
     mounts.add(mount);
-    refresh(fileSystem);
+    oldestPending.setChild(
+        new Gauge.Child() {
+          @Override
+          public double get() {
+            return (double) oldestPending(fileSystem).orElse(Duration.ZERO).toSeconds();
+          }
+        },
+        fileSystem);
     return mount;
   }
 
-  private void refresh(String fileSystem) {
-    mounts.stream()
+  /** Empty if the file system has no mount. */
+  private synchronized Optional<Duration> oldestPending(String fileSystem) {
+    return mounts.stream()
         .filter(mount -> mount.fileSystem.equals(fileSystem))
-        .map(mount -> mount.pendingFor)
-        .max(Comparator.naturalOrder())
-        .ifPresentOrElse(
-            age -> oldestPending.labels(fileSystem).set((double) age.toSeconds()),
-            () -> forget(fileSystem));
+        .map(mount -> mount.pendingFor.get())
+        .max(Comparator.naturalOrder());
   }
 
   private void forget(String fileSystem) {
@@ -69,7 +76,7 @@ final class FileSystemMetrics {
     private final List<Histogram.Child> times;
     private final Counter.Child read;
     private final Counter.Child written;
-    private Duration pendingFor = Duration.ZERO;
+    private volatile Supplier<Duration> pendingFor = () -> Duration.ZERO;
 
     private OfMount(String fileSystem) {
       this.fileSystem = fileSystem;
@@ -95,16 +102,20 @@ final class FileSystemMetrics {
     }
 
     void pendingFor(Duration age) {
-      synchronized (FileSystemMetrics.this) {
-        pendingFor = age;
-        refresh(fileSystem);
-      }
+      pendingFor(() -> age);
+    }
+
+    /** Each scrape asks for the age, so the supplier must not wait. */
+    void pendingFor(Supplier<Duration> age) {
+      pendingFor = age;
     }
 
     void end() {
       synchronized (FileSystemMetrics.this) {
         mounts.remove(this);
-        refresh(fileSystem);
+        if (oldestPending(fileSystem).isEmpty()) {
+          forget(fileSystem);
+        }
       }
     }
   }

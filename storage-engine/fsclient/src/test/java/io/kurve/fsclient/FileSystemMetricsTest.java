@@ -3,11 +3,13 @@ package io.kurve.fsclient;
 import static io.kurve.fsclient.TestFileSystem.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.KurveException;
 import io.prometheus.client.CollectorRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,6 +45,33 @@ class FileSystemMetricsTest {
       fs.slices.fails = () -> false;
       fs.skipUntil("the upload", () -> host.metric("oldest_pending_seconds", FILES) == 0);
       assertThat(host.pendingBytes()).isZero();
+    }
+  }
+
+  @Test
+  void dataFromBeforeARebootAgesUntilASalvageSucceeds(@TempDir Path root) {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      TestHost host = fs.mount("a");
+      fs.slices.fails = () -> true;
+      host.write(host.create("f"), 0, bytes(1, 10));
+      host.kill();
+
+      CompletableFuture<Boolean> salvage =
+          TestFileSystem.inBackground(() -> {
+            host.mounts().salvage("a", "next", fs.namespace, fs.slices);
+            return true;
+          });
+      fs.skipUntil("the salvage gives up", salvage::isDone);
+      assertThat(salvage.exceptionNow()).isInstanceOf(KurveException.class);
+      fs.clock.skip(Duration.ofHours(1));
+      assertThat(host.metric("oldest_pending_seconds", FILES)).isGreaterThan(3600);
+
+      fs.slices.fails = () -> false;
+      host.mounts().salvage("a", "next", fs.namespace, fs.slices);
+      MountSettings next = new MountSettings("b", "files", "a", "next", CacheMode.BACK, Map.of());
+      Mount mount = host.mounts().start(next, fs.namespace, fs.slices);
+      assertThat(host.metric("oldest_pending_seconds", FILES)).isZero();
+      mount.close();
     }
   }
 
