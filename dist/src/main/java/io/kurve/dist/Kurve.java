@@ -40,10 +40,7 @@ public final class Kurve {
       case "mds" -> MdsMain.main(rest, startTelemetry(role));
       case "chunkserver" -> ChunkserverMain.main(rest, startTelemetry(role));
       case "volume-host" -> VolumeHostMain.run(rest, Telemetry.ofThisProcess(role)::start);
-      case "keeper" -> {
-        startTelemetry(role);
-        KeeperMain.main(rest);
-      }
+      case "keeper" -> KeeperMain.run(rest, Telemetry.ofThisProcess(role)::start);
       case "metaserver" -> serve(role, MetaserverMain::run, rest);
       case "disk-agent" -> serve(role, (words, _) -> DiskAgentMain.run(words), rest);
       case "csi" -> serve(role, CsiMain::run, rest);

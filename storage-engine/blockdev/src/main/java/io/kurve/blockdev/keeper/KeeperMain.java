@@ -19,8 +19,15 @@ public final class KeeperMain {
 
   private KeeperMain() {}
 
-  @SuppressWarnings("SystemOut") // help, and why it does not start, are for a person
   public static void main(String[] arguments) throws InterruptedException {
+    run(arguments, () -> {});
+  }
+
+  /**
+   * @param telemetry is run once the process is protected, so that its thread is protected too
+   */
+  @SuppressWarnings("SystemOut") // help, and why it does not start, are for a person
+  public static void run(String[] arguments, Runnable telemetry) throws InterruptedException {
     List<String> words = List.of(arguments);
     if (KeeperArguments.printHelpIfRequested(words)) {
       return;
@@ -33,6 +40,7 @@ public final class KeeperMain {
       KeeperArguments wanted = KeeperArguments.parse(words);
       Posix posix = new Posix();
       new ProcessProtection(posix).apply();
+      telemetry.run();
       KeeperProcess keeper = KeeperProcess.start(wanted, posix);
       Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(keeper), "shut-down"));
       // Only now can it be told to stop without losing what waits at its socket.
