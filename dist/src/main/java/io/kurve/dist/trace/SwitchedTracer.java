@@ -6,12 +6,16 @@ import io.kurve.core.telemetry.Span;
 import io.kurve.core.telemetry.Tracer;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A tracer that can be switched on and off while the server runs. It loads no class of
  * OpenTelemetry until it is first switched on.
  */
 public final class SwitchedTracer implements Tracer {
+  private static final Logger LOG = LoggerFactory.getLogger(SwitchedTracer.class);
+
   private final String service;
   private final String instance;
   private Optional<TraceSettings> settings = Optional.empty();
@@ -31,9 +35,19 @@ public final class SwitchedTracer implements Tracer {
     }
     settings = wanted;
     OtlpTracer before = on;
-    on = wanted.isEmpty() ? null : new OtlpTracer(service, instance, wanted.get());
+    on = wanted.isEmpty() ? null : tryStart(wanted.get());
     if (before != null) {
       before.stop();
+    }
+  }
+
+  /** A server must start, and keep following its log settings, even if it cannot trace. */
+  private @Nullable OtlpTracer tryStart(TraceSettings wanted) {
+    try {
+      return new OtlpTracer(service, instance, wanted);
+    } catch (RuntimeException e) {
+      LOG.error("traces are off until their settings change: the exporter can't start", e);
+      return null;
     }
   }
 

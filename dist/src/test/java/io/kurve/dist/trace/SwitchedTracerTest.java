@@ -185,6 +185,18 @@ final class SwitchedTracerTest {
   }
 
   @Test
+  void anExporterThatCannotStartLeavesTracesOffUntilTheNextChange() throws Exception {
+    switchOn(1, SLOW);
+
+    host.configure(Optional.of(new TraceSettings(URI.create("unknown:scheme"), 1, SLOW)));
+    assertThat(host.isOn()).isFalse();
+
+    switchOn(1, SLOW);
+    host.serve("kept", Optional.empty()).end();
+    assertThat(List.of(receiver.await("host kept"))).isEqualTo(receiver.all());
+  }
+
+  @Test
   void aReceiverThatNeverAnswersBlocksNoRequestAndCanBeReplaced() throws Exception {
     try (ServerSocket deaf = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
       URI endpoint = URI.create("http://127.0.0.1:" + deaf.getLocalPort() + "/v1/traces/");
