@@ -194,6 +194,20 @@ final class DashboardPageTest {
   }
 
   @Test
+  void aClickOnANodeListsOnlyItsDisks() throws Exception {
+    mds.answer(
+        "disks",
+        List.of(SampleCluster.disk(1, "sda", "node-1"), SampleCluster.disk(2, "sdb", "node-10")));
+    open();
+
+    browser.click("[data-node=node-1]");
+    assertThat(browser.texts("#disks tbody tr")).singleElement().asString().startsWith("sda");
+
+    browser.click("[data-node=node-1]");
+    assertThat(browser.texts("#disks tbody tr")).hasSize(2);
+  }
+
+  @Test
   void thePlotsShowTheClusterOrOneVolumeAndAStallIsNamed() throws Exception {
     IoLoad first = new IoLoad(flow(100, 4096, 0.001), flow(50, 1 << 20, 0.02), Duration.ZERO);
     IoLoad second = new IoLoad(flow(300, 4096, 0.005), IoLoad.Flow.NONE, Duration.ZERO);

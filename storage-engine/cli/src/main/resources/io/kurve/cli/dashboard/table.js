@@ -65,9 +65,10 @@ export class Table {
     this.#render();
   }
 
-  /** Searches for the text, or stops doing so. */
-  toggleSearch(text) {
-    this.#search.value = this.#search.value === text ? '' : text;
+  /** Searches for the rows that have exactly this value, or stops doing so. */
+  toggleSearch(value) {
+    const quoted = `"${value}"`;
+    this.#search.value = this.#search.value === quoted ? '' : quoted;
     this.#turnTo(0);
   }
 
@@ -77,11 +78,12 @@ export class Table {
   }
 
   #matching() {
-    const words = this.#search.value.toLowerCase().split(/\s+/).filter(Boolean);
+    const words = [...this.#search.value.toLowerCase().matchAll(/"(.+?)"(?!\S)|\S+/g)];
     const searched = this.#columns.filter((column) => !column.numeric);
     const rows = this.#rows.filter((row) => {
-      const text = words.length && searched.map((column) => column.value(row)).join(' ').toLowerCase();
-      return words.every((word) => text.includes(word));
+      const values = words.length && searched.map((column) => (column.value(row) ?? '').trim().toLowerCase());
+      return words.every(([word, quoted]) =>
+        (quoted ? values.includes(quoted) : values.some((value) => value.includes(word))));
     });
     if (this.#order) {
       const { column, direction } = this.#order;
