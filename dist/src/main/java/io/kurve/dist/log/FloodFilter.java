@@ -3,8 +3,10 @@ package io.kurve.dist.log;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
+import io.kurve.core.telemetry.LogMarkers;
 import io.kurve.core.telemetry.TokenBucket;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Marker;
 import org.slf4j.event.KeyValuePair;
 
 /**
@@ -62,6 +65,7 @@ final class FloodFilter extends Filter<ILoggingEvent> {
     var _ = event.getFormattedMessage();
     boolean passes =
         isSummary(event)
+            || isExempt(event)
             || loggers.getLogger(event.getLoggerName()).isDebugEnabled()
             || admit(event);
     return passes ? FilterReply.NEUTRAL : FilterReply.DENY;
@@ -70,6 +74,11 @@ final class FloodFilter extends Filter<ILoggingEvent> {
   private static boolean isSummary(ILoggingEvent event) {
     @Nullable List<KeyValuePair> pairs = event.getKeyValuePairs();
     return pairs != null && pairs.stream().anyMatch(pair -> pair.key.equals(LEFT_OUT));
+  }
+
+  private static boolean isExempt(ILoggingEvent event) {
+    @Nullable List<Marker> markers = event.getMarkerList();
+    return markers != null && markers.stream().anyMatch(one -> one.contains(LogMarkers.ALWAYS));
   }
 
   private synchronized boolean admit(ILoggingEvent event) {
@@ -103,11 +112,15 @@ final class FloodFilter extends Filter<ILoggingEvent> {
           .getLogger(last.getLoggerName())
           .atLevel(org.slf4j.event.Level.valueOf(last.getLevel().toString()))
           .addKeyValue(LEFT_OUT, summary.count())
-          .log(
-              "left out {} similar lines; the last one: {}",
-              summary.count(),
-              last.getFormattedMessage());
+          .log("left out {} similar lines; the last one: {}", summary.count(), withCause(last));
     }
+  }
+
+  /** The exception may be all that tells this line from those that were logged. */
+  private static String withCause(ILoggingEvent event) {
+    @Nullable IThrowableProxy thrown = event.getThrowableProxy();
+    return event.getFormattedMessage()
+        + (thrown == null ? "" : ": " + thrown.getClassName() + ": " + thrown.getMessage());
   }
 
   private synchronized List<Summary> takeDue() {

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LineFields {
   private static final String VOLUME = "volume";
+  private static final String FILE_SYSTEM = "file_system";
   private static final Pattern PLACEHOLDER = Pattern.compile("\\{}");
 
   private final Map<String, Object> fields = new LinkedHashMap<>();
@@ -49,7 +50,7 @@ final class LineFields {
     if (words.endsWith("volume ") || words.endsWith("volume '")) {
       return VOLUME;
     }
-    return words.endsWith("file system ") ? "file_system" : "";
+    return words.endsWith("file system ") ? FILE_SYSTEM : "";
   }
 
   private void add(String key, @Nullable Object value) {
@@ -71,6 +72,8 @@ final class LineFields {
       case FileSystemHandle handle -> put("volume_handle", handle.toString());
       case String text when key.equals(VOLUME) ->
           handleOf(text).ifPresentOrElse(handle -> add(key, handle), () -> put(key, text));
+      // A log store may drop the lines in which a key has another type than before.
+      case Long id when key.equals(FILE_SYSTEM) -> put("file_system_id", id);
       case Long number -> put(key, number);
       default -> put(key, value.toString());
     }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.RequestId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.telemetry.LogMarkers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
+import org.slf4j.Marker;
+import org.slf4j.MarkerFactory;
 
 final class ServerLogTest {
   private final AtomicLong nanos = new AtomicLong(-Duration.ofSeconds(30).toNanos());
@@ -78,6 +81,38 @@ final class ServerLogTest {
     IntStream.range(0, 100).forEach(_ -> passASecond());
     IntStream.range(0, 100).forEach(i -> logger.info("connection {} is closed", i));
     assertThat(log.lines()).hasSize(102 + 1 + 100);
+  }
+
+  @Test
+  void aMarkedListIsLoggedCompletely() throws IOException {
+    Marker always = MarkerFactory.getMarker(LogMarkers.ALWAYS);
+
+    IntStream.range(0, 300).forEach(i -> logger.warn(always, "copy volume {}", i));
+
+    assertThat(log.lines()).hasSize(300);
+  }
+
+  @Test
+  void aSummaryHasTheLastLinesException() throws IOException {
+    server.setFormat("json");
+    IntStream.range(0, 100).forEach(_ -> logger.error("a call has failed", new IOException("old")));
+    logger.error("a call has failed", new IllegalStateException("new"));
+
+    IntStream.range(0, 10).forEach(_ -> passASecond());
+
+    assertThat(last().get("message").asText())
+        .endsWith("the last one: a call has failed: java.lang.IllegalStateException: new");
+  }
+
+  @Test
+  void aFileSystemsNameAndIdHaveDifferentKeys() throws IOException {
+    server.setFormat("json");
+
+    logger.info("file system {} is served", "uploads");
+    assertThat(log.lines().getLast()).endsWith("served\",\"file_system\":\"uploads\"}");
+
+    logger.info("file system {} answers again", 12L);
+    assertThat(log.lines().getLast()).endsWith("again\",\"file_system_id\":12}");
   }
 
   @Test

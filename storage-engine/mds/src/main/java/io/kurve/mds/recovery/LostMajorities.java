@@ -13,6 +13,7 @@ import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.core.metadata.ClusterRecovery.Losses;
+import io.kurve.core.telemetry.LogMarkers;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
@@ -41,6 +42,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.MarkerFactory;
 
 /**
  * Has copysets go on that have lost the majority of their replicas for good.
@@ -350,7 +352,12 @@ public final class LostMajorities {
     ReplicaId best = best(copyset);
     CopysetKey old = copyset.copyset();
     CopysetKey next = new CopysetKey(old.id(), new CopysetGeneration(old.generation().value() + 1));
-    LOG.warn("{} continues with {} as its only replica, as {}", old, best, next);
+    LOG.warn(
+        MarkerFactory.getMarker(LogMarkers.ALWAYS),
+        "{} continues with {} as its only replica, as {}",
+        old,
+        best,
+        next);
     List<Change> changes = new ArrayList<>();
     changes.add(
         new Change.Put(

@@ -9,6 +9,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.Lineage.Origin;
+import io.kurve.core.telemetry.LogMarkers;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.cluster.IdKind;
@@ -44,6 +45,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.MarkerFactory;
 
 /**
  * Checks a copyset that continues from its last replica, which may lack the end of the log.
@@ -293,6 +295,7 @@ public final class SnapshotAudits {
             unpurged(id)
                 .ifPresent(volume ->
                     LOG.warn(
+                        MarkerFactory.getMarker(LogMarkers.ALWAYS),
                         "{} was recovered with discarded chunks of volume {} ({}): I/O can fail in"
                             + " its 1 GiB segments {}; copy the data to a new volume",
                         copyset,
