@@ -228,6 +228,33 @@ final class KubectlPluginTest {
     assertThat(run("dashboard", "--port", "70000").exit()).isEqualTo(2);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"sh", "bash"})
+  void anInterruptedBundleLeavesNoProcessAndNoFile(String userShell) throws Exception {
+    write("pods", "hung|keeper||then|True|||kurve sidecar|\n");
+    assertThat(finish(start(List.of("mkfifo", "pid"))).exit()).isZero();
+    Process plugin = start(List.of(userShell, PLUGIN.toString(), "support-bundle", "b.tar.gz"));
+    ProcessHandle logs = ProcessHandle.of(Long.parseLong(read("pid").strip())).orElseThrow();
+    ProcessHandle collector = logs.parent().orElseThrow();
+
+    plugin.toHandle().destroy();
+    assertThat(plugin.waitFor()).isEqualTo(143);
+    assertThat(collector.isAlive()).isFalse();
+    assertThat(fake.resolve("b.tar.gz")).doesNotExist();
+    // The output ends with the last process that has it open.
+    assertThat(finish(plugin).out()).isEmpty();
+  }
+
+  @Test
+  void aReaderThatHasGoneLeavesNoCopyOfTheMetadata() throws Exception {
+    write("metadata", "records");
+    Process plugin = start(List.of(shell, PLUGIN.toString(), "metadata", "export", "copy"));
+    plugin.getInputStream().close();
+
+    assertThat(plugin.waitFor()).isEqualTo(141);
+    assertThat(fake.resolve("copy")).hasContent("records");
+  }
+
   @Test
   void whyRunsInAnotherPodWhenNoMdsDoesAndItsCommandsKeepTheContext() throws Exception {
     write("pods", "dead|mds|kurve|then|True||||\noperator-1|operator||then|True||||\n");
