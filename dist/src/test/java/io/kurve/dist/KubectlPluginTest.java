@@ -259,7 +259,7 @@ final class KubectlPluginTest {
   void whyRunsInAnotherPodWhenNoMdsDoesAndItsCommandsKeepTheContext() throws Exception {
     write("pods", "dead|mds|kurve|then|True||||\noperator-1|operator||then|True||||\n");
     write(
-        "kurveclusters,kurvedisks,kurveschedules,nodes,storageclasses",
+        "kurveclusters,kurvedisks,nodes,storageclasses",
         """
         {"items": [{"kind": "KurveCluster", "metadata": {"name": "kurve"}},
           {"kind": "StorageClass", "provisioner": "csi.kurve.io", "metadata": {"name": "fast"}}]}\
@@ -279,6 +279,15 @@ final class KubectlPluginTest {
         .contains("`kubectl --context prod --namespace storage describe statefulset");
     assertThat(run("why", "pvc/nobody").exit()).isEqualTo(3);
     assertThat(run("why", "node/n").exit()).isEqualTo(2);
+  }
+
+  /** The stand-in has no definition of KurveSchedule, like a cluster of the first release. */
+  @Test
+  void whyWorksWhileOnlyTheChartIsUpgraded() throws Exception {
+    write("pods", MDS + "operator-1|operator||then|True||||\n");
+
+    assertThat(run("why").out()).contains("NO_SUCH_CLUSTER");
+    assertThat(lines("calls").getLast()).contains(" operator-1 -- ", " kurve why ");
   }
 
   @Test
