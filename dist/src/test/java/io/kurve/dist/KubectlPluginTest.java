@@ -34,6 +34,16 @@ final class KubectlPluginTest {
   private static final Path STAND_INS = Page.ROOT.resolve("dist/src/test/resources/kubectl-plugin");
   private static final String MDS = "mds-0|mds|kurve|then|True|127.0.0.1||kurve|\n";
 
+  /** What a bundle must hide is in angle brackets. */
+  private static final String LOG =
+      """
+      started with -Dssl.keyStorePassword=<hush> -Xmx1g at https://<me:hush>@host/x, Bearer <hush>
+      https://<me:hu@sh>@host/x and s3://<KEY:hu/sh>@host, but not http://host:9000/volume@snapshot
+      GET /b?X-Amz-Signature=<hush> with Authorization: Basic <hush>
+      password: <hush>, token="<hu sh>" and more
+      {"accessKey":"<hu\\"sh>","message":"sent {\\"password\\":\\"<hush>\\"}","end":"token=","a":"b"}
+      """;
+
   @TempDir Path fake = Path.of("");
   private final Map<String, String> variables = new HashMap<>();
   private String shell = "sh";
@@ -292,9 +302,7 @@ final class KubectlPluginTest {
 
   @Test
   void theSupportBundleHasLogsAndMetricsAndNoCredentials() throws Exception {
-    write(
-        "log",
-        "started with -Dssl.keyStorePassword=hush -Xmx1g at https://me:hush@host/x, Bearer hush\n");
+    write("log", LOG.replaceAll("[<>]", ""));
     Files.copy(STAND_INS.resolve("kurveclusters.json"), fake.resolve("kurveclusters"));
     CollectorRegistry registry = new CollectorRegistry();
     Gauge.build("kurve_cluster_health", "Health.").register(registry).set(1);
@@ -315,8 +323,7 @@ final class KubectlPluginTest {
 
     assertThat(read("metrics/mds-0.txt")).startsWith("# HELP").contains("kurve_cluster_health 1.0");
     assertThat(read("logs/mds-0.kurve.previous.log"))
-        .isEqualTo(
-            "started with -Dssl.keyStorePassword=REDACTED -Xmx1g at https://REDACTED@host/x, Bearer REDACTED\n");
+        .isEqualTo(LOG.replaceAll("<[^>]*>", "REDACTED"));
     assertThat(read("status/kurve.volume-list-deleted.json")).isNotEmpty();
     assertThat(read("why.txt")).contains("NO_SUCH_CLUSTER");
     assertThat(read("missing.txt")).isEqualTo("logs/dead.kurve.log: error dialing backend\n");
