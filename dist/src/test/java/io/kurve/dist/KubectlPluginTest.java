@@ -8,6 +8,7 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.protocol.observability.ObservabilityServer;
 import io.prometheus.client.CollectorRegistry;
 import io.prometheus.client.Gauge;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -244,15 +245,15 @@ final class KubectlPluginTest {
     write("pods", "hung|keeper||then|True|||kurve sidecar|\n");
     assertThat(finish(start(List.of("mkfifo", "pid"))).exit()).isZero();
     Process plugin = start(List.of(userShell, PLUGIN.toString(), "support-bundle", "b.tar.gz"));
-    ProcessHandle logs = ProcessHandle.of(Long.parseLong(read("pid").strip())).orElseThrow();
-    ProcessHandle collector = logs.parent().orElseThrow();
+    try (BufferedReader kubectl = Files.newBufferedReader(fake.resolve("pid"))) {
+      ProcessHandle collector = ProcessHandle.of(Long.parseLong(kubectl.readLine())).orElseThrow();
 
-    plugin.toHandle().destroy();
-    assertThat(plugin.waitFor()).isEqualTo(143);
-    assertThat(collector.isAlive()).isFalse();
+      plugin.toHandle().destroy();
+      assertThat(finish(plugin).exit()).isEqualTo(143);
+      assertThat(collector.isAlive()).isFalse();
+      assertThat(kubectl.readLine()).as("the pipe ends with kubectl").isNull();
+    }
     assertThat(fake.resolve("b.tar.gz")).doesNotExist();
-    // The output ends with the last process that has it open.
-    assertThat(finish(plugin).out()).isEmpty();
   }
 
   @Test
