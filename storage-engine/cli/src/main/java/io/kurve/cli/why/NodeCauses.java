@@ -28,13 +28,24 @@ record NodeCauses(Inventory inventory, Resource cluster) {
                   "run `kubectl taint node %s %s-`".formatted(name, OUT_OF_SERVICE)))
           : Optional.empty();
     }
+    Optional<Resource> condition = node.flatMap(found -> found.condition("Ready"));
+    // Only Unknown means silence. The taint would fence a node whose kubelet still reports.
+    if (condition.filter(ready -> !ready.text("/status").equals("Unknown")).isPresent()) {
+      return Optional.of(
+          new Reason(
+              "NODE_DOWN",
+              name,
+              "node %s runs, but is not ready: %s"
+                  .formatted(name, Cause.of(condition.get().text("/message"), "").text()),
+              "see `kubectl describe node " + name + "` and the log of its kubelet"));
+    }
     String since =
-        node.flatMap(found -> found.condition("Ready"))
+        condition
             .map(ready -> "has been down since " + ready.text("/lastTransitionTime"))
             .orElse("is gone");
     String release =
         hasVolumes && node.isPresent() && !tainted
-            ? "; to use its volumes on another node meanwhile, run `kubectl taint node %s %s=nodeshutdown:NoExecute`, which deletes its pods and loses their unsynced writes"
+            ? "; to use its volumes on another node meanwhile, make sure that it is powered off, and run `kubectl taint node %s %s=nodeshutdown:NoExecute`, which deletes its pods, loses their unsynced writes, and also detaches other drivers' volumes, which nothing fences"
                 .formatted(name, OUT_OF_SERVICE)
             : "";
     return Optional.of(
@@ -51,7 +62,7 @@ record NodeCauses(Inventory inventory, Resource cluster) {
     DiskCauses disks = new DiskCauses(inventory, cluster);
     List<String> names =
         disks.disks().filter(disk -> disks.nodeOf(disk).equals(node)).map(Resource::name).toList();
-    return names.isEmpty() ? "" : "; its disks are offline: " + String.join(", ", names);
+    return names.isEmpty() ? "" : "; it has the disks " + String.join(", ", names);
   }
 
   Stream<Reason> blockedDrains() {

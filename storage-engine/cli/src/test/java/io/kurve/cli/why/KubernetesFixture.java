@@ -21,7 +21,7 @@ import java.util.Objects;
 abstract class KubernetesFixture {
   static final String READY = "conditions: [{type: Ready, status: 'True', reason: AsWanted}]";
   static final String NOT_READY =
-      "{status: {conditions: [{type: Ready, status: 'False', lastTransitionTime: '2026-01-01T03:00:00Z'}]}}";
+      "{status: {conditions: [{type: Ready, status: Unknown, lastTransitionTime: '2026-01-01T03:00:00Z'}]}}";
 
   private final YAMLMapper yaml = new YAMLMapper();
   private final Map<String, ObjectNode> objects = new LinkedHashMap<>();

@@ -40,13 +40,24 @@ class WhyClusterTest extends KubernetesFixture {
     mdsReports("HOST_SILENT", "node1", "was last seen 50 s ago", "`kurve volume attach NAME`");
     String taint = "`kubectl taint node node1 node.kubernetes.io/out-of-service";
     assertThat(why("pod/app").text())
-        .contains(taint + "=nodeshutdown:NoExecute`")
+        .contains("make sure that it is powered off, and run " + taint + "=nodeshutdown:NoExecute`")
         .doesNotContain("volume attach");
 
     change("Node/node1", "{spec: {taints: [{key: node.kubernetes.io/out-of-service}]}}");
     assertThat(why().text()).doesNotContain(taint);
     change("Node/node1", "{status: {" + READY + "}}");
     assertThat(first().cure()).contains(taint + "-`");
+  }
+
+  @Test
+  void aNodeWhoseKubeletStillReportsIsNotToBeTainted() throws IOException {
+    change(
+        "Node/node1",
+        "{status: {conditions: [{type: Ready, status: 'False', message: PLEG is not healthy}]}}");
+
+    assertThat(why("pod/app").text())
+        .contains("node1 runs, but is not ready: PLEG is not healthy")
+        .doesNotContain("taint");
   }
 
   @Test
