@@ -75,12 +75,9 @@ final class ClaimTrace {
     }
     Optional<Resource> volume = inventory.named("PersistentVolume", name);
     if (volume.isEmpty()) {
-      findings.add(
-          new Reason(
-              "VOLUME_MISSING",
-              object,
-              "PersistentVolume " + name + " does not exist, or belongs to another claim",
-              "create it with the handle that `kubectl get kurvevolumes --output wide` shows; `kurve volume list --deleted` shows the recycle bin"));
+      findings.add(BindingCauses.withoutVolume(claim));
+    } else if (BindingCauses.isOfAnotherClaim(volume.get(), claim)) {
+      findings.add(BindingCauses.taken(volume.get(), claim));
     } else if (volume.get().text("/spec/csi/driver").equals(Inventory.DRIVER)) {
       bound(volume.get());
     } else {
@@ -143,7 +140,9 @@ final class ClaimTrace {
               "CLAIM_IN_USE",
               object,
               "the claim is deleted once no pod uses it",
-              "delete the pods' controllers, if any, and then run " + delete(pods)));
+              BindingCauses.howToKeep(volume)
+                  + "to let the claim go, delete the pods' controllers, if any, and then run "
+                  + delete(pods)));
     }
     if (claim.list("/status/conditions").findAny().isPresent()) {
       inventory

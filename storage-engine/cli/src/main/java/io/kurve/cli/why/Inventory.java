@@ -26,8 +26,9 @@ import java.util.stream.Stream;
  * What the kubectl plugin has collected: JSON documents, one after the other. Each is a list of
  * Kubernetes objects, a cluster's status, or the disks of the cluster before it.
  *
- * <p>A cluster may have 20,000 volumes, so only those of the loaded claims' namespace are kept.
- * PersistentVolumes must therefore come before VolumeAttachments and KurveVolumes.
+ * <p>A cluster may have 20,000 volumes, so only those that the claims of one namespace name are
+ * kept. Claims must therefore come before PersistentVolumes, and those before VolumeAttachments and
+ * KurveVolumes.
  */
 final class Inventory {
   static final String DRIVER = "csi.kurve.io";
@@ -35,6 +36,7 @@ final class Inventory {
   private final String kurveNamespace;
   private final String claimNamespace;
   private final Map<String, Map<String, Resource>> byKind = new HashMap<>();
+  private final Set<String> volumeNames = new HashSet<>();
   private final Set<String> handles = new HashSet<>();
   private final List<MdsAnswers> answers = new ArrayList<>();
 
@@ -85,7 +87,7 @@ final class Inventory {
   private void add(Resource object) {
     boolean wanted =
         switch (object.kind()) {
-          case "PersistentVolume" -> object.text("/spec/claimRef/namespace").equals(claimNamespace);
+          case "PersistentVolume" -> volumeNames.contains(object.name());
           case "VolumeAttachment" ->
               named("PersistentVolume", object.text("/spec/source/persistentVolumeName"))
                   .isPresent();
@@ -99,6 +101,9 @@ final class Inventory {
       byKind
           .computeIfAbsent(object.kind(), _ -> new TreeMap<>())
           .put(object.namespace() + "/" + object.name(), object);
+      if (object.has("/spec/volumeName") && object.namespace().equals(claimNamespace)) {
+        volumeNames.add(object.text("/spec/volumeName"));
+      }
       if (object.has("/spec/csi/volumeHandle")) {
         handles.add(object.text("/spec/csi/volumeHandle"));
       }

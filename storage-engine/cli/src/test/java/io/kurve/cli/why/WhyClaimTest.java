@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Faults of a claim, its class, its volume and its pods. */
 class WhyClaimTest extends KubernetesFixture {
@@ -163,6 +164,38 @@ class WhyClaimTest extends KubernetesFixture {
     warn(CLAIM, "VolumeResizeFailed", "01:00", "larger than the pool — ask for less");
     assertThat(codes(why("pvc/data")))
         .containsExactly("ATTACHMENT_FAILED", "CLAIM_IN_USE", "RESIZE_FAILED");
+  }
+
+  @Test
+  void aClaimThatIsBeingDeletedSaysFirstHowToKeepItsData() throws IOException {
+    change(CLAIM, "{metadata: {deletionTimestamp: now}}");
+    assertThat(only().cure()).containsSubsequence("patch pv pvc-1", "Retain", "delete pod app");
+
+    change("PersistentVolume/pvc-1", "{spec: {persistentVolumeReclaimPolicy: Retain}}");
+    assertThat(only().cure()).startsWith("to let the claim go");
+  }
+
+  @Test
+  void aVolumeThatIsStillBeingRestoredIsNotToBeBoundByHand() throws IOException {
+    change(CLAIM, "{spec: {volumeName: restored}, status: {phase: Pending}}");
+    assertThat(only().cure()).contains("get kurverestores").doesNotContain("handle");
+
+    change(CLAIM, "{status: {phase: Lost}}");
+    assertThat(only().cure()).startsWith("create it with the handle");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"namespace: bank", "name: other", "uid: earlier"})
+  void theVolumeOfAnotherClaimIsOfferedOnlyOnceThatClaimIsGone(String owner) throws IOException {
+    change(
+        "PersistentVolume/pvc-1",
+        "{spec: {persistentVolumeReclaimPolicy: Retain, claimRef: {" + owner + "}}}");
+    assertThat(only().code()).isEqualTo("VOLUME_TAKEN");
+    assertThat(only().cure()).doesNotContain("`");
+
+    change("PersistentVolume/pvc-1", "{status: {phase: Released}}");
+    assertThat(only().cure())
+        .endsWith("{\"namespace\": \"shop\", \"name\": \"data\", \"uid\": null}}}'`");
   }
 
   @Test
