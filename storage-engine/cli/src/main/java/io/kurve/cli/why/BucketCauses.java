@@ -52,12 +52,13 @@ record BucketCauses(Inventory inventory, Resource cluster) {
     };
   }
 
-  /** The shell refuses the command while a variable is unset. */
+  /** The shell refuses the command while a key is unset. An old token would not fit new keys. */
   private String newKeys(String secret) {
     return ("set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in your shell to keys that may read, write,"
             + " list and delete, and run `kubectl --namespace %s patch secret %s --patch \"stringData:"
             + " {AWS_ACCESS_KEY_ID: '${AWS_ACCESS_KEY_ID:?}', AWS_SECRET_ACCESS_KEY:"
-            + " '${AWS_SECRET_ACCESS_KEY:?}'}\"`; the pods have the keys within two minutes")
+            + " '${AWS_SECRET_ACCESS_KEY:?}', AWS_SESSION_TOKEN: '${AWS_SESSION_TOKEN:-}'}\"`;"
+            + " the pods have the keys within two minutes")
         .formatted(inventory.kurveNamespace(), secret);
   }
 }

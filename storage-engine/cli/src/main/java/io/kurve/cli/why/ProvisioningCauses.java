@@ -95,6 +95,7 @@ record ProvisioningCauses(Inventory inventory, Resource claim, Resource storageC
     return WRONG_VALUES.entrySet().stream()
         .filter(entry -> Pattern.compile(entry.getKey()).matcher(cause.text()).find())
         .flatMap(entry -> parameters().filter(name -> name.matches("(?i)" + entry.getValue())))
+        .filter(name -> !isDeclared(name))
         .findFirst()
         .map(name -> {
           ArrayNode patch = JsonNodeFactory.instance.arrayNode();
@@ -105,6 +106,26 @@ record ProvisioningCauses(Inventory inventory, Resource claim, Resource storageC
                       name, storageClass.name(), cause.text().replaceFirst("^StorageClass: ", "")),
               cause.remedy() + "; or remove " + name + " to get its default" + recreate(patch));
         });
+  }
+
+  /**
+   * Whether the parameter names something that the driver only does not know yet. Without it, the
+   * class's volumes would be stored elsewhere.
+   */
+  private boolean isDeclared(String parameter) {
+    String cluster = storageClass.text("/parameters/cluster");
+    Stream<Resource> clusters =
+        inventory
+            .all("KurveCluster")
+            .filter(one -> cluster.isEmpty() || one.name().equals(cluster));
+    return switch (parameter) {
+      case "cluster" -> clusters.findAny().isPresent();
+      case "pool", "objectStore" ->
+          clusters
+              .flatMap(one -> one.list("/spec/" + parameter + "s"))
+              .anyMatch(one -> one.text("/name").equals(storageClass.text(path(parameter))));
+      default -> false;
+    };
   }
 
   /** Kubernetes can't change a class's parameters. */

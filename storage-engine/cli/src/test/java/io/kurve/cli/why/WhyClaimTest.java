@@ -85,6 +85,23 @@ class WhyClaimTest extends KubernetesFixture {
     assertThat(only().code()).isEqualTo("CLAIM_PENDING");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          cluster: kurve | there is no KurveCluster kurve
+          pool: nvme | KurveCluster kurve has no pool nvme; it has default
+          objectStore: main | KurveCluster kurve has no object store main; it has none
+          """)
+  void aParameterThatTheDriverDoesNotKnowYetIsNotToBeRemoved(String parameter, String refusal)
+      throws IOException {
+    change("KurveCluster/kurve", "{spec: {pools: [{name: nvme}]}}");
+    change("StorageClass/fast", "{parameters: {" + parameter + "}}");
+    refuse(refusal);
+    assertThat(only().code()).isEqualTo("CLAIM_REFUSED");
+  }
+
   @Test
   void aRefusalThatIsNotAboutTheClassIsPassedOn() throws IOException {
     change("StorageClass/fast", "{parameters: {fsType: ext4}}");

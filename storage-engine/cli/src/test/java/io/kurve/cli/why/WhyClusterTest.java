@@ -190,7 +190,8 @@ class WhyClusterTest extends KubernetesFixture {
         "pvc-2",
         S3 + "was answered with 403 SignatureDoesNotMatch",
         "check them");
-    assertThat(first().cure()).contains("`kubectl --namespace sys patch secret s3-keys --patch");
+    assertThat(first().cure())
+        .contains("`kubectl --namespace sys patch secret s3-keys --patch", "AWS_SESSION_TOKEN: ");
     assertThat(codes(why("pvc/data"))).isEmpty();
   }
 }
