@@ -4,6 +4,8 @@ apiVersion: "apiextensions.k8s.io/v1"
 kind: "CustomResourceDefinition"
 metadata:
   name: "kurveschedules.kurve.io"
+  annotations:
+    argocd.argoproj.io/sync-options: "Prune=false,Delete=false"
 spec:
   group: "kurve.io"
   names:

@@ -110,6 +110,10 @@ class CrdFilesTest {
   /** With what the generator has no annotation for. */
   private String finished(String text) {
     JsonNode definition = yaml.unmarshal(text, JsonNode.class);
+    // Deleting a definition deletes its objects, whatever their own annotations say.
+    definition
+        .withObject("/metadata/annotations")
+        .put("argocd.argoproj.io/sync-options", "Prune=false,Delete=false");
     ObjectNode schema = (ObjectNode) definition.at("/spec/versions/0/schema/openAPIV3Schema");
     schema.putArray("required").add("spec");
     distinctRules(schema);
