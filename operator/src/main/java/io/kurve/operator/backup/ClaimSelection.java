@@ -10,10 +10,12 @@ import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Starts a run: finds the claims that a schedule matches, and marks their snapshots as due. */
@@ -22,14 +24,19 @@ final class ClaimSelection {
 
   static void startRun(
       KubernetesClient client, KurveSchedule.Spec spec, ClusterId cluster, ScheduleReport report) {
+    List<PersistentVolumeClaim> claims =
+        Pages.matching(
+            client.persistentVolumeClaims().inAnyNamespace(), claim -> matches(spec, claim));
+    Set<String> named =
+        claims.stream().map(claim -> claim.getSpec().getVolumeName()).collect(Collectors.toSet());
     Map<String, PersistentVolume> volumes =
-        client.persistentVolumes().list().getItems().stream()
+        Pages.matching(client.persistentVolumes(), volume -> named.contains(Owned.name(volume)))
+            .stream()
             .collect(Collectors.toMap(Owned::name, volume -> volume));
     List<ClaimProgress> next = new ArrayList<>();
-    for (PersistentVolumeClaim claim :
-        client.persistentVolumeClaims().inAnyNamespace().list().getItems()) {
+    for (PersistentVolumeClaim claim : claims) {
       PersistentVolume volume = volumes.get(claim.getSpec().getVolumeName());
-      if (volume != null && matches(spec, claim) && isBound(claim, volume)) {
+      if (volume != null && isBound(claim, volume)) {
         next.add(withHistory(describe(claim, volume, cluster), report));
       }
     }

@@ -28,6 +28,7 @@ import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
 import java.util.List;
@@ -35,7 +36,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -71,13 +71,18 @@ final class Teardown {
   static List<String> boundVolumes(KubernetesClient client, Predicate<String> handle) {
     // Kubernetes detaches a volume seconds after its claim is gone, and that needs the cluster.
     Set<String> attached =
-        client.resources(VolumeAttachment.class).list().getItems().stream()
-            .map(attachment -> attachment.getSpec().getSource().getPersistentVolumeName())
-            .collect(Collectors.toSet());
-    return client.persistentVolumes().list().getItems().stream()
-        .filter(volume ->
-            volume.getSpec().getCsi() != null
-                && DRIVER.equals(volume.getSpec().getCsi().getDriver()))
+        Set.copyOf(
+            Pages.extract(
+                client.resources(VolumeAttachment.class),
+                attachment ->
+                    Optional.ofNullable(
+                        attachment.getSpec().getSource().getPersistentVolumeName())));
+    return Pages.matching(
+            client.persistentVolumes(),
+            volume ->
+                volume.getSpec().getCsi() != null
+                    && DRIVER.equals(volume.getSpec().getCsi().getDriver()))
+        .stream()
         .filter(volume -> handle.test(volume.getSpec().getCsi().getVolumeHandle()))
         .filter(volume -> isInUse(volume) || attached.contains(Owned.name(volume)))
         .map(volume -> {

@@ -8,12 +8,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Lists a kind of which a cluster may have more objects than the operator's heap can hold. */
 public final class Pages {
   private static final long OBJECTS_PER_PAGE = 500;
 
   private Pages() {}
+
+  public static <T extends HasMetadata> List<T> matching(
+      Listable<? extends KubernetesResourceList<T>> kind, Predicate<T> wanted) {
+    return extract(kind, item -> Optional.of(item).filter(wanted));
+  }
 
   /** Keeps only what the function takes from each object. */
   public static <T extends HasMetadata, R> List<R> extract(
