@@ -120,7 +120,7 @@ class SharedControllerTest {
 
   @Test
   void aCreationThatOutlastsItsCallIsFinishedByTheNext() {
-    cluster.fail("createFileSystem", ErrorCode.UNAVAILABLE, "is waiting for a metaserver");
+    cluster.fail("createFileSystem", ErrorCode.UNAVAILABLE, "the MDS is waiting for a metaserver");
     create(_ -> {}).is(Code.UNAVAILABLE, "waiting for a metaserver");
     assertThat(create()).isEqualTo(HANDLE);
     assertThat(cluster.made).hasSize(1);

@@ -212,7 +212,7 @@ class PoolsTest {
                     Optional.empty(),
                     "ssd"));
 
-    assertThat(cluster.refusal(unserved).text()).contains("waiting for a metaserver");
+    assertThat(cluster.refusal(unserved).text()).startsWith("the MDS is waiting for a metaserver");
     assertThat(cluster.await(cluster.mds.services().fileSystems().fileSystemByName("home")).pool())
         .isEqualTo("ssd");
     assertThat(admin.pool("ssd").volumes()).isEqualTo(2);

@@ -249,7 +249,7 @@ public final class FileSystemService implements FileSystems {
       case Phase.Creating _ ->
           throw new KurveException(
               ErrorCode.UNAVAILABLE,
-              "is waiting for a metaserver to format file system "
+              "the MDS is waiting for a metaserver to format file system "
                   + name
                   + assignments
                       .report(record)
@@ -260,7 +260,10 @@ public final class FileSystemService implements FileSystems {
       case Phase.Destroying(Optional<String> failure) when failure.isPresent() ->
           throw new KurveException(
               ErrorCode.UNAVAILABLE,
-              "is removing file system " + name + ", which was not created: " + failure.get(),
+              "the MDS is removing file system "
+                  + name
+                  + ", which was not created: "
+                  + failure.get(),
               "see `kurve cluster status`");
       case Phase.Deleted _, Phase.Emptying _, Phase.Destroying _ -> throw notFound(name);
     };

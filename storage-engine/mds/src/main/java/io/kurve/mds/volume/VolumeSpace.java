@@ -115,7 +115,7 @@ public final class VolumeSpace {
     if (pool.layout().copysets().isEmpty()) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
-          "has no space for %s yet: %s is waiting for its disks to register"
+          "there is no space for %s yet: %s is waiting for its disks to register"
               .formatted(what, pool.layout().title()),
           "see `kurve cluster status`; `kurve pool list` shows whether another pool has disks");
     }

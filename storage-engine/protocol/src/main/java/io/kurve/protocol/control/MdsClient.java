@@ -25,7 +25,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -147,6 +149,9 @@ public final class MdsClient implements AutoCloseable {
     /** Another MDS takes over about when a try ends: who went back at once would wait again. */
     private Deadline passedOverUntil = Deadline.after(0, TimeUnit.NANOSECONDS);
 
+    /** Why a server is unavailable in its own words, if that was its last answer. */
+    private final Map<Integer, KurveException> refusals = new TreeMap<>();
+
     Call(MethodDescriptor<A, B> method, A request, Deadline deadline) {
       this.method = method;
       this.request = request;
@@ -181,6 +186,11 @@ public final class MdsClient implements AutoCloseable {
     private CompletableFuture<B> failed(int asked, KurveException failure) {
       // One that is passed over is there, or may be.
       unreached = Failures.isAway(failure) && silent < 0 ? unreached + 1 : 0;
+      if (failure.code() == ErrorCode.UNAVAILABLE && !Failures.isAway(failure)) {
+        refusals.put(asked, failure);
+      } else {
+        refusals.remove(asked);
+      }
       Duration pause = pause();
       boolean again =
           !closed
@@ -195,13 +205,23 @@ public final class MdsClient implements AutoCloseable {
         boolean unused = preferred.compareAndSet(asked, next(asked, failure));
       }
       if (!again) {
-        return CompletableFuture.failedFuture(explained(failure));
+        return CompletableFuture.failedFuture(explained(asked, failure));
       }
       if (number % servers.size() == 0) {
         away.clear();
       }
       Executor later = CompletableFuture.delayedExecutor(pause.toNanos(), TimeUnit.NANOSECONDS);
       return CompletableFuture.runAsync(() -> {}, later).thenCompose(_ -> attempt());
+    }
+
+    /** A server's own reason says more than that the server asked last is down or stands by. */
+    private KurveException explained(int asked, KurveException failure) {
+      if (failure.code() != ErrorCode.UNAVAILABLE && failure.code() != ErrorCode.NOT_LEADER) {
+        return failure;
+      }
+      return Optional.ofNullable(refusals.get(asked))
+          .or(() -> refusals.values().stream().findFirst())
+          .orElseGet(() -> noLeader(failure));
     }
 
     private long left() {
@@ -247,14 +267,13 @@ public final class MdsClient implements AutoCloseable {
         : new KurveException(ErrorCode.INTERNAL, String.valueOf(cause), "", cause);
   }
 
-  private KurveException explained(KurveException failure) {
-    if (failure.code() != ErrorCode.UNAVAILABLE && failure.code() != ErrorCode.NOT_LEADER) {
-      return failure;
+  private KurveException noLeader(KurveException failure) {
+    String text = failure.text();
+    if (addresses.size() > 1) {
+      text = "none of the MDS " + addresses + " is serving: " + text;
+    } else if (text.startsWith(addresses.getFirst() + " ")) {
+      text = "the MDS " + text;
     }
-    String text =
-        addresses.size() == 1
-            ? "the MDS " + failure.text()
-            : "none of the MDS " + addresses + " is serving: " + failure.text();
     if (failure.code() == ErrorCode.NOT_LEADER) {
       return KurveException.notLeader(text, failure.cure(), failure.leader());
     }

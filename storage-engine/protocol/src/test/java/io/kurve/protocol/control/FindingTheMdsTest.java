@@ -27,6 +27,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whom a client asks, and for how long, until an MDS serves it. */
 class FindingTheMdsTest extends ControlFixture {
@@ -140,6 +142,27 @@ class FindingTheMdsTest extends ControlFixture {
     KurveException failure = failure(client.inspection().leader());
     assertThat(failure.code()).isEqualTo(ErrorCode.NOT_LEADER);
     assertThat(failure.leader()).contains(dead);
+    assertThat(failure.text()).isEqualTo("it stands by");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theLeadersOwnReasonArrivesUnchanged(boolean withStandby) throws Exception {
+    KurveException reason =
+        new KurveException(ErrorCode.UNAVAILABLE, "copyset-3 has no quorum", "start its disks");
+    HostAndPort leader = standby(new Standby(reason));
+    List<HostAndPort> all =
+        withStandby ? List.of(leader, standby(new Standby(leader))) : List.of(leader);
+    Duration time = Duration.ofSeconds(20);
+    MdsClientConfig oneRound =
+        new MdsClientConfig(
+            time, time, time, time.multipliedBy(9), time.multipliedBy(9), "start it");
+    MdsClient client = opened(new MdsClient(all, identity(Role.CLI), oneRound));
+
+    KurveException failure = failure(client.inspection().status());
+
+    assertThat(failure.code()).isEqualTo(ErrorCode.UNAVAILABLE);
+    assertThat(failure.oneLine()).isEqualTo("copyset-3 has no quorum — start its disks");
   }
 
   @Test
