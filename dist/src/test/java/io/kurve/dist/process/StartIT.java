@@ -48,7 +48,7 @@ final class StartIT {
   @Test
   void aStoreOfAStoppedChunkserverIsCheckedAndClean() throws Exception {
     Result checked = Shell.kurve("store", "check", disk(1).toString()).ok();
-    assertThat(checked.out()).contains("clean").contains("log records");
+    assertThat(checked.out()).contains("clean").contains("log record");
     assertThat(Shell.kurve("store", "inspect", disk(1).toString()).ok().out())
         .contains("closed cleanly");
   }

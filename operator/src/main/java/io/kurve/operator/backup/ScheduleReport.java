@@ -1,6 +1,7 @@
 package io.kurve.operator.backup;
 
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.kurve.core.unit.Count;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
@@ -141,8 +142,11 @@ final class ScheduleReport {
   private String progress() {
     return lastRun.isEmpty()
         ? "the schedule has not run yet"
-        : "%d of %d claims are done"
-            .formatted(
-                claims.stream().filter(claim -> !claim.isUnfinished()).count(), claims.size());
+        : Count.outOf(
+            claims.stream().filter(claim -> !claim.isUnfinished()).count(),
+            claims.size(),
+            "claim",
+            "is done",
+            "are done");
   }
 }

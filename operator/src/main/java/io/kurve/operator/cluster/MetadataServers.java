@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.kurve.core.unit.Count;
 import io.kurve.operator.api.ExternalEtcd;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
@@ -61,7 +62,7 @@ final class MetadataServers {
     List<Pod> away = pods.stream().filter(pod -> !Pods.isReady(pod)).toList();
     int members = manifests.etcdPods().size();
     int ready = pods.size() - away.size();
-    String count = ready + " of " + members + " members of etcd are ready";
+    String count = Count.outOf(ready, members, "member", "of etcd is ready", "of etcd are ready");
     String why = away.isEmpty() ? count : count + "; " + Pods.trouble(away.getFirst());
     Optional<String> notDurable = new EtcdVolumes(reconciliation).notDurable(away);
     if (notDurable.isPresent()) {
@@ -79,8 +80,8 @@ final class MetadataServers {
     return empty > members / 2
         ? Finding.not(
             Reason.MetastoreLost,
-            "%d of %d members of etcd have no data; etcd is not bootstrapped again and no disk is touched — restore the members' volumes, or restore a copy of the metadata (docs/how-to/metadata-kubernetes.md)"
-                .formatted(empty, members))
+            "%s no data; etcd is not bootstrapped again and no disk is touched — restore the members' volumes, or restore a copy of the metadata (docs/how-to/metadata-kubernetes.md)"
+                .formatted(Count.outOf(empty, members, "member", "of etcd has", "of etcd have")))
         : Finding.not(
             Reason.EtcdStarting,
             why + " — etcd needs a majority; if this lasts, `kubectl kurve why` says what to do");

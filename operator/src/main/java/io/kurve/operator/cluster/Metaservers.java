@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.DeploymentStatus;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.unit.Count;
 import io.kurve.operator.api.FileSystemsSpec;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
@@ -82,8 +83,10 @@ final class Metaservers {
       return Finding.good("shared file systems can be created and used");
     }
     String why =
-        "%d of %d metaservers are ready%s"
-            .formatted(ready, count(), Verdicts.notReady(pods).map(text -> "; " + text).orElse(""));
+        "%s ready%s"
+            .formatted(
+                Count.outOf(ready, count(), "metaserver", "is", "are"),
+                Verdicts.notReady(pods).map(text -> "; " + text).orElse(""));
     return new Finding(ready > 0, Reason.MetaserversStarting, why);
   }
 

@@ -7,6 +7,7 @@ import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Pools;
+import io.kurve.core.unit.Count;
 import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.PoolSpec;
@@ -114,8 +115,9 @@ final class PoolSetup {
       problems.add(
           Finding.not(
               Reason.Refused,
-              "pool %s has %d replicas, which can't be changed to %d — remove the entry from spec.pools, and add it with the old number"
-                  .formatted(pool.name(), pool.replicas(), wanted.replicas())));
+              "pool %s has %s, which can't be changed to %d — remove the entry from spec.pools, and add it with the old number"
+                  .formatted(
+                      pool.name(), Count.of(pool.replicas(), "replica"), wanted.replicas())));
     }
     if (pool.failureDomain() != domain) {
       // Otherwise replicas would move by zones that are only partly known.
@@ -201,9 +203,11 @@ final class PoolSetup {
   }
 
   static String lacksDisks(Pool pool) {
-    return "pool %s has disks in %d of the %d %ss that it needs — `kubectl get kurvedisks -o wide` shows the reason for each disk"
+    return "pool %s has disks in %d of the %s that it needs — `kubectl get kurvedisks -o wide` shows the reason for each disk"
         .formatted(
-            pool.name(), pool.failureDomains(), pool.replicas(), pool.failureDomain().label());
+            pool.name(),
+            pool.failureDomains(),
+            Count.of(pool.replicas(), pool.failureDomain().label()));
   }
 
   private FailureDomain failureDomain(String pool) {

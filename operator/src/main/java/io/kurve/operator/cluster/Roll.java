@@ -9,6 +9,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.Maintenance.StopRefusal;
 import io.kurve.core.metadata.Pool;
+import io.kurve.core.unit.Count;
 import io.kurve.operator.api.PoolSpec;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
@@ -66,7 +67,7 @@ final class Roll {
             .flatMap(role -> reconciliation.owned().of(StatefulSet.class, role).stream())
             .toList();
     sets.forEach(set -> sort(set, outdated, awaited));
-    String left = outdated.size() + " pods need to be replaced; ";
+    String left = Count.of(outdated.size(), "pod needs", "pods need") + " to be replaced; ";
     Optional<Pod> dead =
         outdated.stream().filter(pod -> !Pods.isRunning(pod) && !isCordoned(pod)).findFirst();
     if (dead.isPresent()) {

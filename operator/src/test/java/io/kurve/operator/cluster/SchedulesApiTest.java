@@ -60,7 +60,7 @@ class SchedulesApiTest extends BackupFixture {
     world.backupPass();
     assertThat(base()).isEqualTo(snapshot);
     assertThat(schedule().getStatus().lastMetadataCopy()).isNotNull();
-    assertThat(readiness().message()).isEqualTo("1 of 1 claims are done");
+    assertThat(readiness().message()).isEqualTo("1 of 1 claim is done");
     assertThat(jobs()).map(Owned::name).containsExactly(Owned.name(timer));
     assertThat(world.admin.secrets().inNamespace(tenant).list().getItems()).isEmpty();
     world.dying = false;

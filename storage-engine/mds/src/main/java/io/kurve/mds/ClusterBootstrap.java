@@ -10,6 +10,7 @@ import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.metastore.Outcome;
 import io.kurve.core.metastore.Transaction;
+import io.kurve.core.unit.Count;
 import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.cluster.FormatRecord;
@@ -53,7 +54,9 @@ public final class ClusterBootstrap {
     if (wanted.replicas() < 1 || wanted.chunkservers() < wanted.replicas()) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
-          wanted.chunkservers() + " chunkservers can't hold " + wanted.replicas() + " replicas",
+          Count.of(wanted.chunkservers(), "chunkserver")
+              + " can't hold "
+              + Count.of(wanted.replicas(), "replica"),
           "specify at least as many chunkservers as replicas");
     }
     if (wanted.copysets() < 1 || wanted.copysets() > 4096) {

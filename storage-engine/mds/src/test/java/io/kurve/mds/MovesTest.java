@@ -344,7 +344,7 @@ class MovesTest {
     drain(cluster, cluster.disk(2).id.orElseThrow(), true);
     assertThat(progress()).endsWith(", 0 are done");
     cluster.until(() -> progress().contains("the rest will take"));
-    assertThat(progress()).containsPattern(", 1 are done; the rest will take about [1-5]?[0-9] s");
+    assertThat(progress()).containsPattern(", 1 is done; the rest will take about [1-5]?[0-9] s");
   }
 
   private String progress() {

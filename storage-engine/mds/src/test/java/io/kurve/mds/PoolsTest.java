@@ -303,12 +303,12 @@ class PoolsTest {
     Volume volume = admin.create("v", GIB, "ssd");
     cluster.await(user.volumes().delete(volume.id(), Optional.of(Duration.ofHours(1))));
     assertThat(cluster.refusal(admin.pools().removePool("ssd")).text())
-        .contains("1 volumes, such as v");
+        .contains("still has 1 volume: v");
     user.destroy(volume);
     cluster.run(Duration.ofSeconds(2));
     drain(4);
     assertThat(cluster.refusal(admin.pools().removePool("ssd")).text())
-        .contains("1 disks, such as disk-5");
+        .contains("still has 1 disk: disk-5");
     drain(5);
 
     cluster.await(admin.pools().removePool("ssd"));

@@ -15,6 +15,7 @@ import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Count;
 import io.kurve.core.unit.Geometry;
 import java.io.IOException;
 import java.time.Duration;
@@ -262,7 +263,7 @@ public final class VolumeBench {
     if (failed > 0) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
-          failed + " writes failed while the volume was filled",
+          Count.of(failed, "write") + " failed while the volume was filled",
           "see `kurve cluster status`");
     }
   }

@@ -6,6 +6,7 @@ import io.kurve.backup.MetadataCopies;
 import io.kurve.cli.playground.Playground;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.unit.Count;
 import io.kurve.mds.MetadataFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -48,7 +49,7 @@ public final class MetadataCommand {
     }
 
     String contents() {
-      return "%d %s, %d records".formatted(volumes, volumes == 1 ? "volume" : "volumes", records);
+      return Count.of(volumes, "volume") + ", " + Count.of(records, "record");
     }
   }
 

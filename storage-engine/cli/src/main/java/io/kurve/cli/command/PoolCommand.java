@@ -5,6 +5,7 @@ import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Pools;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Count;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -147,7 +148,7 @@ public final class PoolCommand {
             () ->
                 pool.disks() == 0
                     ? "pool %1$s created; start its chunkservers with --pool %1$s".formatted(name)
-                    : "pool %s exists, with %d disks".formatted(name, pool.disks()));
+                    : "pool %s exists, with %s".formatted(name, Count.of(pool.disks(), "disk")));
     return 0;
   }
 
@@ -174,8 +175,11 @@ public final class PoolCommand {
       session
           .console()
           .progress(
-              "pool %s needs %d %ss and has %d; see `kurve cluster status`"
-                  .formatted(name, pool.replicas(), failureDomain.label(), pool.failureDomains()));
+              "pool %s needs %s and has %d; see `kurve cluster status`"
+                  .formatted(
+                      name,
+                      Count.of(pool.replicas(), failureDomain.label()),
+                      pool.failureDomains()));
     }
     session
         .console()

@@ -12,6 +12,7 @@ import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.InBin;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Count;
 import io.kurve.core.unit.Moment;
 import io.kurve.core.unit.TimeSpan;
 import java.time.Duration;
@@ -99,9 +100,10 @@ final class RecycleBin {
         .map(count ->
             "; %s: see `kurve snapshot list %s`"
                 .formatted(
-                    count == 1
-                        ? "1 snapshot remains and keeps its space"
-                        : count + " snapshots remain and keep their space",
+                    Count.of(
+                        count,
+                        "snapshot remains and keeps its space",
+                        "snapshots remain and keep their space"),
                     volume));
   }
 

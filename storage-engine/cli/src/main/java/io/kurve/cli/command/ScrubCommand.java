@@ -5,6 +5,7 @@ import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.ScrubStatus;
 import io.kurve.core.metadata.Scrubbing;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Count;
 import io.kurve.core.unit.TimeSpan;
 import java.time.Duration;
 import java.time.Instant;
@@ -95,10 +96,9 @@ public final class ScrubCommand {
             output.json(),
             view,
             () ->
-                "scrubbing %d %s at up to %s/s each; `kurve scrub status` shows the progress"
+                "scrubbing %s at up to %s/s each; `kurve scrub status` shows the progress"
                     .formatted(
-                        view.disks().size(),
-                        view.disks().size() == 1 ? "disk" : "disks",
+                        Count.of(view.disks().size(), "disk"),
                         new ByteSize(view.bytesPerS()).toHuman()));
     return 0;
   }

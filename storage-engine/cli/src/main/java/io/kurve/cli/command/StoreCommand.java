@@ -18,6 +18,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Count;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -284,13 +285,13 @@ public final class StoreCommand {
     StoreCheck.Counts counts = check.store().counts();
     StringBuilder text =
         new StringBuilder(
-            "%s: %d blocks, %s checked, %d damaged; %d log records%n"
+            "%s: %s, %s checked, %d damaged; %s%n"
                 .formatted(
                     path,
-                    counts.blocksChecked(),
+                    Count.of(counts.blocksChecked(), "block"),
                     new ByteSize(counts.bytesChecked()),
                     counts.damagedBlocks(),
-                    check.logRecords()));
+                    Count.of(check.logRecords(), "log record")));
     if (check.findings().isEmpty()) {
       return text.append("clean\n").toString();
     }

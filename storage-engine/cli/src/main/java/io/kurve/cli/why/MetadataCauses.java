@@ -1,6 +1,7 @@
 package io.kurve.cli.why;
 
 import io.kurve.core.metadata.ClusterInspection.Reason;
+import io.kurve.core.unit.Count;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -32,7 +33,8 @@ record MetadataCauses(Inventory inventory, Resource cluster) {
       return Optional.of(
           explain(
                   "etcd",
-                  "etcd has no majority: %d of %d members are ready".formatted(ready, members)
+                  "etcd has no majority: %s ready"
+                          .formatted(Count.outOf(ready, members, "member", "is", "are"))
                       + EFFECT,
                   "")
               .as("METASTORE_NO_QUORUM", "etcd"));

@@ -12,6 +12,7 @@ import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.PoolCapacity;
 import io.kurve.core.metastore.MetaStore.Warning;
+import io.kurve.core.unit.Count;
 import io.kurve.mds.filesystem.FileSystemFaults;
 import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.StopPermits;
@@ -245,7 +246,9 @@ final class Diagnosis {
       add(
           ReasonCode.REPLICA_INSTALLING,
           object,
-          object + " is rebuilding " + installing + " replicas from their leaders",
+          object
+              + " is rebuilding "
+              + Count.of(installing, "replica from its leader", "replicas from their leaders"),
           "wait: no action is needed");
     }
     outOfService(disk, object);
@@ -254,8 +257,8 @@ final class Diagnosis {
       add(
           ReasonCode.BLOCKS_DAMAGED,
           object,
-          "%s: %d %s not repaired yet"
-              .formatted(object, damaged, damaged == 1 ? "damaged block is" : "damaged blocks are"),
+          "%s: %s not repaired yet"
+              .formatted(object, Count.of(damaged, "damaged block is", "damaged blocks are")),
           "wait for the repair; a block that remains is damaged on every replica: reads of it fail"
               + " with EIO until it is overwritten. If damage recurs, replace the disk");
     }
@@ -265,7 +268,7 @@ final class Diagnosis {
             .count();
     if (lagging > 0) {
       boolean beats = detector.beats(disk.replica());
-      String howMany = lagging + (lagging == 1 ? " copyset" : " copysets");
+      String howMany = Count.of(lagging, "copyset");
       add(
           ReasonCode.REPLICA_LAGGING,
           object,
@@ -300,10 +303,10 @@ final class Diagnosis {
       add(
           code,
           object,
-          "%s: %d replicas are out of service (%s): %s"
+          "%s: %s out of service (%s): %s"
               .formatted(
                   object,
-                  replicas.size(),
+                  Count.of(replicas.size(), "replica is", "replicas are"),
                   Names.of(replicas.stream().map(one -> one.copyset().id()).toList()),
                   replicas.getFirst().why()),
           cure);
@@ -325,10 +328,10 @@ final class Diagnosis {
           Names.of(disk),
           Names.of(disk)
               + " has space for "
-              + disk.slots()
-              + " chunks of 16 MiB, of which "
-              + PoolCapacity.reserve(disk.slots())
-              + " are held as spare: nothing can be written to it",
+              + Count.of(disk.slots(), "chunk")
+              + " of 16 MiB, of which "
+              + Count.of(PoolCapacity.reserve(disk.slots()), "is", "are")
+              + " held as spare: nothing can be written to it",
           "replace it with a disk of 512MiB or more: `kurve disk replace OLD NEW`");
     } else if (diskSpace.left(disk) == 0) {
       add(
@@ -357,6 +360,7 @@ final class Diagnosis {
     aggregate(
         ReasonCode.COPYSET_NO_QUORUM,
         copyset -> !detector.hasQuorumLately(copyset),
+        "has no majority of its disks: I/O to its volumes is stalled; no data is lost",
         "have no majority of their disks: I/O to their volumes is stalled; no data is lost",
         "start the chunkservers that are down");
     aggregate(
@@ -365,6 +369,10 @@ final class Diagnosis {
             detector.hasQuorumLately(copyset)
                 && detector.leaderLately(copyset).isEmpty()
                 && !growth.isNew(copyset),
+        detector.heardOfAll()
+            ? "has no leader at the moment: I/O to its volumes is stalled"
+            : "has not reported a leader yet to this MDS, which has just become the leader; its"
+                + " I/O may be unaffected",
         detector.heardOfAll()
             ? "have no leader at the moment: I/O to their volumes is stalled"
             : "have not reported a leader yet to this MDS, which has just become the leader; their"
@@ -375,6 +383,7 @@ final class Diagnosis {
         copyset ->
             detector.hasQuorumLately(copyset)
                 && detector.votersServingLately(copyset) < copyset.membership().voters().size(),
+        "is missing a replica: reads and writes continue",
         "are missing a replica: reads and writes continue",
         "start the chunkservers that are down");
   }
@@ -398,8 +407,8 @@ final class Diagnosis {
     add(
         ReasonCode.REPLICAS_SHARE_SERVER,
         Names.of(found.stream().map(copyset -> copyset.copyset().id()).toList()),
-        "%d of %d copysets would lose several replicas if one server failed: %s"
-            .formatted(found.size(), topologyTable.copysets().size(), disks),
+        "%d of %s would lose several replicas if one server failed: %s"
+            .formatted(found.size(), Count.of(topologyTable.copysets().size(), "copyset"), disks),
         "wait: the replicas move to separate servers; if they can't (NO_DISK_TO_MOVE_TO), add a"
             + " disk on another server, or put the disk back where it was; if the disk has not"
             + " moved, correct its chunkserver's --failure-domain");
@@ -446,7 +455,11 @@ final class Diagnosis {
   }
 
   private void aggregate(
-      ReasonCode code, Predicate<CopysetRecord> which, String what, String cure) {
+      ReasonCode code,
+      Predicate<CopysetRecord> which,
+      String singular,
+      String plural,
+      String cure) {
     List<CopysetId> found =
         topologyTable.copysets().values().stream()
             .filter(which)
@@ -458,11 +471,7 @@ final class Diagnosis {
     add(
         code,
         Names.of(found),
-        found.size()
-            + " of "
-            + topologyTable.copysets().size()
-            + " copysets "
-            + what
+        Count.outOf(found.size(), topologyTable.copysets().size(), "copyset", singular, plural)
             + blamed(found),
         cure);
   }

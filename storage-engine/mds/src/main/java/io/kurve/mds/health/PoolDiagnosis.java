@@ -6,6 +6,7 @@ import io.kurve.core.metadata.ClusterInspection.Health;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Count;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
@@ -109,8 +110,11 @@ public final class PoolDiagnosis {
     if (!pool.spansZones() && !pool.copysets().isEmpty()) {
       add(
           ReasonCode.TOO_FEW_ZONES,
-          "pool %s keeps %d replicas, but has disks in %d zones"
-              .formatted(pool.name(), pool.replicas(), pool.failureDomains()),
+          "pool %s keeps %s, but has disks in %s"
+              .formatted(
+                  pool.name(),
+                  Count.of(pool.replicas(), "replica"),
+                  Count.of(pool.failureDomains(), "zone")),
           "add disks in another zone, and the replicas move there" + giveUp);
     }
     List<String> unlabelled =
@@ -121,13 +125,15 @@ public final class PoolDiagnosis {
     if (!unlabelled.isEmpty()) {
       add(
           ReasonCode.DISK_WITHOUT_ZONE,
-          "%d disks of pool %s have no zone, so their replicas may share one with others: %s%s"
+          "%s of pool %s %s replicas may share one with others: %s%s"
               .formatted(
-                  unlabelled.size(),
+                  Count.of(unlabelled.size(), "disk"),
                   pool.name(),
+                  Count.form(unlabelled.size(), "has no zone, so its", "have no zone, so their"),
                   String.join(", ", unlabelled.stream().limit(DISKS_NAMED).toList()),
                   unlabelled.size() > DISKS_NAMED ? ", …" : ""),
-          "restart their chunkservers with --zone");
+          "restart %s with --zone"
+              .formatted(Count.form(unlabelled.size(), "its chunkserver", "their chunkservers")));
     }
     List<CopysetId> sharing =
         pool.copysets().stream()
@@ -137,8 +143,12 @@ public final class PoolDiagnosis {
     if (!sharing.isEmpty()) {
       add(
           ReasonCode.REPLICAS_SHARE_ZONE,
-          "%d of %d copysets of pool %s would lose several replicas if one zone failed: %s"
-              .formatted(sharing.size(), pool.copysets().size(), pool.name(), Names.of(sharing)),
+          "%d of %s of pool %s would lose several replicas if one zone failed: %s"
+              .formatted(
+                  sharing.size(),
+                  Count.of(pool.copysets().size(), "copyset"),
+                  pool.name(),
+                  Names.of(sharing)),
           "wait while replicas move (REPLICAS_MOVING); if none move, add a disk in a zone that the copysets do not use"
               + giveUp);
     }

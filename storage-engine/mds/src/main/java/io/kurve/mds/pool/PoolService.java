@@ -9,6 +9,7 @@ import io.kurve.core.metadata.PoolCapacity;
 import io.kurve.core.metadata.Pools;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Count;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.health.PoolDiagnosis;
 import io.kurve.mds.leadership.Decision;
@@ -99,10 +100,10 @@ public final class PoolService implements Pools {
       if (!existing.settings().equals(wanted)) {
         throw new KurveException(
             ErrorCode.ALREADY_EXISTS,
-            "pool %s exists already, with %d replicas and the failure domain %s"
+            "pool %s exists already, with %s and the failure domain %s"
                 .formatted(
                     wanted.name(),
-                    existing.replicas(),
+                    Count.of(existing.replicas(), "replica"),
                     existing.settings().failureDomain().label()),
             "choose another name; `kurve pool set` changes the failure domain");
       }
@@ -221,8 +222,11 @@ public final class PoolService implements Pools {
     if (!volumes.isEmpty()) {
       throw new KurveException(
           ErrorCode.IN_USE,
-          "pool %s still has %d volumes, such as %s"
-              .formatted(pool.name(), volumes.size(), volumes.getFirst().name()),
+          "pool %s still has %s %s"
+              .formatted(
+                  pool.name(),
+                  Count.of(volumes.size(), "volume:", "volumes, such as"),
+                  volumes.getFirst().name()),
           "delete its snapshots, volumes and file systems, and purge the deleted ones; see `kurve volume list` and `kurve volume list --deleted`");
     }
     List<ChunkserverRecord> disks =
@@ -230,8 +234,11 @@ public final class PoolService implements Pools {
     if (!disks.isEmpty()) {
       throw new KurveException(
           ErrorCode.IN_USE,
-          "pool %s still has %d disks, such as %s"
-              .formatted(pool.name(), disks.size(), Names.of(disks.getFirst())),
+          "pool %s still has %s %s"
+              .formatted(
+                  pool.name(),
+                  Count.of(disks.size(), "disk:", "disks, such as"),
+                  Names.of(disks.getFirst())),
           "run `kurve disk drain` for each of its disks; the drains need not finish");
     }
   }

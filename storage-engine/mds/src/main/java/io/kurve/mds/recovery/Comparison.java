@@ -9,6 +9,7 @@ import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Count;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.filesystem.FileSystemRecord;
@@ -264,9 +265,10 @@ final class Comparison {
       return Optional.of(
           finding(
               name,
-              held.strays
-                  + " chunks are in copysets that another metadata store assigned: they are kept"
-                  + " but not read"));
+              Count.of(held.strays, "chunk is in a copyset", "chunks are in copysets")
+                  + " that another metadata store assigned: "
+                  + Count.form(held.strays, "it is", "they are")
+                  + " kept but not read"));
     }
     return held.missing.isEmpty()
         ? Optional.empty()

@@ -14,6 +14,7 @@ import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.ClusterRecovery.Progress;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.time.EventLoop;
+import io.kurve.core.unit.Count;
 import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.cluster.FormatRecord;
@@ -299,7 +300,9 @@ public final class Recovery {
       throw new KurveException(ErrorCode.UNAVAILABLE, names(silent), "");
     } else if (unfounded && missing > 0) {
       throw new KurveException(
-          ErrorCode.UNAVAILABLE, missing + " disks that are not in the metadata store", "");
+          ErrorCode.UNAVAILABLE,
+          Count.of(missing, "disk that is", "disks that are") + " not in the metadata store",
+          "");
     } else if (stranger.isPresent()) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE, "the registration of " + stranger.get().chunkserver(), "");

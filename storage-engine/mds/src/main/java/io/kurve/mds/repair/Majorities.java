@@ -2,6 +2,7 @@ package io.kurve.mds.repair;
 
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.ReplicaId;
+import io.kurve.core.unit.Count;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.CopysetRecord;
@@ -45,11 +46,11 @@ record Majorities(Image image, FailureDetector detector) {
       return Optional.empty();
     }
     return Optional.of(
-        "without %s, %d of %d copysets (%s) would have no up-to-date majority"
+        "without %s, %d of %s (%s) would have no up-to-date majority"
                 .formatted(
                     server,
                     copysets.size(),
-                    image.table(TopologyTable.class).copysets().size(),
+                    Count.of(image.table(TopologyTable.class).copysets().size(), "copyset"),
                     Names.of(copysets))
             + (missing.isEmpty()
                 ? ""

@@ -3,6 +3,7 @@ package io.kurve.mds.repair;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.ReplicaId;
+import io.kurve.core.unit.Count;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.CopysetRecord;
@@ -169,7 +170,7 @@ final class MovePlanner implements Balancer.Copysets {
   private String whyStuck(
       CopysetRecord copyset, MoveTargets.Need need, MoveTargets.Prospect prospect) {
     return prospect == MoveTargets.Prospect.NO_SPACE
-        ? "no other disk has space for the copyset's " + need.slots() + " chunks"
+        ? "no other disk has space for the copyset's " + Count.of(need.slots(), "chunk")
         : "no other healthy disk is %s without a replica of the copyset"
             .formatted(poolOf(copyset).wantsZones() ? "in a zone" : "on a server");
   }

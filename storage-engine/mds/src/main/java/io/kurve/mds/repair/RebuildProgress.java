@@ -6,6 +6,7 @@ import io.kurve.core.metadata.Rebuild;
 import io.kurve.core.metadata.RebuildLimits;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Count;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -70,8 +71,14 @@ final class RebuildProgress {
    */
   String describe(int left, int running, RebuildLimits limits) {
     String text =
-        "%d replicas need to be rebuilt on other disks; %d are in progress, %d are done"
-            .formatted(Math.max(left, running), running, done);
+        "%s; %s in progress, %s done"
+            .formatted(
+                Count.of(
+                    Math.max(left, running),
+                    "replica needs to be rebuilt on another disk",
+                    "replicas need to be rebuilt on other disks"),
+                Count.of(running, "is", "are"),
+                Count.of(done, "is", "are"));
     if (copiedBytes > 0) {
       text += "; %s copied, now at %s/s".formatted(size(copiedBytes), size(bytesPerSecond()));
     }

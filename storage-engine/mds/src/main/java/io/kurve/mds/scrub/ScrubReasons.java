@@ -5,6 +5,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.ScrubPolicy;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Count;
 import io.kurve.core.unit.Geometry;
 import io.kurve.core.unit.TimeSpan;
 import io.kurve.mds.leadership.LeaderContext;
@@ -78,21 +79,21 @@ final class ScrubReasons {
   private Reason problem(ChunkserverRecord disk, Kind kind, long blocks, List<Finding> found) {
     String name = Names.of(disk);
     String affected = "; affected: " + affected(found);
-    String chunks = count(found.size(), "chunk differs", "chunks differ");
+    String chunks = Count.of(found.size(), "chunk differs", "chunks differ");
     return switch (kind) {
       case LOST ->
           new Reason(
               "BLOCKS_LOST",
               name,
               "%s: %s damaged on every replica, and reads fail there with EIO%s"
-                  .formatted(name, count(blocks, "block is", "blocks are"), affected),
+                  .formatted(name, Count.of(blocks, "block is", "blocks are"), affected),
               "restore the data from a backup, or overwrite it; delete the snapshots that hold it");
       case WAITING ->
           new Reason(
               "BLOCKS_UNREPAIRED",
               name,
               "%s: %s damaged and can't be repaired from another replica now%s"
-                  .formatted(name, count(blocks, "block is", "blocks are"), affected),
+                  .formatted(name, Count.of(blocks, "block is", "blocks are"), affected),
               "start the chunkservers that are down: the repair is retried every minute; if this"
                   + " persists, replace the disk");
       case OUTVOTED ->
@@ -128,7 +129,7 @@ final class ScrubReasons {
                     "%s: the scrub has repaired %s, the last at %s; no data was lost"
                         .formatted(
                             name,
-                            count(state.repairedBlocks(), "damaged block", "damaged blocks"),
+                            Count.of(state.repairedBlocks(), "damaged block", "damaged blocks"),
                             shown(last)),
                     CHECK_DEVICE)));
     if (disk.replica().store().isSuccessor() && isRecent(disk.registered())) {
@@ -207,10 +208,6 @@ final class ScrubReasons {
   private static String firstOf(List<String> all, int most) {
     String first = String.join(", ", all.subList(0, Math.min(most, all.size())));
     return all.size() <= most ? first : first + " and " + (all.size() - most) + " more";
-  }
-
-  private static String count(long number, String one, String several) {
-    return number + " " + (number == 1 ? one : several);
   }
 
   private static Instant shown(Instant instant) {

@@ -3,6 +3,7 @@ package io.kurve.mds.topology;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.Pool;
+import io.kurve.core.unit.Count;
 import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.cluster.IdKind;
@@ -119,14 +120,12 @@ public final class PoolGrowth {
       return Optional.empty();
     }
     return Optional.of(
-        "%d of %d disks have registered, %s %d of at least %d %ss"
+        "%s registered, %s %d of at least %s"
             .formatted(
-                candidates.size(),
-                foundingDisks(pool),
+                Count.outOf(candidates.size(), foundingDisks(pool), "disk", "has", "have"),
                 pool.wantsZones() ? "in" : "on",
                 domains,
-                pool.replicas(),
-                pool.settings().failureDomain().label()));
+                Count.of(pool.replicas(), pool.settings().failureDomain().label())));
   }
 
   /** Whether the copyset was added moments ago, so that its lack of a leader is no stall. */

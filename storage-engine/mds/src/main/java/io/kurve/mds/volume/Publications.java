@@ -12,6 +12,7 @@ import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.unit.Count;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.state.Change;
@@ -172,8 +173,8 @@ public final class Publications implements Provisioning {
     if (attachmentTable.publicationsOf(host) >= hostLimit) {
       throw new KurveException(
           ErrorCode.NO_SPACE,
-          "volume %s can't be published to %s, which has reached its limit of %d volumes"
-              .formatted(volume.name(), host, hostLimit),
+          "volume %s can't be published to %s, which has reached its limit of %s"
+              .formatted(volume.name(), host, Count.of(hostLimit, "volume")),
           "use another node, or raise the limit of volumes per node");
     }
     Publication publication = new Publication(record.epoch() + 1, host, access);

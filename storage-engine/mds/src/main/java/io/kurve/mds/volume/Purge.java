@@ -6,6 +6,7 @@ import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.time.EventLoop;
+import io.kurve.core.unit.Count;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.state.Change;
@@ -117,8 +118,10 @@ public final class Purge {
     return calls.values().stream()
         .findFirst()
         .map(call ->
-            calls.size()
-                + " copysets have not freed its chunks yet; the first is "
+            Count.of(
+                    calls.size(),
+                    "copyset has not freed its chunks yet: ",
+                    "copysets have not freed its chunks yet; the first is ")
                 + call.copyset()
                 + " ("
                 + call.lastFailure()
