@@ -274,7 +274,7 @@ class ClusterStatesTest {
             "CAPACITY_85",
             "DISK_FULL DISK_FULL DISK_FULL CAPACITY_95");
     Reason pool = status().reasons().getLast();
-    assertThat(pool.object()).isEqualTo("pool");
+    assertThat(pool.object()).isEqualTo("pool default");
     assertThat(pool.text()).contains("100 %", "7.9 GiB of 7.9 GiB");
     assertThat(pool.cure()).contains("delete", "purge", "add disks");
     assertThat(status().reasons().getFirst().text()).contains("disk-1", "512 chunks", "except 8");

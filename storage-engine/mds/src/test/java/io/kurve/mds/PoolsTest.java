@@ -9,6 +9,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.ClusterInspection.Health;
+import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.DiskLabels;
 import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.FileSystems;
@@ -58,6 +59,10 @@ class PoolsTest {
 
   private void drain(int disk) {
     cluster.await(user.volumes().drain(cluster.disk(disk).replica().chunkserver(), true));
+  }
+
+  private List<Reason> reasons(String code) {
+    return admin.reasons().stream().filter(reason -> reason.code().equals(code)).toList();
   }
 
   private void assertDataStaysInItsPool() {
@@ -122,6 +127,21 @@ class PoolsTest {
     cluster.until(() -> admin.codes().isEmpty());
 
     assertDataStaysInItsPool();
+  }
+
+  @Test
+  void movingReplicasAreReportedWithTheirPools() {
+    createSsd();
+    admin.addDisk("ssd", "", 256);
+    admin.addDisk(DEFAULT, "", 512);
+    admin.awaitCopysets();
+
+    drain(4);
+    assertThat(reasons("REPLICAS_MOVING")).extracting(Reason::object).containsExactly("pool ssd");
+    drain(1);
+    assertThat(reasons("REPLICAS_MOVING"))
+        .extracting(Reason::object)
+        .containsExactly("pools default, ssd");
   }
 
   @ParameterizedTest

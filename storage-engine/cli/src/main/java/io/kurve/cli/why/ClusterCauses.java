@@ -162,6 +162,7 @@ final class ClusterCauses {
       return scope.hasFileSystem(reason.object());
     }
     if (reason.code().matches("CAPACITY_.*|POOL_OVERCOMMITTED|POOL_NEEDS_DISKS")) {
+      // An older MDS has one pool, and does not name it.
       return scope.hasPool(
           reason.object().equals("pool")
               ? Pool.DEFAULT

@@ -421,7 +421,7 @@ final class Diagnosis {
         .ifPresent(text ->
             add(
                 ReasonCode.REPLICAS_MOVING,
-                "pool",
+                Names.ofPools(outlook.pools()),
                 text,
                 "wait: rebuilding continues automatically for copysets that have a majority"));
     Map<CopysetId, String> stuck = outlook.stuck();

@@ -192,8 +192,6 @@ public final class PoolDiagnosis {
   }
 
   private void add(ReasonCode code, String text, String remedy) {
-    reasons.add(
-        new Reason(
-            code.name(), pool.name().equals(Pool.DEFAULT) ? "pool" : pool.title(), text, remedy));
+    reasons.add(new Reason(code.name(), Names.ofPools(List.of(pool.name())), text, remedy));
   }
 }

@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -55,6 +56,7 @@ final class MovePlanner implements Balancer.Copysets {
   private final Map<ChunkserverId, Optional<String>> whyLeft = new HashMap<>();
   private final List<Proposal> proposals = new ArrayList<>();
   private final Map<CopysetId, String> stuck = new TreeMap<>();
+  private final Set<String> waitingPools = new TreeSet<>();
   private int waiting;
 
   /** What was heard of disks and copysets. */
@@ -86,9 +88,11 @@ final class MovePlanner implements Balancer.Copysets {
 
   /**
    * @param waiting replicas that have to go, those on their way and those that can't yet included
+   * @param pools the names of the pools in which replicas wait
    * @param stuck why there is no disk for a copyset's replica, by copyset; not in waiting
    */
-  record Plan(List<Proposal> proposals, int waiting, Map<CopysetId, String> stuck) {}
+  record Plan(
+      List<Proposal> proposals, int waiting, Set<String> pools, Map<CopysetId, String> stuck) {}
 
   private MovePlanner(Image image, View view, int atMost) {
     this.repairTable = image.table(RepairTable.class);
@@ -144,7 +148,7 @@ final class MovePlanner implements Balancer.Copysets {
     if (waiting == 0 && stuck.isEmpty() && atMost > 0 && view.atRest()) {
       pools.values().forEach(this::balance);
     }
-    return new Plan(List.copyOf(proposals), waiting, stuck);
+    return new Plan(List.copyOf(proposals), waiting, waitingPools, stuck);
   }
 
   private void repair(CopysetRecord copyset, Map<ReplicaId, String> leaving) {
@@ -164,7 +168,12 @@ final class MovePlanner implements Balancer.Copysets {
               .map(member -> leaving.getOrDefault(member, ""))
               .orElse("the copyset has too few replicas"));
     }
-    waiting += Math.max(1, leaving.size());
+    addWaiting(copyset, Math.max(1, leaving.size()));
+  }
+
+  private void addWaiting(CopysetRecord copyset, int replicas) {
+    waiting += replicas;
+    waitingPools.add(topologyTable.poolOf(copyset));
   }
 
   private String whyStuck(
@@ -184,11 +193,11 @@ final class MovePlanner implements Balancer.Copysets {
     Optional<ReplicaId> leaving =
         pool.mostCrowded(topologyTable.voters(copyset)).map(ChunkserverRecord::replica);
     if (leaving.isPresent() && isMoving(copyset)) {
-      waiting++;
+      addWaiting(copyset, 1);
     } else if (leaving.isPresent() && serves(copyset)) {
       MoveTargets.Need need = need(copyset, leaving).inBetterZone();
       if (targetsOf(copyset).prospect(need) == MoveTargets.Prospect.SPACE) {
-        waiting++;
+        addWaiting(copyset, 1);
         propose(copyset, need, leaving, "another replica is in the same zone");
       }
     }

@@ -87,7 +87,7 @@ public final class Moves {
   /** Disks that say that they live and take no replica, and when that was found out. */
   private final Map<ChunkserverId, Long> deafSinceNanos = new TreeMap<>();
 
-  private MovePlanner.Plan plan = new MovePlanner.Plan(List.of(), 0, Map.of());
+  private MovePlanner.Plan plan = new MovePlanner.Plan(List.of(), 0, Set.of(), Map.of());
 
   private final RebuildProgress progress;
   private boolean looking;
@@ -515,9 +515,11 @@ public final class Moves {
 
   /**
    * @param progress of the replicas that have to go; empty when none has
+   * @param pools the names of the pools that the progress is about
    * @param stuck copysets one replica of which has to go and finds no disk, and why
    */
-  public record Outlook(Optional<String> progress, Map<CopysetId, String> stuck) {}
+  public record Outlook(
+      Optional<String> progress, Set<String> pools, Map<CopysetId, String> stuck) {}
 
   /**
    * As it is now, not as it was at the last look: who has just removed a disk and hears that all is
@@ -525,10 +527,15 @@ public final class Moves {
    */
   public Outlook outlook() {
     MovePlanner.Plan now = MovePlanner.plan(context.image(), new Heard(), free());
+    if (detector.gathered()) {
+      return new Outlook(progress(now.waiting()), now.pools(), now.stuck());
+    }
     // A new leader has not heard yet of the disks that they may go to.
-    return detector.gathered()
-        ? new Outlook(progress(now.waiting()), now.stuck())
-        : new Outlook(progress(now.waiting() + now.stuck().size()), Map.of());
+    Set<String> pools = new TreeSet<>(now.pools());
+    topologyTable.copysets().values().stream()
+        .filter(copyset -> now.stuck().containsKey(copyset.copyset().id()))
+        .forEach(copyset -> pools.add(topologyTable.poolOf(copyset)));
+    return new Outlook(progress(now.waiting() + now.stuck().size()), pools, Map.of());
   }
 
   public Rebuild rebuild() {

@@ -1,6 +1,8 @@
 package io.kurve.mds.topology;
 
 import io.kurve.core.id.CopysetId;
+import io.kurve.core.unit.Count;
+import java.util.Collection;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -15,6 +17,11 @@ public final class Names {
     String place =
         disk.diskName().equals(disk.failureDomain()) ? "" : " on " + disk.failureDomain();
     return disk.diskName() + place + " (" + disk.id() + ")";
+  }
+
+  /** Unlike {@link PoolLayout#title}, also names the default pool. */
+  public static String ofPools(Collection<String> pools) {
+    return Count.form(pools.size(), "pool ", "pools ") + String.join(", ", pools);
   }
 
   /** The first of them. */
