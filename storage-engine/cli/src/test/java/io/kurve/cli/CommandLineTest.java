@@ -12,8 +12,10 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
 import io.kurve.core.metadata.ClusterInspection;
+import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
+import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.Maintenance.StopRefusal;
@@ -35,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a person or a script gets for what it types: exit code, one line, and nothing changed. */
 class CommandLineTest extends CommandLineFixture {
@@ -386,6 +389,32 @@ class CommandLineTest extends CommandLineFixture {
     assertThat(fake.changes).containsExactly("remove cs-1", "remove cs-3");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"drain", "remove"})
+  void aDrainWithoutATargetDiskSaysSo(String command) {
+    fake.disks = List.of(disk(1, "disk-1", 1, false));
+    Reason stuck =
+        new Reason("NO_DISK_TO_MOVE_TO", "copyset-1", "the drain is stuck", "add a disk");
+    fake.status =
+        new ClusterStatus(fake.status.cluster(), fake.status.health(), List.of(stuck), 10, 5);
+
+    assertThat(cluster("disk", command, "disk-1")).isZero();
+
+    assertThat(out.toString(StandardCharsets.UTF_8))
+        .contains("1 replica has to move to another disk");
+    assertThat(said()).contains("warning: the drain is stuck — add a disk");
+  }
+
+  @Test
+  void aDrainSucceedsAlthoughTheStatusIsUnavailable() {
+    fake.disks = List.of(disk(1, "disk-1", 1, false));
+    fake.away = new KurveException(ErrorCode.UNAVAILABLE, "the MDS does not answer", "start it");
+
+    assertThat(cluster("disk", "drain", "disk-1")).isZero();
+
+    assertThat(said()).contains("can't tell whether the replicas have a target disk");
+  }
+
   @Test
   void disksAreDrainedByNameOrNumber() {
     fake.disks =
@@ -395,7 +424,8 @@ class CommandLineTest extends CommandLineFixture {
             disk(3, "disk-3", 0, true),
             disk(4, "disk-3", 4, false));
     assertThat(cluster("disk", "drain", "disk-1")).isZero();
-    assertThat(out.toString(StandardCharsets.UTF_8)).contains("replicas of 12 copysets are moving");
+    assertThat(out.toString(StandardCharsets.UTF_8))
+        .contains("12 replicas have to move to other disks");
     assertThat(cluster("disk", "undrain", "cs-3")).isZero();
     assertThat(fake.changes).containsExactly("drain cs-1", "undrain cs-3");
     assertThat(cluster("disk", "drain", "disk-3")).isEqualTo(2);

@@ -130,6 +130,26 @@ class PoolsTest {
   }
 
   @Test
+  void eachPoolReportsItsOwnStuckDrainAtOnce() {
+    createSsd();
+    drain(1);
+    drain(4);
+
+    assertThat(admin.codes()).containsExactly("NO_DISK_TO_MOVE_TO");
+    assertThat(admin.reasons())
+        .satisfiesExactly(
+            reason -> assertStuckDrain(reason, DEFAULT, 1, "4 of 4 copysets"),
+            reason -> assertStuckDrain(reason, "ssd", 4, "16 of 16 copysets"));
+  }
+
+  private void assertStuckDrain(Reason reason, String pool, int disk, String copysets) {
+    assertThat(reason.text()).startsWith("the drain of disk-" + disk).contains(copysets);
+    assertThat(reason.cure())
+        .startsWith("add a disk to pool " + pool + ", on a server that")
+        .endsWith("`kurve disk undrain " + cluster.disk(disk).replica().chunkserver() + "`");
+  }
+
+  @Test
   void movingReplicasAreReportedWithTheirPools() {
     createSsd();
     admin.addDisk("ssd", "", 256);

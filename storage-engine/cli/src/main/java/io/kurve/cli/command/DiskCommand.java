@@ -8,6 +8,7 @@ import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.core.metadata.DiskLabels;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Count;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -216,8 +217,8 @@ public final class DiskCommand {
                 disk.copysets() == 0
                     ? disk.diskName()
                         + " is empty: it is dropped from the disk list once it is down"
-                    : "replicas of %d copysets are moving from %s to other disks; `kurve cluster status` shows the progress"
-                        .formatted(disk.copysets(), disk.diskName()));
+                    : disk.diskName() + " is being removed: " + whatMustMove(disk));
+    warnOfStuckMoves(disk, cluster);
     return 0;
   }
 
@@ -239,10 +240,44 @@ public final class DiskCommand {
                 disk.diskName(), disk.replica().chunkserver().value(), drains, disk.copysets()),
             () ->
                 drains
-                    ? "%s is draining: replicas of %d copysets are moving to other disks; `kurve cluster status` shows the progress"
-                        .formatted(disk.diskName(), disk.copysets())
+                    ? disk.diskName() + " is draining: " + whatMustMove(disk)
                     : disk.diskName() + " keeps its replicas and accepts new ones");
+    if (drains) {
+      warnOfStuckMoves(disk, cluster);
+    }
     return 0;
+  }
+
+  private static String whatMustMove(DiskInfo disk) {
+    return disk.copysets() == 0
+        ? "it holds no replicas"
+        : Count.of(
+                disk.copysets(),
+                "replica has to move to another disk",
+                "replicas have to move to other disks")
+            + "; `kurve cluster status` shows the progress";
+  }
+
+  /** The request has taken effect by now, so a failure to look does not fail the command. */
+  private void warnOfStuckMoves(DiskInfo disk, ClusterOptions cluster) {
+    if (disk.copysets() == 0) {
+      return;
+    }
+    try {
+      Connections.await(
+              session.connections().cluster(cluster.cluster()).inspection().status(),
+              Duration.ofSeconds(30),
+              "the MDS")
+          .reasons()
+          .stream()
+          .filter(reason -> reason.code().equals("NO_DISK_TO_MOVE_TO"))
+          .forEach(reason ->
+              session.console().progress("warning: " + reason.text() + " — " + reason.cure()));
+    } catch (KurveException e) {
+      session
+          .console()
+          .progress("warning: can't tell whether the replicas have a target disk: " + e.oneLine());
+    }
   }
 
   private List<DiskInfo> disks(ClusterOptions cluster) {

@@ -24,6 +24,7 @@ import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.Names;
 import io.kurve.mds.topology.OutdatedChunkservers;
 import io.kurve.mds.topology.PoolGrowth;
+import io.kurve.mds.topology.PoolLayout;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentLeases.SilentHost;
 import io.kurve.mds.volume.AttachmentTable;
@@ -424,23 +425,36 @@ final class Diagnosis {
                 Names.ofPools(outlook.pools()),
                 text,
                 "wait: rebuilding continues automatically for copysets that have a majority"));
-    Map<CopysetId, String> stuck = outlook.stuck();
-    if (!stuck.isEmpty()) {
-      Optional<ChunkserverRecord> drained = drainedMember(stuck.keySet());
-      add(
-          ReasonCode.NO_DISK_TO_MOVE_TO,
-          Names.of(List.copyOf(stuck.keySet())),
-          "%s%d of %d copysets can't be rebuilt: %s"
-              .formatted(
-                  drained.map(disk -> "the drain of " + Names.of(disk) + " is stuck: ").orElse(""),
-                  stuck.size(),
-                  topologyTable.copysets().size(),
-                  stuck.values().iterator().next()),
-          "add a disk to their pool, on a server (and in a zone) that holds none of their replicas, or "
-              + drained
-                  .map(disk -> "cancel the drain with `kurve disk undrain " + disk.id() + "`")
-                  .orElse("bring the old disk back"));
+    PoolLayout.all(image).values().forEach(pool -> stuckMoves(pool, outlook.stuck()));
+  }
+
+  private void stuckMoves(PoolLayout pool, Map<CopysetId, String> causes) {
+    List<CopysetId> stuck =
+        pool.copysets().stream()
+            .map(copyset -> copyset.copyset().id())
+            .filter(causes::containsKey)
+            .toList();
+    if (stuck.isEmpty()) {
+      return;
     }
+    Optional<ChunkserverRecord> drained = drainedMember(Set.copyOf(stuck));
+    add(
+        ReasonCode.NO_DISK_TO_MOVE_TO,
+        Names.of(stuck),
+        "%s%d of %s can't be rebuilt: %s"
+            .formatted(
+                drained.map(disk -> "the drain of " + Names.of(disk) + " is stuck: ").orElse(""),
+                stuck.size(),
+                Count.of(pool.copysets().size(), "copyset"),
+                causes.get(stuck.getFirst())),
+        "add a disk to pool %s, on a server%s that holds no other replica of %s, or %s"
+            .formatted(
+                pool.name(),
+                pool.wantsZones() ? " and in a zone" : "",
+                Count.form(stuck.size(), "this copyset", "these copysets"),
+                drained
+                    .map(disk -> "cancel the drain with `kurve disk undrain " + disk.id() + "`")
+                    .orElse("bring the old disk back")));
   }
 
   /** A working disk of these copysets that is being drained. */
