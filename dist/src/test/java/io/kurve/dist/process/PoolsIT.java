@@ -136,6 +136,7 @@ final class PoolsIT {
           name + " has removed its replicas", () -> showsAllRemoved(playground.log(name)));
     }
     playground.awaitHealth("ok");
+    assertThat(playground.kurve("disk", "list").ok().out()).doesNotContain("ssd");
 
     assertThat(playground.json("pool", "create", "hdd", "--replicas", "2").get("replicas").asInt())
         .isEqualTo(2);

@@ -16,6 +16,7 @@ import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.core.metadata.ClusterInspection.Reason;
+import io.kurve.core.metadata.DiskLabels;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.Maintenance.StopRefusal;
@@ -32,6 +33,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -413,6 +415,32 @@ class CommandLineTest extends CommandLineFixture {
     assertThat(cluster("disk", "drain", "disk-1")).isZero();
 
     assertThat(said()).contains("can't tell whether the replicas have a target disk");
+  }
+
+  @Test
+  void aRemovedPoolIsNotShownInTheDiskList() {
+    DiskInfo old = disk(1, "disk-1", 0, true);
+    fake.disks =
+        List.of(
+            new DiskInfo(
+                old.replica(),
+                old.server(),
+                old.diskName(),
+                old.state(),
+                old.addresses(),
+                old.totalBytes(),
+                0,
+                0,
+                0,
+                old.lastHeard(),
+                true,
+                new DiskLabels("ssd", Optional.empty()),
+                true));
+
+    assertThat(cluster("disk", "list")).isZero();
+    assertThat(out.toString(StandardCharsets.UTF_8)).contains("disk-1").doesNotContain("ssd");
+    assertThat(cluster("disk", "list", "-o", "json")).isZero();
+    assertThat(json().at("/disks/0/pool").isNull()).isTrue();
   }
 
   @Test

@@ -361,6 +361,10 @@ class PoolsTest {
     assertThat(cluster.await(admin.pools().listPools()))
         .extracting(Pool::name)
         .containsExactly(DEFAULT);
+    assertThat(admin.disks())
+        .filteredOn(disk -> disk.pool().isEmpty())
+        .extracting(disk -> disk.diskName())
+        .containsExactly("disk-4", "disk-5");
     cluster.disk(4).labels = DiskLabels.DEFAULT;
     cluster.restart(cluster.disk(4));
     cluster.run(Duration.ofSeconds(3));

@@ -48,7 +48,7 @@ public final class DiskCommand {
       int leaders,
       Instant lastHeard,
       boolean draining,
-      String pool,
+      Optional<String> pool,
       Optional<String> zone) {
     static DiskView of(DiskInfo disk) {
       return new DiskView(
@@ -64,7 +64,7 @@ public final class DiskCommand {
           disk.leaders(),
           disk.lastHeard(),
           disk.draining(),
-          disk.labels().pool(),
+          disk.pool(),
           disk.labels().zone());
     }
   }
@@ -98,7 +98,7 @@ public final class DiskCommand {
                       disk.replica().chunkserver()));
               if (disks.stream().anyMatch(disk -> !disk.labels().equals(DiskLabels.DEFAULT))) {
                 table
-                    .column("POOL", disks.stream().map(disk -> disk.labels().pool()).toList())
+                    .column("POOL", disks.stream().map(disk -> disk.pool().orElse("-")).toList())
                     .column(
                         "ZONE",
                         disks.stream().map(disk -> disk.labels().zone().orElse("-")).toList());

@@ -67,7 +67,7 @@ const COLUMNS = [
   { title: 'ID', value: (disk) => `cs-${disk.id}` },
   { title: 'Node', value: (disk) => disk.node, cell: (disk) => name(disk.node) },
   { title: 'Zone', value: (disk) => disk.zone, optional: true },
-  { title: 'Pool', value: (disk) => disk.pool },
+  { title: 'Pool', value: (disk) => disk.pool ?? '' },
   { title: 'State', value: stateOf, cell: (disk) => badge(toneOf(disk), stateOf(disk)) },
   { title: 'Used', value: (disk) => disk.used_bytes / disk.total_bytes, cell: (disk) => usage(disk.used_bytes, disk.total_bytes), numeric: true },
   { title: 'Copysets', value: (disk) => disk.copysets, cell: (disk) => number(disk.copysets), numeric: true },

@@ -9,6 +9,7 @@ import io.kurve.core.id.VolumeId;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -67,6 +68,7 @@ public interface ClusterInspection {
 
   /**
    * @param draining what it holds moves to other disks, and nothing comes
+   * @param poolRemoved the pool in its labels does not exist any more
    */
   record DiskInfo(
       ReplicaId replica,
@@ -80,7 +82,38 @@ public interface ClusterInspection {
       int leaders,
       Instant lastHeard,
       boolean draining,
-      DiskLabels labels) {
+      DiskLabels labels,
+      boolean poolRemoved) {
+    /** In a pool that exists. */
+    public DiskInfo(
+        ReplicaId replica,
+        String server,
+        String diskName,
+        DiskState state,
+        ChunkserverRegistry.Addresses addresses,
+        long totalBytes,
+        long usedBytes,
+        int copysets,
+        int leaders,
+        Instant lastHeard,
+        boolean draining,
+        DiskLabels labels) {
+      this(
+          replica,
+          server,
+          diskName,
+          state,
+          addresses,
+          totalBytes,
+          usedBytes,
+          copysets,
+          leaders,
+          lastHeard,
+          draining,
+          labels,
+          false);
+    }
+
     /** In the default pool, without a zone. */
     public DiskInfo(
         ReplicaId replica,
@@ -107,6 +140,11 @@ public interface ClusterInspection {
           lastHeard,
           draining,
           DiskLabels.DEFAULT);
+    }
+
+    /** Empty from the removal of its pool until the disk joins another. */
+    public Optional<String> pool() {
+      return poolRemoved ? Optional.empty() : Optional.of(labels.pool());
     }
   }
 }

@@ -196,7 +196,10 @@ public final class Inspection implements ClusterInspection {
         leadersOf(record),
         detector.lastHeard(record),
         topologyTable.drains().containsKey(record.id()),
-        record.labels());
+        record.labels(),
+        // During a recovery, the pool of a disk with replicas may have no record yet.
+        !topologyTable.hasPool(record.pool())
+            && topologyTable.copysetsOf(record.replica()).isEmpty());
   }
 
   private int copysetsOf(ReplicaId replica) {

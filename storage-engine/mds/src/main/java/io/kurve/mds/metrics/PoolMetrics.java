@@ -72,7 +72,7 @@ final class PoolMetrics {
                     id(disk),
                     disk.diskName(),
                     disk.server(),
-                    disk.labels().pool(),
+                    disk.pool().orElse(""),
                     Gauges.label(disk.state())))
         .add("kurve_disk_info", "Always 1; the labels describe the disk", _ -> 1);
     Gauges.Rows<DiskInfo> disks =

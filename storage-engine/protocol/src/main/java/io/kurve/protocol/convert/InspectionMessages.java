@@ -106,6 +106,7 @@ public final class InspectionMessages {
         .setDraining(disk.draining())
         .setPool(PoolMessages.poolField(disk.labels().pool()))
         .setZone(disk.labels().zone().orElse(""))
+        .setPoolRemoved(disk.poolRemoved())
         .build();
   }
 
@@ -131,7 +132,8 @@ public final class InspectionMessages {
             record.getLeaders(),
             PlaceMessages.moment(record.getLastHeard()),
             record.getDraining(),
-            PoolMessages.labels(record.getPool(), record.getZone())));
+            PoolMessages.labels(record.getPool(), record.getZone()),
+            record.getPoolRemoved()));
   }
 
   public static LossesRecord losses(Losses losses) {
