@@ -418,7 +418,7 @@ class CommandLineTest extends CommandLineFixture {
   }
 
   @Test
-  void aRemovedPoolIsNotShownInTheDiskList() {
+  void aRemovedPoolIsNotShownInTheDiskList() throws Exception {
     DiskInfo old = disk(1, "disk-1", 0, true);
     fake.disks =
         List.of(

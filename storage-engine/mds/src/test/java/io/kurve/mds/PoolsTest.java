@@ -150,6 +150,21 @@ class PoolsTest {
   }
 
   @Test
+  void reasonsAboutOneCopysetAreInTheSingular() {
+    PoolAdmin small = new PoolAdmin(TestCluster.started(3, 1));
+    small.cluster.stop(small.cluster.disk(3));
+    small.cluster.run(Duration.ofSeconds(10));
+    assertThat(small.reasons())
+        .anyMatch(reason -> reason.text().startsWith("1 of 1 copyset is missing a replica"));
+
+    small.cluster.stop(small.cluster.disk(2));
+    small.cluster.run(Duration.ofSeconds(10));
+    assertThat(small.reasons())
+        .anyMatch(
+            reason -> reason.text().startsWith("1 of 1 copyset has no majority of its disks"));
+  }
+
+  @Test
   void movingReplicasAreReportedWithTheirPools() {
     createSsd();
     admin.addDisk("ssd", "", 256);

@@ -8,9 +8,11 @@ import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Pools;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.protocol.convert.InspectionMessages;
 import io.kurve.protocol.convert.PoolMessages;
 import io.kurve.protocol.convert.VolumeMessages;
 import io.kurve.protocol.handshake.Role;
+import io.kurve.protocol.v1.DiskRecord;
 import io.kurve.testkit.golden.GoldenFile;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -58,5 +60,16 @@ class PoolCallsTest extends ControlFixture {
     assertThatThrownBy(
             () -> VolumeMessages.create("r", new NewVolume("v", 1L << 30, 512, false, "")))
         .hasMessageContaining("not a valid pool name");
+  }
+
+  @Test
+  void aDiskArrivesWithoutItsRemovedPool() {
+    DiskRecord record =
+        InspectionMessages.disk(Samples.DRAINED_DISK).toBuilder().setPool("ssd").build();
+    assertThat(InspectionMessages.disk(record).pool()).contains("ssd");
+
+    DiskRecord removed = record.toBuilder().setPoolRemoved(true).build();
+    assertThat(InspectionMessages.disk(removed).pool()).isEmpty();
+    assertThat(InspectionMessages.disk(InspectionMessages.disk(removed))).isEqualTo(removed);
   }
 }
