@@ -180,7 +180,6 @@ final class TelemetryIT {
       disks.add(playground.handle(name));
     }
     String metrics = playground.process("host-1").get("metrics").asText();
-    double retries = TestPlayground.metricAt(metrics, "kurve_client_retries_total", "silence");
 
     Shell.Running writer;
     try {
@@ -189,9 +188,8 @@ final class TelemetryIT {
       }
       writer = Shell.start(write(7));
       Deadline.await(
-          "the write has timed out once",
-          () ->
-              TestPlayground.metricAt(metrics, "kurve_client_retries_total", "silence") > retries);
+          "the write is stalled",
+          () -> TestPlayground.metricAt(metrics, "kurve_client_stalled_calls", "") > 0);
     } finally {
       for (ProcessHandle disk : disks) {
         TestPlayground.signal(disk, "CONT");
