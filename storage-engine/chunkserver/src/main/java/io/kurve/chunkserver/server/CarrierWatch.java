@@ -116,7 +116,7 @@ final class CarrierWatch implements AutoCloseable {
 
   private int set(int now, int wanted) {
     if (wanted != now) {
-      log.info("using {} instead of {} carrier threads for virtual threads", wanted, now);
+      log.debug("using {} instead of {} carrier threads for virtual threads", wanted, now);
       carriers.accept(wanted);
     }
     return wanted;
