@@ -167,6 +167,14 @@ final class KubectlPluginTest {
   }
 
   @Test
+  void aCommandsHelpNamesTheOptionsThatDiffer() throws Exception {
+    Result result = run("disk", "list", "--help");
+
+    assertThat(result.exit()).isZero();
+    assertThat(result.out()).contains("--cluster takes the name of a KurveCluster");
+  }
+
+  @Test
   void standardInputIsLeftToTheCallersLoop() throws Exception {
     write("stdin", "a\nb\n");
     Result result =

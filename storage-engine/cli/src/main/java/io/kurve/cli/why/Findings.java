@@ -3,6 +3,7 @@ package io.kurve.cli.why;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -48,15 +49,21 @@ final class Findings {
             .answersOf(cluster)
             .map(answers -> answers.status().text("/health"))
             .orElse("no MDS pod can be asked"));
+    Optional<List<Resource>> disks = inventory.answersOf(cluster).flatMap(MdsAnswers::disks);
     step(
         "disks",
         scope instanceof Scope.Claim claim ? "pool " + claim.pool() : "of " + cluster.name(),
-        inventory
-            .answersOf(cluster)
-            .flatMap(MdsAnswers::disks)
-            .map(disks -> countByState(disks, scope))
-            .orElse("unknown"));
-    add(cluster, new ClusterCauses(inventory, cluster, scope).problems());
+        disks.map(known -> countByState(known, scope)).orElse("unknown"));
+    List<Reason> causes = new ClusterCauses(inventory, cluster, scope).problems();
+    add(cluster, causes.isEmpty() && disks.isEmpty() ? List.of(incomplete(cluster)) : causes);
+  }
+
+  private static Reason incomplete(Resource cluster) {
+    return new Reason(
+        "CHECK_INCOMPLETE",
+        "kurvecluster/" + cluster.name(),
+        "the MDS did not list the disks, so their state is unknown",
+        "run `kurve disk list`, which shows the disks or the error");
   }
 
   /** Such as "1 offline, 2 online". */

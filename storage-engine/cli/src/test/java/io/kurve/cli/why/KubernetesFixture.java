@@ -28,6 +28,7 @@ abstract class KubernetesFixture {
   private final ObjectNode status = parse("{health: ok, cluster: c1, reasons: []}");
   private final ObjectNode disks = parse("{disks: []}");
   boolean mdsPodRuns = true;
+  boolean disksAreListed = true;
 
   KubernetesFixture() {
     add(
@@ -173,7 +174,8 @@ abstract class KubernetesFixture {
   private InputStream input() {
     ObjectNode list = parse("{apiVersion: v1, items: [], kind: List, metadata: {}}");
     list.withArray("items").addAll(objects.values());
-    String text = list.toPrettyString() + (mdsPodRuns ? "\n" + status + "\n" + disks : "");
+    String answers = "\n" + status + (disksAreListed ? "\n" + disks : "");
+    String text = list.toPrettyString() + (mdsPodRuns ? answers : "");
     return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
   }
 

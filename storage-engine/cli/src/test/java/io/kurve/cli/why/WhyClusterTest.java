@@ -22,6 +22,14 @@ class WhyClusterTest extends KubernetesFixture {
   }
 
   @Test
+  void disksThatCouldNotBeListedAreAProblem() throws IOException {
+    disksAreListed = false;
+
+    assertThat(codes(why())).containsExactly("CHECK_INCOMPLETE");
+    assertThat(codes(why("pvc/data"))).containsExactly("CHECK_INCOMPLETE");
+  }
+
+  @Test
   void aNodeThatIsOffExplainsItsDiskAndItsPods() throws IOException {
     nodeIsDown(3);
     mdsReports("DISK_OFFLINE", DISK3, "was last seen 50 s ago", "start its chunkserver");
