@@ -273,7 +273,7 @@ public final class CachedMounts implements Mounts {
                   + folder.path()
                   + " cannot be committed: "
                   + lifetime.problem().orElseGet(cause::getMessage),
-              "it is tried again at the next mount, and at the volume host's next start",
+              "see `kurve cluster status`; the data stays in the folder until it is committed",
               cause);
     };
   }

@@ -14,10 +14,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /** The parts of a volume host that serve shared file systems. None is shared with block devices. */
 record FileSystemSupport(MountHost mounts, MetaserverClient metaservers, ThreadEventLoop timers)
     implements AutoCloseable {
+  private static final int SALVAGE_RETRY_SECONDS = 30;
+
   static FileSystemSupport start(
       VolumeHostArguments arguments,
       Identity identity,
@@ -45,7 +50,10 @@ record FileSystemSupport(MountHost mounts, MetaserverClient metaservers, ThreadE
                 registry,
                 tracer),
             new ClusterBackends(arguments.clusterId(), mds, metaservers));
-    return new FileSystemSupport(new MountHost(mounter, cache), metaservers, timers);
+    Executor retries =
+        CompletableFuture.delayedExecutor(
+            SALVAGE_RETRY_SECONDS, TimeUnit.SECONDS, Thread::startVirtualThread);
+    return new FileSystemSupport(new MountHost(mounter, cache, retries), metaservers, timers);
   }
 
   @Override

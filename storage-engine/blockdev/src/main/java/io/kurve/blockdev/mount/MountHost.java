@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,8 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,14 +53,16 @@ public final class MountHost implements MountService {
   private final Path cache;
   private final List<HostedMount> mounts = new CopyOnWriteArrayList<>();
   private final Set<Path> changing = ConcurrentHashMap.newKeySet();
-  private final Map<MountSettings, CompletableFuture<?>> salvages = new ConcurrentHashMap<>();
+  private final Salvages salvages;
   private final Map<Path, CompletableFuture<Long>> warmups = new ConcurrentHashMap<>();
 
   /**
    * @param cache the cache's folder, without links; nothing is mounted in it
+   * @param retries runs a task after a pause, on a thread that may block
    */
-  public MountHost(Mounter mounter, Path cache) {
+  public MountHost(Mounter mounter, Path cache, Executor retries) {
     this.mounter = mounter;
+    this.salvages = new Salvages(mounter, retries);
     this.points = mounter.points();
     this.cache = cache;
   }
@@ -81,44 +82,11 @@ public final class MountHost implements MountService {
         LOG.error("could not resume a mount of {}: {}", one.volume().name(), REMOUNT, e);
       }
     }
-    var _ = salvage(_ -> true);
+    var _ = salvages.start(_ -> true);
     List<Path> lost = mounter.lost();
     if (!lost.isEmpty()) {
       LOG.warn("{} holds data that could not be committed", lost.getFirst().getParent());
     }
-  }
-
-  /** Returns the chosen salvages that have not ended. Starts those again that have failed. */
-  private synchronized List<CompletableFuture<?>> salvage(Predicate<MountSettings> chosen) {
-    // Copied first: the folder of a salvage that ends meanwhile may still be listed.
-    Map<MountSettings, CompletableFuture<?>> running = new HashMap<>(salvages);
-    running.keySet().removeIf(chosen.negate());
-    running.values().removeIf(CompletableFuture::isCompletedExceptionally);
-    mounter.leftBehind().stream()
-        .filter(chosen)
-        .forEach(settings -> running.computeIfAbsent(settings, this::startSalvage));
-    return List.copyOf(running.values());
-  }
-
-  private CompletableFuture<?> startSalvage(MountSettings settings) {
-    CompletableFuture<Boolean> done =
-        Waiting.start(
-            "salvage of " + settings.mountId(),
-            () -> {
-              mounter.salvage(settings);
-              return true;
-            });
-    salvages.put(settings, done);
-    var _ =
-        done.whenComplete((_, failure) -> {
-          salvages.remove(settings, done);
-          if (failure == null) {
-            LOG.info("closed an earlier mount of {}", settings.fileSystem());
-          } else {
-            LOG.error("could not close an earlier mount of {}", settings.fileSystem(), failure);
-          }
-        });
-    return done;
   }
 
   private void adopt(HostedMount mount) {
@@ -179,7 +147,7 @@ public final class MountHost implements MountService {
   /** A new mount would show older content, and its writes would send that data to lost/. */
   private void awaitEarlierData(String fileSystem) {
     List<CompletableFuture<?>> earlier =
-        new ArrayList<>(salvage(settings -> settings.fileSystem().equals(fileSystem)));
+        new ArrayList<>(salvages.start(settings -> settings.fileSystem().equals(fileSystem)));
     mounts.stream()
         .filter(mount -> mount.fileSystem().equals(fileSystem) && mount.isClosing())
         .forEach(mount -> earlier.add(mount.closed()));
@@ -204,7 +172,8 @@ public final class MountHost implements MountService {
               Path real = MountPoints.resolve(path);
               if (!force) {
                 awaitCommitted(
-                    salvage(settings -> MountPlace.of(settings).path().equals(real.toString())),
+                    salvages.start(
+                        settings -> MountPlace.of(settings).path().equals(real.toString())),
                     "at " + real);
               }
               for (HostedMount mount : alone(real, () -> takeOut(real, force))) {

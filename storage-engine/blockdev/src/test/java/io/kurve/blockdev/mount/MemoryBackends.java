@@ -24,6 +24,7 @@ final class MemoryBackends implements Backends {
   private final Namespace namespace;
   private final SliceStore slices = new BucketSlices(new InMemoryObjectStore(), "");
   private final CompletableFuture<Boolean> lockRefused = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> committed = new CompletableFuture<>();
   private volatile boolean refusesSessions;
 
   MemoryBackends(EventLoop loop) {
@@ -52,6 +53,9 @@ final class MemoryBackends implements Backends {
           if (request.hasLock() && reply.getErrno() != 0) {
             lockRefused.complete(true);
           }
+          if (request.hasCommit() && reply.getErrno() == 0) {
+            committed.complete(true);
+          }
           return reply;
         });
   }
@@ -66,6 +70,10 @@ final class MemoryBackends implements Backends {
 
   void awaitRefusedLock() throws Exception {
     lockRefused.get();
+  }
+
+  void awaitCommit() throws Exception {
+    committed.get();
   }
 
   void evict(String host) throws Exception {

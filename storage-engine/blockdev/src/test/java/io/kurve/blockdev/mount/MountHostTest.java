@@ -32,8 +32,10 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -52,6 +54,7 @@ class MountHostTest {
   private final Map<AttachmentId, KeptAttachment> kept = new ConcurrentHashMap<>();
   private final ThreadEventLoop loop = new ThreadEventLoop("test", FAULTS).start();
   private final MemoryBackends backends = new MemoryBackends(loop);
+  private final BlockingQueue<Runnable> retries = new LinkedBlockingQueue<>();
   private MountHost host;
   private Path path;
 
@@ -185,12 +188,7 @@ class MountHostTest {
 
   @Test
   void aDeadMountIsReportedAndReplacedAndItsWritesAreCommitted() throws Exception {
-    OutputStream open = Files.newOutputStream(path.resolve("f"));
-    open.write("accepted".getBytes(UTF_8));
-    get(host.handOver());
-    kept.clear();
-    descriptors.all().forEach(one -> descriptors.close(one.attachment(), one.role()));
-    assertThatThrownBy(open::close).isInstanceOf(IOException.class);
+    writeAndLoseTheMount();
 
     host = startHost();
 
@@ -203,12 +201,7 @@ class MountHostTest {
   @Test
   void whileAnEarlierMountsDataIsNotCommittedItsPathIsNeitherUnmountedNorMounted()
       throws Exception {
-    OutputStream open = Files.newOutputStream(path.resolve("f"));
-    open.write("accepted".getBytes(UTF_8));
-    get(host.handOver());
-    kept.clear();
-    descriptors.all().forEach(one -> descriptors.close(one.attachment(), one.role()));
-    assertThatThrownBy(open::close).isInstanceOf(IOException.class);
+    writeAndLoseTheMount();
     backends.refuseSessions(true);
     host = startHost();
 
@@ -218,6 +211,44 @@ class MountHostTest {
     backends.refuseSessions(false);
     get(host.mount("files", path.toString(), false));
     assertThat(path.resolve("f")).hasContent("accepted");
+  }
+
+  @Test
+  void aFailedSalvageIsRepeatedWithoutAnotherMount() throws Exception {
+    writeAndLoseTheMount();
+    backends.refuseSessions(true);
+    host = startHost();
+    retries.take().run();
+    Runnable next = retries.take();
+    refused(ErrorCode.UNAVAILABLE, host.mount("files", path.toString(), false));
+    assertThat(retries).as("one retry is due at a time").isEmpty();
+
+    backends.refuseSessions(false);
+    next.run();
+
+    backends.awaitCommit();
+    get(host.mount("files", path.toString(), false));
+    assertThat(path.resolve("f")).hasContent("accepted");
+  }
+
+  @Test
+  void aRetryLeavesTheMountsOfAHandOverAlone() throws Exception {
+    writeAndLoseTheMount();
+    backends.refuseSessions(true);
+    host = startHost();
+    Runnable retry = retries.take();
+    backends.refuseSessions(false);
+    get(host.mount("files", path.toString(), false));
+    try (OutputStream open = Files.newOutputStream(path.resolve("g"))) {
+      open.write("one ".getBytes(UTF_8));
+      get(host.handOver());
+
+      retry.run();
+
+      host = startHost();
+      open.write("two".getBytes(UTF_8));
+    }
+    assertThat(path.resolve("g")).hasContent("one two");
   }
 
   @Test
@@ -250,6 +281,15 @@ class MountHostTest {
     assertThat(get(publications.admitted()).sessions()).isEmpty();
   }
 
+  private void writeAndLoseTheMount() throws Exception {
+    OutputStream open = Files.newOutputStream(path.resolve("f"));
+    open.write("accepted".getBytes(UTF_8));
+    get(host.handOver());
+    kept.clear();
+    descriptors.all().forEach(one -> descriptors.close(one.attachment(), one.role()));
+    assertThatThrownBy(open::close).isInstanceOf(IOException.class);
+  }
+
   private MountHost startHost() throws IOException {
     MountKeeping keeping =
         new MountKeeping() {
@@ -276,7 +316,7 @@ class MountHostTest {
                 new CollectorRegistry(),
                 Tracer.OFF),
             backends);
-    MountHost started = new MountHost(mounter, cache);
+    MountHost started = new MountHost(mounter, cache, retries::add);
     started.inherit(List.copyOf(kept.values()));
     return started;
   }
