@@ -137,6 +137,50 @@ class ExtentSpaceTest {
   }
 
   @Test
+  void aCopysetNearItsOwnLimitRefusesSnapshotsAndHealthNamesTheVolumesWithSnapshots() {
+    Volume volume = mapped("busy", 1);
+    Volume plain = mapped("plain", 1);
+    SnapshotUser user = new SnapshotUser(cluster);
+    copyset().layerPercent = 79;
+    cluster.run(HEARTBEATS);
+    Snapshot first = user.snapshot(volume, "first");
+    assertThat(reasons()).isEmpty();
+
+    copyset().layerPercent = 80;
+    assertThat(reasons()).extracting(Reason::code).containsExactly("SNAPSHOT_SPACE_LOW");
+    KurveException refusal = cluster.refusal(user.startSnapshot(plain, "second"));
+    assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(refusal.oneLine()).contains("volume plain", "80 %", "snapshots of busy");
+
+    copyset().layerPercent = 100;
+    assertThat(reasons())
+        .singleElement()
+        .satisfies(reason -> {
+          assertThat(reason.code()).isEqualTo("SNAPSHOT_SPACE_FULL");
+          assertThat(reason.object()).isEqualTo(copyset().key.id().toString());
+          assertThat(reason.cure()).contains("snapshots of busy").doesNotContain("plain");
+        });
+
+    user.delete(first);
+    assertThat(reasons())
+        .as("no write needs an extent")
+        .noneMatch(reason -> reason.code().startsWith("SNAPSHOT_SPACE"));
+    assertThat(cluster.refusal(user.startSnapshot(plain, "second")).cure()).startsWith("wait");
+  }
+
+  @Test
+  void theLastReportOfAMemberThatIsDownDoesNotKeepACopysetAtItsLimit() {
+    new SnapshotUser(cluster).snapshot(mapped("v", 1), "s");
+    copyset().layerPercent = 100;
+    assertThat(reasons()).extracting(Reason::code).contains("SNAPSHOT_SPACE_FULL");
+
+    cluster.stop(cluster.disk(1));
+    copyset().layerPercent = 10;
+
+    assertThat(reasons()).noneMatch(reason -> reason.code().startsWith("SNAPSHOT_SPACE"));
+  }
+
+  @Test
   void aFullControlAreaIsNamedWithItsOwnRemedy() {
     new SnapshotUser(cluster).snapshot(mapped("v", 1), "s");
     cluster.disk(2).describableSlots = 10;

@@ -90,6 +90,7 @@ final class FakeChunkservers implements ChunkserverCommands {
 
     boolean mute;
     int extentSlots;
+    int layerPercent;
     Supplier<List<VolumeUsage>> usage = List::of;
 
     /** Who was named to lead; as long as it is up it does. */

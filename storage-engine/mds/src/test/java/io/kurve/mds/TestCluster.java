@@ -393,7 +393,8 @@ final class TestCluster {
                 false,
                 caughtUp(copyset, disk),
                 new LogPosition(1, disk.durable.getOrDefault(copyset.key, 0L) + disk.inDoubt),
-                copyset.extentSlots));
+                copyset.extentSlots,
+                copyset.layerPercent));
       }
     }
     return new ChunkserverReport(

@@ -12,6 +12,9 @@ import java.util.TreeMap;
 
 /** How much space a copyset's volumes and snapshots take. */
 public final class LayerUsage {
+  /** Bounds the heap that a copyset's extents and masks take. */
+  private static final long MOST_LAYER_BYTES = 6 << 20;
+
   private LayerUsage() {}
 
   /**
@@ -43,6 +46,11 @@ public final class LayerUsage {
       });
     }
     return new VolumeUsage(volume.id, pieces * Pieces.BYTES, allocatedBytes, snapshotBytes);
+  }
+
+  /** At 100, the layers must not grow. */
+  public static int percentOfLimit(Layers layers) {
+    return (int) Math.min(100, LayerCodec.mostBytesBeyondChunks(layers) * 100 / MOST_LAYER_BYTES);
   }
 
   public static int extentSlots(Layers layers) {

@@ -101,7 +101,8 @@ public final class Reporter {
         replica.machine().isInstalling(),
         caughtUp(status),
         indexes.durable(),
-        replica.machine().withLayers(LayerUsage::extentSlots));
+        replica.machine().withLayers(LayerUsage::extentSlots),
+        replica.machine().withLayers(LayerUsage::percentOfLimit));
   }
 
   private static List<ReplicaId> caughtUp(ReplicaStatus status) {

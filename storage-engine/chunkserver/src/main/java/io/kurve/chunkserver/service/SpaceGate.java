@@ -2,7 +2,7 @@ package io.kurve.chunkserver.service;
 
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
 import io.kurve.chunkserver.layer.Demand;
-import io.kurve.chunkserver.layer.LayerCodec;
+import io.kurve.chunkserver.layer.LayerUsage;
 import io.kurve.chunkserver.layer.Pieces;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.core.data.ChunkAddress;
@@ -17,9 +17,6 @@ import java.util.function.Supplier;
 
 /** Whether there is room on the disk for one more entry, chunk or extent. */
 final class SpaceGate {
-  /** Bounds the heap that a copyset's extents and masks take. */
-  private static final long MOST_LAYER_BYTES = 6 << 20;
-
   private static final Reserved NOTHING = new Reserved(Optional.empty(), 0);
 
   private final SlotStore store;
@@ -75,8 +72,7 @@ final class SpaceGate {
       return new Full(
           "can't record more changes to snapshots or clones: its control state is full");
     }
-    if (demand.grows()
-        && machine.withLayers(LayerCodec::mostBytesBeyondChunks) > MOST_LAYER_BYTES) {
+    if (demand.grows() && machine.withLayers(LayerUsage::percentOfLimit) == 100) {
       return new Full(
           "has reached a copyset's limit for what is written after snapshots, at most about 46 GiB;"
               + " delete snapshots (`kurve snapshot list` shows their space)");

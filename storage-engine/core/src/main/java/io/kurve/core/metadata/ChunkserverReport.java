@@ -103,6 +103,8 @@ public record ChunkserverReport(
    * @param caughtUp of a leader: the other members that answer it and lack next to nothing
    * @param end the last entry that is durable, committed or not
    * @param extentSlots this replica's share of {@link Capacity#extentSlots}
+   * @param layerPercent how near the copyset is to its limit for what is written after snapshots;
+   *     at 100, such writes wait
    */
   public record CopysetReport(
       CopysetKey copyset,
@@ -116,7 +118,8 @@ public record ChunkserverReport(
       boolean installing,
       List<ReplicaId> caughtUp,
       LogPosition end,
-      int extentSlots) {
+      int extentSlots,
+      int layerPercent) {
     /** Of a replica without extents. */
     public CopysetReport(
         CopysetKey copyset,
@@ -142,6 +145,7 @@ public record ChunkserverReport(
           installing,
           caughtUp,
           end,
+          0,
           0);
     }
   }

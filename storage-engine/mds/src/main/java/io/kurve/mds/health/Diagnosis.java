@@ -16,6 +16,7 @@ import io.kurve.core.unit.Count;
 import io.kurve.mds.filesystem.FileSystemFaults;
 import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.StopPermits;
+import io.kurve.mds.space.CopysetLimit;
 import io.kurve.mds.space.ExtentSpace;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.ChunkserverRecord;
@@ -25,6 +26,7 @@ import io.kurve.mds.topology.Names;
 import io.kurve.mds.topology.OutdatedChunkservers;
 import io.kurve.mds.topology.PoolGrowth;
 import io.kurve.mds.topology.PoolLayout;
+import io.kurve.mds.topology.SlotUse;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentLeases.SilentHost;
 import io.kurve.mds.volume.AttachmentTable;
@@ -345,16 +347,25 @@ final class Diagnosis {
   }
 
   private void extentSpace() {
-    ExtentSpace space = new ExtentSpace(image, detector.slotUse());
+    SlotUse use = detector.slotUse();
+    ExtentSpace space = new ExtentSpace(image, use);
     for (ChunkserverRecord disk : space.shortOfSpace()) {
-      boolean full = space.spareSlots(disk) == 0;
-      add(
-          full ? ReasonCode.SNAPSHOT_SPACE_FULL : ReasonCode.SNAPSHOT_SPACE_LOW,
-          Names.of(disk),
-          (full ? "writes to volumes with snapshots may wait: " : "new snapshots are refused: ")
-              + space.describe(disk),
-          space.remedy(disk));
+      snapshotSpace(
+          space.spareSlots(disk) == 0, Names.of(disk), space.describe(disk), space.remedy(disk));
     }
+    for (CopysetLimit.Shortage shortage : new CopysetLimit(image, use).shortages()) {
+      snapshotSpace(
+          shortage.full(), Names.of(shortage.copysets()), shortage.text(), shortage.remedy());
+    }
+  }
+
+  private void snapshotSpace(boolean full, String object, String text, String remedy) {
+    add(
+        full ? ReasonCode.SNAPSHOT_SPACE_FULL : ReasonCode.SNAPSHOT_SPACE_LOW,
+        object,
+        (full ? "writes to volumes with snapshots may wait: " : "new snapshots are refused: ")
+            + text,
+        remedy);
   }
 
   private void copysets() {

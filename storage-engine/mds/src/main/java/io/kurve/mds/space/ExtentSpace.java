@@ -37,13 +37,14 @@ import java.util.stream.Stream;
  * the moment of its creation.
  */
 public final class ExtentSpace {
-  private static final int NEARLY_FULL_PERCENT = 80;
+  static final int NEARLY_FULL_PERCENT = 80;
 
   private final SnapshotTable snapshotTable;
   private final VolumeTable volumeTable;
   private final TopologyTable topologyTable;
   private final SlotUse use;
   private final DiskSpace disks;
+  private final CopysetLimit copysetLimit;
 
   public ExtentSpace(Image image, SlotUse use) {
     this.snapshotTable = image.table(SnapshotTable.class);
@@ -51,6 +52,7 @@ public final class ExtentSpace {
     this.topologyTable = image.table(TopologyTable.class);
     this.use = use;
     this.disks = new DiskSpace(image, use);
+    this.copysetLimit = new CopysetLimit(image, use);
   }
 
   int spareSlots(CopysetRecord copyset) {
@@ -95,6 +97,7 @@ public final class ExtentSpace {
    * @throws KurveException NO_SPACE
    */
   public void requireSpaceForSnapshot(VolumeRecord volume) {
+    copysetLimit.requireSpaceForSnapshot(volume);
     chunksByDisk(volume.id())
         .forEach((id, chunks) -> {
           ChunkserverRecord disk = topologyTable.chunkserver(id).orElseThrow();

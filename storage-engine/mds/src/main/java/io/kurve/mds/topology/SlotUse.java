@@ -5,8 +5,10 @@ import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.Capacity;
+import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.ClusterFormat;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,15 +25,19 @@ public final class SlotUse {
   private final Map<ChunkserverId, Capacity> reported = new TreeMap<>();
   private final Map<CopysetId, Long> ofCopyset = new TreeMap<>();
   private final Map<ChunkserverId, Long> charged = new TreeMap<>();
+  private final Map<CopysetKey, CopysetReport> furthest = new HashMap<>();
 
   SlotUse(Collection<CopysetRecord> copysets, List<ChunkserverReport> reports) {
     Map<CopysetKey, Long> most = new TreeMap<>();
     for (ChunkserverReport report : reports) {
       reported.put(report.replica().chunkserver(), report.capacity());
-      report
-          .copysets()
-          .forEach(
-              replica -> most.merge(replica.copyset(), (long) replica.extentSlots(), Math::max));
+      for (CopysetReport replica : report.copysets()) {
+        most.merge(replica.copyset(), (long) replica.extentSlots(), Math::max);
+        furthest.merge(
+            replica.copyset(),
+            replica,
+            (one, other) -> one.appliedIndex() >= other.appliedIndex() ? one : other);
+      }
     }
     for (CopysetRecord copyset : copysets) {
       long slots = most.getOrDefault(copyset.copyset(), 0L);
@@ -48,6 +54,14 @@ public final class SlotUse {
   /** The extent slots that one replica of the copyset needs. */
   public long extentSlots(CopysetId copyset) {
     return ofCopyset.getOrDefault(copyset, 0L);
+  }
+
+  /**
+   * See {@link CopysetReport#layerPercent}. The replica that has applied the most decides, because
+   * one that is down has not seen the latest deletions.
+   */
+  public int layerPercent(CopysetKey copyset) {
+    return Optional.ofNullable(furthest.get(copyset)).map(CopysetReport::layerPercent).orElse(0);
   }
 
   /** The extent slots that the disk holds or is about to receive. */

@@ -261,6 +261,7 @@ public final class ChunkserverMessages {
         .setEndTerm(report.end().term())
         .setEndIndex(report.end().index())
         .setExtentSlots(report.extentSlots())
+        .setLayerPercent(report.layerPercent())
         .build();
   }
 
@@ -277,7 +278,8 @@ public final class ChunkserverMessages {
         record.getInstalling(),
         PlaceMessages.replicas(record.getCaughtUpList()),
         new LogPosition(record.getEndTerm(), record.getEndIndex()),
-        record.getExtentSlots());
+        record.getExtentSlots(),
+        record.getLayerPercent());
   }
 
   public static HeartbeatAnswer answer(HeartbeatReply reply) {

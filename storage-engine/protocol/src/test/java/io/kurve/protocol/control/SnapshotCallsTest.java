@@ -18,6 +18,7 @@ import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.StoreGeneration;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.log.LogPosition;
 import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
@@ -162,7 +163,21 @@ class SnapshotCallsTest extends ControlFixture {
           Samples.SEEN,
           new Capacity(512, 17, 1L << 30, 12345, 2, 3, 400),
           Optional.empty(),
-          List.of(),
+          List.of(
+              new ChunkserverReport.CopysetReport(
+                  COPYSET,
+                  true,
+                  5,
+                  100,
+                  99,
+                  Samples.MEMBERSHIP,
+                  List.of(),
+                  0,
+                  false,
+                  List.of(),
+                  new LogPosition(5, 100),
+                  3,
+                  81)),
           List.of());
   private static final HeartbeatReply HEARTBEAT =
       new HeartbeatReply(AUTHORITY, Map.of(), List.of(), Map.of(), true, 2, Map.of(COPYSET, 40), 0);
