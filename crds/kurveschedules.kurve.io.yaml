@@ -134,6 +134,9 @@ spec:
                       properties:
                         snapshot:
                           type: "string"
+                        snapshotOnly:
+                          description: "The schedule had no backups then."
+                          type: "boolean"
                         time:
                           type: "string"
                       type: "object"

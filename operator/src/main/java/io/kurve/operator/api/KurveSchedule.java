@@ -17,8 +17,10 @@ import io.fabric8.kubernetes.model.annotation.ShortNames;
 import io.fabric8.kubernetes.model.annotation.Version;
 import io.kurve.core.unit.TimeSpan;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Takes snapshots and backups of labelled claims, and copies the metadata (ADR 104). */
@@ -144,10 +146,22 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
       @JsonPropertyDescription(
               "The last backup; or the last snapshot, if the schedule has no backups.")
           @Nullable Success lastSuccess,
-      @Nullable Failure lastFailure) {}
+      @Nullable Failure lastFailure) {
+
+    /** A snapshot from before the schedule had backups does not count. */
+    public Optional<Instant> timeOfLastBackup() {
+      return Optional.ofNullable(lastSuccess)
+          .filter(success -> !success.snapshotOnly())
+          .map(success -> Instant.parse(success.time()));
+    }
+  }
 
   /** A complete snapshot or backup. */
-  public record Success(String time, String snapshot) {}
+  @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+  public record Success(
+      String time,
+      String snapshot,
+      @JsonPropertyDescription("The schedule had no backups then.") boolean snapshotOnly) {}
 
   /** A snapshot or backup that was not made. */
   public record Failure(String time, String message) {}

@@ -152,7 +152,7 @@ final class ClaimProgress {
   void finishWithSnapshot(String time) {
     runningBackup = null;
     state = ClaimState.Succeeded;
-    succeed(time, Objects.requireNonNull(lastSnapshot));
+    succeed(new Success(time, Objects.requireNonNull(lastSnapshot), true));
   }
 
   void failRun(String time, String message) {
@@ -168,7 +168,7 @@ final class ClaimProgress {
   void backupSucceeded(String time) {
     String snapshot = Objects.requireNonNull(runningBackup);
     endBackup(ClaimState.Succeeded);
-    succeed(time, snapshot);
+    succeed(new Success(time, snapshot, false));
   }
 
   void backupFailed(String time, String message) {
@@ -188,8 +188,8 @@ final class ClaimProgress {
     }
   }
 
-  private void succeed(String time, String snapshot) {
-    lastSuccess = new Success(time, snapshot);
+  private void succeed(Success success) {
+    lastSuccess = success;
     if (!is(ClaimState.Failed)) {
       problem = null;
     }

@@ -12,7 +12,6 @@ import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.cluster.Engine;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.metrics.Inventory.Binding;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -89,7 +88,7 @@ public final class ClaimAnnouncements {
   private static Claim.Backup backup(String schedule, ClaimStatus claim) {
     return new Claim.Backup(
         schedule,
-        Optional.ofNullable(claim.lastSuccess()).map(success -> Instant.parse(success.time())),
+        claim.timeOfLastBackup(),
         Optional.ofNullable(claim.problem())
             .map(text ->
                 text.length() <= LONGEST_PROBLEM

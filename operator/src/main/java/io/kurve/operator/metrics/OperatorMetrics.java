@@ -113,8 +113,8 @@ public final class OperatorMetrics extends Collector {
 
   /** A claim without any backup must become too old as well. */
   private static Instant lastBackup(KurveSchedule schedule, ClaimStatus claim, Binding binding) {
-    return Optional.ofNullable(claim.lastSuccess())
-        .map(success -> Instant.parse(success.time()))
+    return claim
+        .timeOfLastBackup()
         .orElseGet(() -> Collections.max(List.of(created(schedule), binding.created())));
   }
 

@@ -26,7 +26,7 @@ class ClaimAnnouncementsTest {
       status:
         claims:
           - {namespace: shop, name: data, handle: "%1$s1", lastSuccess: {time: "2026-11-02T22:00:00Z"}}
-          - {namespace: shop, name: new, handle: "%1$s2", problem: %2$s}
+          - {namespace: shop, name: new, handle: "%1$s2", problem: %2$s, lastSuccess: {time: "2026-11-02T22:00:00Z", snapshotOnly: true}}
           - {namespace: shop, name: deleted, handle: "%1$s1"}
           - {namespace: shop, name: files, state: NotBackedUp}
       """

@@ -73,6 +73,15 @@ class OperatorMetricsTest {
   }
 
   @Test
+  void aSnapshotFromBeforeTheScheduleHadBackupsIsNoBackup() {
+    take(
+        Stream.of(volume("a:1", "data", "Bound")),
+        NIGHTLY.replace("lastSuccess: {", "lastSuccess: {snapshotOnly: true, "));
+
+    assertThat(series()).contains("kurve_backup_age_seconds[kurve, nightly, shop, data] 86400");
+  }
+
+  @Test
   void agesGrowWithoutANewInventory() {
     take(Stream.of(volume("a:1", "data", "Bound")), NIGHTLY);
 
