@@ -8,6 +8,8 @@ all:
         NODE2:
         NODE3:
   vars:
+    # The cluster of these nodes, from `kubectl config get-contexts`.
+    kurve_context: YOUR_CONTEXT
     # The chart's values.
     kurve_values:
       image: YOUR_REGISTRY/kurve:0.1.0

@@ -18,6 +18,9 @@
   vars:
     checkout: "{{ playbook_dir }}/../.."
     target_namespace: "{{ kurve_namespace | default('kurve-system') }}"
+    # An empty name stands for the current context.
+    kubectl_context: "--context={{ kurve_context | default('') }}"
+    helm_context: "--kube-context={{ kurve_context | default('') }}"
     timeout_option: "--timeout={{ kurve_timeout | default('15m') }}"
   tasks:
     - name: Install the chart

@@ -1,4 +1,4 @@
-# Needs only kubectl and Helm, and uses their current context.
+# Needs only kubectl and Helm.
 
 # Without this check, a missing variable would reset an installed release to the chart's defaults.
 - name: Check the variables
@@ -8,7 +8,8 @@
     quiet: true
 
 - name: List the cluster's APIs
-  ansible.builtin.command: kubectl api-versions
+  ansible.builtin.command:
+    argv: [kubectl, "{{ kubectl_context }}", api-versions]
   register: apis
   changed_when: false
   check_mode: false
@@ -35,7 +36,7 @@
   block:
     - name: Compare the namespace and the definitions
       ansible.builtin.command:
-        argv: "{{ ['kubectl', 'diff'] + options }}"
+        argv: "{{ ['kubectl', kubectl_context, 'diff'] + options }}"
         stdin: "{{ namespace_object | to_json }}"
       register: difference
       changed_when: difference.rc == 1
@@ -45,7 +46,7 @@
 
     - name: Apply the namespace and the definitions
       ansible.builtin.command:
-        argv: "{{ ['kubectl', 'apply'] + options }}"
+        argv: "{{ ['kubectl', kubectl_context, 'apply'] + options }}"
         stdin: "{{ namespace_object | to_json }}"
       when: difference is changed
       changed_when: true
@@ -53,7 +54,7 @@
 # kubectl fails at once if a new definition has no conditions yet.
 - name: Wait for the definitions
   ansible.builtin.command:
-    argv: [kubectl, wait, --for=condition=Established, "--filename={{ checkout }}/crds"]
+    argv: [kubectl, "{{ kubectl_context }}", wait, --for=condition=Established, "--filename={{ checkout }}/crds"]
   register: established
   until: established is succeeded
   retries: 5
@@ -67,7 +68,7 @@
   block:
     - name: Compare the release
       ansible.builtin.command:
-        argv: [helm, history, kurve, "--namespace={{ target_namespace }}", --max=1, --output=json]
+        argv: [helm, "{{ helm_context }}", history, kurve, "--namespace={{ target_namespace }}", --max=1, --output=json]
       register: release
       changed_when: >-
         release.rc != 0 or not release.stdout | from_json
@@ -77,7 +78,7 @@
 
     - name: Install or upgrade the release
       ansible.builtin.command:
-        argv: [helm, upgrade, --install, kurve, "{{ checkout }}/charts/kurve", "--namespace={{ target_namespace }}",
+        argv: [helm, "{{ helm_context }}", upgrade, --install, kurve, "{{ checkout }}/charts/kurve", "--namespace={{ target_namespace }}",
                --skip-crds, --reset-values, --values=-, "--description={{ description }}"]
         stdin: "{{ kurve_values | to_json }}"
       when: release is changed
@@ -85,12 +86,12 @@
 
 - name: Wait for the operator and the CSI driver
   ansible.builtin.command:
-    argv: [kubectl, rollout, status, "{{ item }}", "--namespace={{ target_namespace }}", "{{ timeout_option }}"]
+    argv: [kubectl, "{{ kubectl_context }}", rollout, status, "{{ item }}", "--namespace={{ target_namespace }}", "{{ timeout_option }}"]
   loop: [deployment/kurve-operator, deployment/kurve-csi-controller, daemonset/kurve-csi-node]
   changed_when: false
 
 - name: Wait for the chart's cluster
   ansible.builtin.command:
-    argv: [kubectl, wait, "kurvecluster/{{ kurve_values.cluster.name | default('kurve') }}", --for=condition=Ready, "{{ timeout_option }}"]
+    argv: [kubectl, "{{ kubectl_context }}", wait, "kurvecluster/{{ kurve_values.cluster.name | default('kurve') }}", --for=condition=Ready, "{{ timeout_option }}"]
   when: kurve_values.cluster.spec | default({}) | length > 0
   changed_when: false
