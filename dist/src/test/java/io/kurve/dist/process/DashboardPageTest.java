@@ -104,7 +104,12 @@ final class DashboardPageTest {
         .containsExactly("dmesg", "kurve disk remove cs-6 --cluster " + mds.clusterFile);
     assertThat(browser.text("#capacity"))
         .contains("42 % used, 6 TiB of 14 TiB", "57 % reserved", "new volume 4 TiB");
-    assertThat(browser.texts(".node")).hasSize(4).startsWith("node-3 1 of 2 disks online");
+    assertThat(browser.texts(".node"))
+        .containsExactly(
+            "node-3 1 of 2 disks online",
+            "node-1 2 of 2 disks online",
+            "node-2 1 of 1 disk online",
+            "node-4 1 of 1 disk online");
     assertThat(browser.texts("#disks tbody tr").getFirst())
         .startsWith("nvme1 cs-6 node-3 default failed");
     assertThat(browser.texts(VOLUME_ROWS).getFirst())

@@ -3,7 +3,7 @@
 import { badge, bar, el, fill, muted, name, spaceBar } from './dom.js';
 import { Section } from './feeds.js';
 import { ago, count, number, percent, size, sum } from './format.js';
-import { Table } from './table.js';
+import { COLLATOR, Table } from './table.js';
 
 const POOL_TONES = { DEGRADED: 'warn', STALLED: 'bad' };
 const DISK_TONES = { ONLINE: 'ok', UNSTABLE: 'warn', OFFLINE: 'bad', FAILED: 'bad', UNCONFIRMED: 'bad' };
@@ -97,7 +97,8 @@ export class Disks {
   render(feeds) {
     const scrubs = new Map(feeds.data('scrub')?.disks.map((scrub) => [scrub.id.value, scrub]));
     const disks = feeds.data('disks')?.map((disk) => ({ ...disk, scrub: scrubs.get(disk.id) }))
-      .sort((one, other) => needsAttention(other) - needsAttention(one) || one.id - other.id);
+      .sort((one, other) => needsAttention(other) - needsAttention(one)
+        || COLLATOR.compare(one.node, other.node) || COLLATOR.compare(one.name, other.name));
     const nodes = [...Map.groupBy(disks ?? [], (disk) => disk.node)];
     const down = disks?.filter((disk) => disk.state !== 'ONLINE').length;
 

@@ -4,7 +4,7 @@ import { el, fill } from './dom.js';
 import { number } from './format.js';
 
 const PAGE_SIZES = [10, 50, 1000];
-const COLLATOR = new Intl.Collator('en', { numeric: true });
+export const COLLATOR = new Intl.Collator('en', { numeric: true });
 
 /** Unknown values come last in both directions. */
 function compare(one, other, direction) {
