@@ -199,8 +199,7 @@ public final class PlaygroundCommand implements Callable<Integer> {
         MountPoints.isMounted(layout.shared()) ? Optional.of(layout.shared()) : Optional.empty();
     session
         .console()
-        .result(
-            output.json(), up.status(), () -> whatToTry(layout.directory(), up.status(), shared));
+        .result(output.json(), up.status(), () -> whatToTry(layout.directory(), up, shared));
     if (up.missing().isPresent()) {
       throw up.missing().get();
     }
@@ -230,10 +229,11 @@ public final class PlaygroundCommand implements Callable<Integer> {
     };
   }
 
-  private String whatToTry(Path directory, PlaygroundStatus status, Optional<Path> shared) {
+  private String whatToTry(Path directory, Playground.Up up, Optional<Path> shared) {
+    PlaygroundStatus status = up.status();
     String kurve = session.console().commands().called();
     String dir = shown(directory);
-    StringBuilder text = new StringBuilder(isUp(status)).append("\n");
+    StringBuilder text = new StringBuilder(isUp(up)).append("\n");
     shared.ifPresent(path -> text.append("File system shared is mounted at " + path + ".\n"));
     if (status.device() == null) {
       text.append("No block device: ")
@@ -262,11 +262,14 @@ public final class PlaygroundCommand implements Callable<Integer> {
   }
 
   /** It serves also when a chunkserver could not be started. */
-  static String isUp(PlaygroundStatus status) {
-    String dead = dead(status);
-    return dead.isEmpty()
+  static String isUp(Playground.Up up) {
+    String dead = dead(up.status());
+    if (!dead.isEmpty()) {
+      return "The playground serves without " + dead + ", which did not start.";
+    }
+    return up.missing().isEmpty()
         ? "The playground is up."
-        : "The playground serves without " + dead + ", which did not start.";
+        : "The playground serves, but not every chunkserver was ready in time.";
   }
 
   private static String dead(PlaygroundStatus status) {

@@ -2,13 +2,20 @@ package io.kurve.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.cli.playground.Playground;
 import io.kurve.cli.playground.PlaygroundStatus;
 import io.kurve.cli.playground.PlaygroundStatus.ProcessStatus;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class PlaygroundTextTest {
+  private final KurveException notReady =
+      new KurveException(ErrorCode.DEADLINE_EXCEEDED, "not ready", "");
+
   private static ProcessStatus chunkserver(String name, @Nullable Long pid) {
     return new ProcessStatus("chunkserver", name, pid, "127.0.0.1:1", "127.0.0.1:2", "/disk", null);
   }
@@ -16,11 +23,21 @@ class PlaygroundTextTest {
   @Test
   void itIsNotJustUpWhenAProcessIsMissing() {
     ProcessStatus first = chunkserver("chunkserver-1", 7L);
-    assertThat(PlaygroundCommand.isUp(new PlaygroundStatus(null, null, List.of(first))))
+    assertThat(PlaygroundCommand.isUp(up(Optional.empty(), first)))
         .isEqualTo("The playground is up.");
     ProcessStatus dead = chunkserver("chunkserver-2", null);
-    assertThat(PlaygroundCommand.isUp(new PlaygroundStatus(null, null, List.of(first, dead))))
+    assertThat(PlaygroundCommand.isUp(up(Optional.of(notReady), first, dead)))
         .startsWith("The playground serves without chunkserver-2,");
+  }
+
+  @Test
+  void itIsNotUpWhenAChunkserverRunsButWasNotReady() {
+    assertThat(PlaygroundCommand.isUp(up(Optional.of(notReady), chunkserver("chunkserver-1", 7L))))
+        .contains("not every chunkserver was ready");
+  }
+
+  private static Playground.Up up(Optional<KurveException> missing, ProcessStatus... processes) {
+    return new Playground.Up(new PlaygroundStatus(null, null, List.of(processes)), missing);
   }
 
   @Test
