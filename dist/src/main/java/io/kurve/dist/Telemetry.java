@@ -22,7 +22,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -59,11 +58,7 @@ final class Telemetry {
     this.serverLog = new ServerLog(loggers, role, System::nanoTime);
     String host = variables.apply("HOSTNAME").orElse("localhost");
     this.tracer = new SwitchedTracer("kurve-" + role, host + "/" + ProcessHandle.current().pid());
-    this.files =
-        variables.apply(SettingsFile.VARIABLE).stream()
-            .flatMap(list -> Stream.of(list.split(":")))
-            .map(Path::of)
-            .toList();
+    this.files = variables.apply(SettingsFile.VARIABLE).map(SettingsFile::paths).orElse(List.of());
     for (Setting setting : Setting.values()) {
       current.put(setting, setting.defaultValue());
       environment.put(setting, variables.apply(setting.variable()).orElse(setting.defaultValue()));

@@ -241,7 +241,8 @@ final class ServerProcess {
     command.add("-XX:+ExitOnOutOfMemoryError");
     command.add("-Dlogback.configurationFile=logback-playground.xml");
     command.add("-Dkurve.log.file=" + layout.logFile(name));
-    command.add("-D" + SettingsFile.VARIABLE + "=" + layout.telemetryFile(name));
+    command.add(
+        "-D" + SettingsFile.VARIABLE + "=" + SettingsFile.listOf(layout.telemetryFile(name)));
     command.add(FolderWatch.flag(layout, name));
     command.add("-cp");
     command.add(System.getProperty("java.class.path"));

@@ -7,8 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A file of {@code VARIABLE=value} lines that a server watches (ADR 124). Other lines are ignored,
@@ -21,6 +23,18 @@ public final class SettingsFile {
   private static final int MOST_BYTES = 16 << 10;
 
   private SettingsFile() {}
+
+  /** The files that a value of {@link #VARIABLE} lists. {@code \:} is a colon within a path. */
+  public static List<Path> paths(String list) {
+    return Stream.of(list.split("(?<!\\\\):"))
+        .map(path -> Path.of(path.replace("\\:", ":")))
+        .toList();
+  }
+
+  /** The value of {@link #VARIABLE} for one file. */
+  public static String listOf(Path file) {
+    return file.toString().replace(":", "\\:");
+  }
 
   /** A missing file has no settings. The values are not checked. */
   public static Map<Setting, String> read(Path file) throws IOException {
