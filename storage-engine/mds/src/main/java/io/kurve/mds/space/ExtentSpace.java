@@ -4,6 +4,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
+import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.unit.ByteSize;
@@ -19,6 +20,7 @@ import io.kurve.mds.volume.SnapshotTable;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeSpace;
 import io.kurve.mds.volume.VolumeTable;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,6 +47,7 @@ public final class ExtentSpace {
   private final SlotUse use;
   private final DiskSpace disks;
   private final CopysetLimit copysetLimit;
+  private final Map<ChunkserverId, Long> limits = new HashMap<>();
 
   public ExtentSpace(Image image, SlotUse use) {
     this.snapshotTable = image.table(SnapshotTable.class);
@@ -56,10 +59,22 @@ public final class ExtentSpace {
   }
 
   int spareSlots(CopysetRecord copyset) {
-    if (disks(copyset).anyMatch(disk -> use.describableSlots(disk.id()) == 0)) {
-      return ChunkserverRegistry.HeartbeatReply.CONTROL_FULL;
+    // A loop, because each heartbeat asks this for every copyset of its disk.
+    long least = Integer.MAX_VALUE;
+    for (ReplicaId member : copyset.members()) {
+      ChunkserverRecord disk = topologyTable.chunkserver(member.chunkserver()).orElse(null);
+      if (disk != null) {
+        least = Math.min(least, limits.computeIfAbsent(disk.id(), _ -> limitOf(disk)));
+      }
     }
-    return (int) disks(copyset).mapToLong(this::spareSlots).min().orElse(0);
+    return least == Integer.MAX_VALUE ? 0 : (int) least;
+  }
+
+  /** CONTROL_FULL is less than any number of slots. */
+  private long limitOf(ChunkserverRecord disk) {
+    return use.describableSlots(disk.id()) == 0
+        ? ChunkserverRegistry.HeartbeatReply.CONTROL_FULL
+        : spareSlots(disk);
   }
 
   public long spareSlots(ChunkserverRecord disk) {

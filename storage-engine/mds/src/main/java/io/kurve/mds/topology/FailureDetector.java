@@ -18,7 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /**
  * What this leader has heard from whom and when. Kept in memory only: a new leader takes each disk
@@ -35,11 +34,11 @@ public final class FailureDetector {
   private final TopologyTable topologyTable;
   private final OutdatedChunkservers outdated;
   private long sinceNanos;
-  private final Map<ChunkserverId, Heard> heard = new TreeMap<>();
+  private final Map<ChunkserverId, Heard> heard = new HashMap<>();
   private final Map<ReplicaId, String> suspects = new LinkedHashMap<>();
   private final Map<ReplicaId, Long> strangerNanos = new LinkedHashMap<>();
   private final Map<ReplicaId, Copy> copies = new LinkedHashMap<>();
-  private final Map<ChunkserverId, Long> confirmedNanos = new TreeMap<>();
+  private final Map<ChunkserverId, Long> confirmedNanos = new HashMap<>();
 
   public FailureDetector(LeaderContext context) {
     this.context = context;

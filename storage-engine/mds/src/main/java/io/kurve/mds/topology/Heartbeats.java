@@ -21,6 +21,7 @@ import io.kurve.mds.state.Change;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -55,7 +56,7 @@ public final class Heartbeats {
   private final ToIntFunction<CopysetRecord> spareSlots;
   private final Supplier<RebuildLimits> rebuildLimits;
   private final Map<ChunkserverId, Long> writtenAtNanos = new TreeMap<>();
-  private final Map<ReplicaId, Memory> memories = new TreeMap<>();
+  private final Map<ReplicaId, Memory> memories = new HashMap<>();
 
   /** What a store has said in this term, and the revision at which this start was heard of. */
   private static final class Memory {
@@ -118,6 +119,13 @@ public final class Heartbeats {
     }
     known.keySet().removeIf(copyset -> !topologyTable.belongs(replica, copyset));
     return known;
+  }
+
+  /** Whether {@link #lastDurable} has this copyset of the store's. */
+  private boolean hasReported(ReplicaId replica, CopysetKey copyset) {
+    Memory memory = memories.get(replica);
+    return (memory != null && memory.durable.containsKey(copyset))
+        || recorded(replica).containsKey(copyset);
   }
 
   /** The revision of the metadata store that the store has shown to keep. */
@@ -290,7 +298,6 @@ public final class Heartbeats {
 
   private HeartbeatReply reply(ChunkserverReport report) {
     ReplicaId replica = report.replica();
-    NavigableMap<CopysetKey, Long> known = lastDurable(replica);
     Map<CopysetKey, Membership> founding = new TreeMap<>();
     List<CopysetPlacement> placements = new ArrayList<>();
     Map<CopysetKey, Integer> spare = new TreeMap<>();
@@ -305,7 +312,7 @@ public final class Heartbeats {
       if (!clusterTable.isRecovering()
           && copyset.epoch() == 0
           && copyset.membership().voters().contains(replica)
-          && !known.containsKey(copyset.copyset())) {
+          && !hasReported(replica, copyset.copyset())) {
         founding.put(copyset.copyset(), copyset.membership());
       }
     }

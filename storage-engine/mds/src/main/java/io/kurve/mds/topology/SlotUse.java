@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /**
  * What the disks last reported about their slots. Building it takes time in proportion to the
@@ -22,13 +21,13 @@ import java.util.TreeMap;
  * joining is therefore charged for the extents that the other members report.
  */
 public final class SlotUse {
-  private final Map<ChunkserverId, Capacity> reported = new TreeMap<>();
-  private final Map<CopysetId, Long> ofCopyset = new TreeMap<>();
-  private final Map<ChunkserverId, Long> charged = new TreeMap<>();
+  private final Map<ChunkserverId, Capacity> reported = new HashMap<>();
+  private final Map<CopysetId, Long> ofCopyset = new HashMap<>();
+  private final Map<ChunkserverId, Long> charged = new HashMap<>();
   private final Map<CopysetKey, CopysetReport> furthest = new HashMap<>();
 
   SlotUse(Collection<CopysetRecord> copysets, List<ChunkserverReport> reports) {
-    Map<CopysetKey, Long> most = new TreeMap<>();
+    Map<CopysetKey, Long> most = new HashMap<>();
     for (ChunkserverReport report : reports) {
       reported.put(report.replica().chunkserver(), report.capacity());
       for (CopysetReport replica : report.copysets()) {

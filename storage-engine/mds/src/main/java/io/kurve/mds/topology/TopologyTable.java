@@ -23,11 +23,15 @@ public final class TopologyTable implements Table {
   private final NavigableMap<String, PoolRecord> pools = new TreeMap<>();
   private final NavigableMap<ChunkserverId, ChunkserverRecord> chunkservers = new TreeMap<>();
   private final Map<StoreId, ChunkserverId> chunkserverOfStore = new TreeMap<>();
-  private final Map<ChunkserverId, DurableRecord> durable = new TreeMap<>();
+  private final Map<ChunkserverId, DurableRecord> durable = new HashMap<>();
   private final NavigableMap<ChunkserverId, DrainRecord> drains = new TreeMap<>();
   private final NavigableMap<CopysetId, CopysetRecord> copysets = new TreeMap<>();
-  private final Map<CopysetId, Long> copysetRevisions = new TreeMap<>();
+  private final Map<CopysetId, Long> copysetRevisions = new HashMap<>();
   private final Map<ReplicaId, NavigableMap<CopysetId, CopysetRecord>> byMember = new HashMap<>();
+
+  // Every second, each replica in the cluster is looked up several times: too often for the trees.
+  private final Map<ChunkserverId, ChunkserverRecord> chunkserverById = new HashMap<>();
+  private final Map<CopysetId, CopysetRecord> copysetById = new HashMap<>();
 
   @Override
   public List<Handler<?>> handlers() {
@@ -59,15 +63,19 @@ public final class TopologyTable implements Table {
     copysets.clear();
     copysetRevisions.clear();
     byMember.clear();
+    chunkserverById.clear();
+    copysetById.clear();
   }
 
   private void putChunkserver(ChunkserverRecord record) {
     chunkservers.put(record.id(), record);
+    chunkserverById.put(record.id(), record);
     chunkserverOfStore.put(record.replica().store(), record.id());
   }
 
   private void removeChunkserver(ChunkserverRecord record) {
     chunkservers.remove(record.id());
+    chunkserverById.remove(record.id());
     chunkserverOfStore.remove(record.replica().store());
   }
 
@@ -77,6 +85,7 @@ public final class TopologyTable implements Table {
       byMember.computeIfAbsent(member, _ -> new TreeMap<>()).put(record.copyset().id(), record);
     }
     copysets.put(record.copyset().id(), record);
+    copysetById.put(record.copyset().id(), record);
     copysetRevisions.put(record.copyset().id(), revision);
   }
 
@@ -86,6 +95,7 @@ public final class TopologyTable implements Table {
     if (before != null) {
       before.members().forEach(member -> Objects.requireNonNull(byMember.get(member)).remove(id));
     }
+    copysetById.remove(id);
     copysetRevisions.remove(id);
   }
 
@@ -101,7 +111,7 @@ public final class TopologyTable implements Table {
   /** The pool of the copyset's disks, which can't change it while they hold a replica. */
   public String poolOf(CopysetRecord copyset) {
     for (ReplicaId voter : copyset.membership().voters()) {
-      ChunkserverRecord disk = chunkservers.get(voter.chunkserver());
+      ChunkserverRecord disk = chunkserverById.get(voter.chunkserver());
       if (disk != null) {
         return disk.pool();
       }
@@ -121,7 +131,7 @@ public final class TopologyTable implements Table {
   }
 
   public Optional<ChunkserverRecord> chunkserver(ChunkserverId id) {
-    return Optional.ofNullable(chunkservers.get(id));
+    return Optional.ofNullable(chunkserverById.get(id));
   }
 
   public Optional<ChunkserverRecord> chunkserverOf(StoreId store) {
@@ -154,7 +164,7 @@ public final class TopologyTable implements Table {
 
   /** Whether the MDS counts this replica to the copyset. */
   public boolean belongs(ReplicaId replica, CopysetKey copyset) {
-    CopysetRecord record = copysets.get(copyset.id());
+    CopysetRecord record = copysetById.get(copyset.id());
     return record != null && record.copyset().equals(copyset) && record.hasMember(replica);
   }
 
@@ -173,8 +183,8 @@ public final class TopologyTable implements Table {
   }
 
   private boolean areOnOneServer(ReplicaId one, ReplicaId other) {
-    ChunkserverRecord here = chunkservers.get(one.chunkserver());
-    ChunkserverRecord there = chunkservers.get(other.chunkserver());
+    ChunkserverRecord here = chunkserverById.get(one.chunkserver());
+    ChunkserverRecord there = chunkserverById.get(other.chunkserver());
     return here != null && there != null && here.failureDomain().equals(there.failureDomain());
   }
 }
