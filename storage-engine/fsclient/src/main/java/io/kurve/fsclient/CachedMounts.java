@@ -177,6 +177,24 @@ public final class CachedMounts implements Mounts {
 
   @Override
   public void salvage(String mountId, String bootId, FileMetadata metadata, SliceStore slices) {
+    salvage(mountId, bootId, metadata, slices, Set.of(ErrorCode.NOT_FOUND, ErrorCode.FENCED));
+  }
+
+  @Override
+  public void salvageUnlessFenced(
+      String mountId, String bootId, FileMetadata metadata, SliceStore slices) {
+    salvage(mountId, bootId, metadata, slices, Set.of(ErrorCode.NOT_FOUND));
+  }
+
+  /**
+   * @param hopeless the failures after which the data goes to lost/
+   */
+  private void salvage(
+      String mountId,
+      String bootId,
+      FileMetadata metadata,
+      SliceStore slices,
+      Set<ErrorCode> hopeless) {
     MountFolder folder = claim(mountId);
     Lifetime lifetime = new Lifetime(mountId, timers);
     try {
@@ -197,7 +215,7 @@ public final class CachedMounts implements Mounts {
         new Salvage(context(folder, lifetime, ledger, session, metadata, slices), oldSession).run();
         Stages.await(Session.close(metadata, session));
       } catch (KurveException e) {
-        if (e.code() != ErrorCode.NOT_FOUND && e.code() != ErrorCode.FENCED) {
+        if (!hopeless.contains(e.code())) {
           throw e;
         }
         for (LoggedSlice slice : ledger.state().slices()) {
@@ -208,7 +226,7 @@ public final class CachedMounts implements Mounts {
       Optional.ofNullable(unsalvaged.remove(mountId)).ifPresent(FileSystemMetrics.OfMount::end);
       Folders.delete(folder.path());
       inUse.remove(mountId);
-    } catch (IOException | KurveException | ErrnoException e) {
+    } catch (IOException | RuntimeException e) {
       throw giveUp(folder, lifetime, e);
     }
   }
@@ -273,7 +291,7 @@ public final class CachedMounts implements Mounts {
                   + folder.path()
                   + " cannot be committed: "
                   + lifetime.problem().orElseGet(cause::getMessage),
-              "see `kurve cluster status`; the data stays in the folder until it is committed",
+              "see `kurve cluster status`; the volume host tries again",
               cause);
     };
   }

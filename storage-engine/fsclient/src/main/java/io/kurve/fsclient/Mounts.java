@@ -34,6 +34,12 @@ public interface Mounts {
    */
   void salvage(String mountId, String bootId, FileMetadata metadata, SliceStore slices);
 
+  /**
+   * As {@link #salvage}, but fails and keeps the folder while this host is fenced: the file system
+   * may be published here again.
+   */
+  void salvageUnlessFenced(String mountId, String bootId, FileMetadata metadata, SliceStore slices);
+
   /** The folders in {@code lost/}, one for each file with data that could not be committed. */
   List<Path> lost();
 }

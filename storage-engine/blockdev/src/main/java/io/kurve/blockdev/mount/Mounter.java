@@ -190,14 +190,27 @@ public final class Mounter {
     return clients.leftBehind();
   }
 
-  /** Commits the pending data of a mount whose connection is gone. Waits without limit. */
-  void salvage(MountSettings settings) {
+  /**
+   * Commits the pending data of a mount whose connection is gone. Waits without limit.
+   *
+   * @param awaited whether a start, a mount or an unmount needs an end, even if the host is fenced
+   */
+  void salvage(MountSettings settings, boolean awaited) {
     Backend backend = backends.connect(settings.notes());
     try {
-      clients.salvage(settings.mountId(), bootId, backend.metadata(), backend.slices());
+      if (awaited) {
+        clients.salvage(settings.mountId(), bootId, backend.metadata(), backend.slices());
+      } else {
+        clients.salvageUnlessFenced(
+            settings.mountId(), bootId, backend.metadata(), backend.slices());
+      }
     } finally {
       backend.close().run();
     }
+  }
+
+  boolean isSalvaged(MountSettings settings) {
+    return Files.notExists(clients.folder(settings.mountId()));
   }
 
   List<Path> lost() {

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commits the data that earlier mounts have left in the cache. A failed salvage is repeated until
- * it succeeds, because this host has the only copy of that data.
+ * Commits the data that earlier mounts have left in the cache. A failed salvage is repeated,
+ * because this host has the only copy of that data.
  */
 final class Salvages {
   private static final Logger LOG = LoggerFactory.getLogger(Salvages.class);
@@ -33,23 +33,28 @@ final class Salvages {
   }
 
   /** Starts the chosen salvages that are not running, and returns all that have not ended. */
-  synchronized List<CompletableFuture<?>> start(Predicate<MountSettings> chosen) {
+  List<CompletableFuture<?>> start(Predicate<MountSettings> chosen) {
+    return start(chosen, true);
+  }
+
+  private synchronized List<CompletableFuture<?>> start(
+      Predicate<MountSettings> chosen, boolean awaited) {
     // Copied first: the folder of a salvage that ends meanwhile may still be listed.
     Map<MountSettings, CompletableFuture<?>> running = new HashMap<>(started);
     running.keySet().removeIf(chosen.negate());
     running.values().removeIf(CompletableFuture::isCompletedExceptionally);
     mounter.leftBehind().stream()
         .filter(chosen)
-        .forEach(settings -> running.computeIfAbsent(settings, this::startOne));
+        .forEach(settings -> running.computeIfAbsent(settings, _ -> startOne(settings, awaited)));
     return List.copyOf(running.values());
   }
 
-  private CompletableFuture<?> startOne(MountSettings settings) {
+  private CompletableFuture<?> startOne(MountSettings settings, boolean awaited) {
     CompletableFuture<Boolean> done =
         Waiting.start(
             "salvage of " + settings.mountId(),
             () -> {
-              mounter.salvage(settings);
+              mounter.salvage(settings, awaited);
               return true;
             });
     started.put(settings, done);
@@ -59,14 +64,18 @@ final class Salvages {
           if (failure == null) {
             LOG.info("closed an earlier mount of {}", settings.fileSystem());
           } else {
-            retryLater(settings, failure);
+            failed(settings, failure);
           }
         });
     return done;
   }
 
-  private void retryLater(MountSettings settings, Throwable failure) {
+  private void failed(MountSettings settings, Throwable failure) {
     LOG.error("could not close an earlier mount of {}", settings.fileSystem(), failure);
+    retryLater(settings);
+  }
+
+  private void retryLater(MountSettings settings) {
     if (awaitingRetry.add(settings)) {
       retries.execute(() -> retry(settings));
     }
@@ -76,9 +85,13 @@ final class Salvages {
   private void retry(MountSettings settings) {
     awaitingRetry.remove(settings);
     try {
-      var _ = start(one -> one.mountId().equals(settings.mountId()));
+      // A folder that can't be read just now is not listed.
+      if (start(one -> one.mountId().equals(settings.mountId()), false).isEmpty()
+          && !mounter.isSalvaged(settings)) {
+        retryLater(settings);
+      }
     } catch (RuntimeException e) {
-      retryLater(settings, e);
+      failed(settings, e);
     }
   }
 }

@@ -27,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.InstantSource;
 import java.util.List;
@@ -36,6 +37,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -226,6 +228,35 @@ class MountHostTest {
     backends.refuseSessions(false);
     next.run();
 
+    backends.awaitCommit();
+    get(host.mount("files", path.toString(), false));
+    assertThat(path.resolve("f")).hasContent("accepted");
+  }
+
+  @Test
+  void aRetryKeepsTheDataWhileTheHostIsUnpublishedOrTheFolderIsUnreadable() throws Exception {
+    Publications publications = backends.publications();
+    get(publications.publish("node", new Access(false, true)));
+    writeAndLoseTheMount();
+    backends.refuseSessions(true);
+    host = startHost();
+    Runnable first = retries.take();
+    backends.refuseSessions(false);
+    get(publications.unpublish(Optional.of("node")));
+    first.run();
+    Runnable second = retries.take();
+
+    Path mount;
+    try (Stream<Path> mounts = Files.list(folder.resolve("cache/mounts"))) {
+      mount = mounts.findAny().orElseThrow();
+    }
+    Path aside = Files.move(mount, folder.resolve("aside"));
+    Files.createDirectory(mount);
+    second.run();
+    Files.move(aside, mount, StandardCopyOption.REPLACE_EXISTING);
+
+    get(publications.publish("node", new Access(false, true)));
+    retries.take().run();
     backends.awaitCommit();
     get(host.mount("files", path.toString(), false));
     assertThat(path.resolve("f")).hasContent("accepted");
