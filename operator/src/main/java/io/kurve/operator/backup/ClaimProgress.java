@@ -7,6 +7,7 @@ import io.kurve.operator.api.KurveSchedule.ClaimStatus;
 import io.kurve.operator.api.KurveSchedule.Failure;
 import io.kurve.operator.api.KurveSchedule.Success;
 import io.kurve.operator.kubernetes.Owned;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -116,9 +117,9 @@ final class ClaimProgress {
     return Optional.ofNullable(runningBackup);
   }
 
-  /** Sorts a claim without any success first. */
-  String lastSuccessTime() {
-    return lastSuccess == null ? "" : lastSuccess.time();
+  /** Sorts a claim without any backup first. */
+  Instant lastBackupTime() {
+    return status().timeOfLastBackup().orElse(Instant.MIN);
   }
 
   /**

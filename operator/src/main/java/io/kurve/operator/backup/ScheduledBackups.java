@@ -66,7 +66,7 @@ final class ScheduledBackups {
   void chooseNext() {
     report.claims.stream()
         .filter(claim -> claim.is(ClaimState.BackupDue) && claim.runningBackup().isEmpty())
-        .sorted(Comparator.comparing(ClaimProgress::lastSuccessTime))
+        .sorted(Comparator.comparing(ClaimProgress::lastBackupTime))
         .limit(Math.max(0, MOST_AT_ONCE - running().size()))
         .toList()
         .forEach(ClaimProgress::startBackup);
