@@ -137,7 +137,7 @@ class ExtentSpaceTest {
   }
 
   @Test
-  void aCopysetNearItsOwnLimitRefusesSnapshotsAndHealthNamesTheVolumesWithSnapshots() {
+  void aCopysetWarnsNearItsOwnLimitAndRefusesSnapshotsAtTheLimit() {
     Volume volume = mapped("busy", 1);
     Volume plain = mapped("plain", 1);
     SnapshotUser user = new SnapshotUser(cluster);
@@ -148,20 +148,23 @@ class ExtentSpaceTest {
 
     copyset().layerPercent = 80;
     assertThat(reasons()).extracting(Reason::code).containsExactly("SNAPSHOT_SPACE_LOW");
-    KurveException refusal = cluster.refusal(user.startSnapshot(plain, "second"));
-    assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE);
-    assertThat(refusal.oneLine()).contains("volume plain", "80 %", "snapshots of busy");
+    Snapshot next = user.snapshot(volume, "next");
 
     copyset().layerPercent = 100;
     assertThat(reasons())
+        .filteredOn(reason -> reason.code().startsWith("SNAPSHOT_SPACE"))
         .singleElement()
         .satisfies(reason -> {
           assertThat(reason.code()).isEqualTo("SNAPSHOT_SPACE_FULL");
           assertThat(reason.object()).isEqualTo(copyset().key.id().toString());
           assertThat(reason.cure()).contains("snapshots of busy").doesNotContain("plain");
         });
+    KurveException refusal = cluster.refusal(user.startSnapshot(plain, "second"));
+    assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(refusal.oneLine()).contains("volume plain", "100 %", "snapshots of busy");
 
     user.delete(first);
+    user.delete(next);
     assertThat(reasons())
         .as("no write needs an extent")
         .noneMatch(reason -> reason.code().startsWith("SNAPSHOT_SPACE"));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.kurve.chunkserver.copyset.Samples;
 import io.kurve.chunkserver.layer.ExtentSlots;
+import io.kurve.chunkserver.layer.LayerUsage;
 import io.kurve.chunkserver.layer.Pieces;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.core.data.ChunkAddress;
@@ -221,6 +222,10 @@ class LeaderSnapshotsTest {
     takeSnapshot();
     List<Long> snapshots = LongStream.rangeClosed(1, 256).boxed().toList();
     for (int volume = 1000; volume < 4100; volume++) {
+      if (volume == 2550) {
+        assertThat(world.replica.machine().withLayers(LayerUsage::percentOfLimit))
+            .isBetween(50, 55);
+      }
       Lineage other = new Lineage(new VolumeId(volume), 257, snapshots, Optional.empty());
       assertThat(step(other, new SnapshotStep.Release(256))).isCompleted();
     }
@@ -228,6 +233,7 @@ class LeaderSnapshotsTest {
     ServiceWorld.Answer refused = world.write(++requests, 101, 0, 2);
     assertThat(refused.code()).isEqualTo("NO_SPACE");
     assertThat(refused.get().toString()).contains("46 GiB", "delete snapshots");
+    assertThat(world.replica.machine().withLayers(LayerUsage::percentOfLimit)).isEqualTo(100);
 
     dropSnapshot();
     written(101, 0, 2);

@@ -350,22 +350,22 @@ final class Diagnosis {
     SlotUse use = detector.slotUse();
     ExtentSpace space = new ExtentSpace(image, use);
     for (ChunkserverRecord disk : space.shortOfSpace()) {
-      snapshotSpace(
-          space.spareSlots(disk) == 0, Names.of(disk), space.describe(disk), space.remedy(disk));
+      boolean full = space.spareSlots(disk) == 0;
+      add(
+          full ? ReasonCode.SNAPSHOT_SPACE_FULL : ReasonCode.SNAPSHOT_SPACE_LOW,
+          Names.of(disk),
+          (full ? "writes to volumes with snapshots may wait: " : "new snapshots are refused: ")
+              + space.describe(disk),
+          space.remedy(disk));
     }
     for (CopysetLimit.Shortage shortage : new CopysetLimit(image, use).shortages()) {
-      snapshotSpace(
-          shortage.full(), Names.of(shortage.copysets()), shortage.text(), shortage.remedy());
+      add(
+          shortage.full() ? ReasonCode.SNAPSHOT_SPACE_FULL : ReasonCode.SNAPSHOT_SPACE_LOW,
+          Names.of(shortage.copysets()),
+          "writes to clones and to volumes with snapshots may %s: %s"
+              .formatted(shortage.full() ? "wait" : "soon wait", shortage.text()),
+          shortage.remedy());
     }
-  }
-
-  private void snapshotSpace(boolean full, String object, String text, String remedy) {
-    add(
-        full ? ReasonCode.SNAPSHOT_SPACE_FULL : ReasonCode.SNAPSHOT_SPACE_LOW,
-        object,
-        (full ? "writes to volumes with snapshots may wait: " : "new snapshots are refused: ")
-            + text,
-        remedy);
   }
 
   private void copysets() {

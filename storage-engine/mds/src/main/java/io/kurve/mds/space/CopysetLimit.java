@@ -32,11 +32,11 @@ public final class CopysetLimit {
 
   /**
    * @param percent of the fullest copyset
-   * @param volumes those with snapshots and with data in these copysets
+   * @param volumes those with data in these copysets that have snapshots or clones, or are clones
    */
   public record Shortage(List<CopysetId> copysets, int percent, List<String> volumes) {
     public boolean full() {
-      return percent == 100;
+      return isFull(percent);
     }
 
     public String text() {
@@ -52,7 +52,7 @@ public final class CopysetLimit {
       if (volumes.isEmpty()) {
         return "wait until the space of deleted snapshots is freed, or discard unused data with fstrim";
       }
-      return "delete snapshots of %s%s (`kurve snapshot list` shows their space)"
+      return "delete snapshots of %s%s (`kurve snapshot list` shows their space); if they have or are clones, run `kurve volume flatten CLONE`"
           .formatted(
               volumes.stream().limit(NAMED_VOLUMES).collect(Collectors.joining(", ")),
               volumes.size() > NAMED_VOLUMES ? ", …" : "");
@@ -66,20 +66,25 @@ public final class CopysetLimit {
     this.use = use;
   }
 
-  /** One for the full copysets and one for the nearly full ones, if they hold snapshots. */
+  /**
+   * One for the full copysets and one for the nearly full ones, if any write there can need an
+   * extent.
+   */
   public List<Shortage> shortages() {
     return Stream.<IntPredicate>of(
-            percent -> percent == 100, percent -> percent < 100 && isNearlyFull(percent))
+            CopysetLimit::isFull,
+            percent -> !isFull(percent) && percent >= ExtentSpace.NEARLY_FULL_PERCENT)
         .flatMap(level -> shortage(topologyTable.copysets().values().stream(), level).stream())
         .filter(shortage -> !shortage.volumes().isEmpty())
         .toList();
   }
 
+  /** Only at the limit: a schedule deletes its oldest snapshot after it has taken a new one. */
   void requireSpaceForSnapshot(VolumeRecord volume) {
     Stream<CopysetRecord> copysets =
         volumeTable.reservedChunksOf(volume.id()).keySet().stream()
             .flatMap(id -> Stream.ofNullable(topologyTable.copysets().get(id)));
-    shortage(copysets, CopysetLimit::isNearlyFull)
+    shortage(copysets, CopysetLimit::isFull)
         .ifPresent(shortage -> {
           throw new KurveException(
               ErrorCode.NO_SPACE,
@@ -88,8 +93,8 @@ public final class CopysetLimit {
         });
   }
 
-  private static boolean isNearlyFull(int percent) {
-    return percent >= ExtentSpace.NEARLY_FULL_PERCENT;
+  private static boolean isFull(int percent) {
+    return percent == 100;
   }
 
   private Optional<Shortage> shortage(Stream<CopysetRecord> among, IntPredicate level) {
@@ -100,10 +105,11 @@ public final class CopysetLimit {
     List<CopysetId> ids = found.stream().map(copyset -> copyset.copyset().id()).toList();
     List<String> volumes =
         volumeTable.volumes().keySet().stream()
-            .filter(snapshotTable::hasSnapshots)
+            .filter(id -> snapshotTable.hasSnapshots(id) || snapshotTable.asClone(id).isPresent())
             .filter(volumeTable.reservesIn(ids))
             .flatMap(id -> volumeTable.volume(id).stream())
             .map(VolumeRecord::name)
+            .distinct()
             .toList();
     return Optional.of(
         new Shortage(ids, found.stream().mapToInt(this::percent).max().orElseThrow(), volumes));

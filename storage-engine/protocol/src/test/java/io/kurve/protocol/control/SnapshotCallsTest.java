@@ -163,6 +163,15 @@ class SnapshotCallsTest extends ControlFixture {
           Samples.SEEN,
           new Capacity(512, 17, 1L << 30, 12345, 2, 3, 400),
           Optional.empty(),
+          List.of(),
+          List.of());
+  private static final ChunkserverReport WITH_LAYERS =
+      new ChunkserverReport(
+          REPLICA,
+          Samples.START,
+          Samples.SEEN,
+          REPORT.capacity(),
+          Optional.empty(),
           List.of(
               new ChunkserverReport.CopysetReport(
                   COPYSET,
@@ -277,6 +286,8 @@ class SnapshotCallsTest extends ControlFixture {
   @Test
   void heartbeatsCarryTheFormatAndTheSlots() {
     assertThat(ChunkserverMessages.report(ChunkserverMessages.report(REPORT))).isEqualTo(REPORT);
+    assertThat(ChunkserverMessages.report(ChunkserverMessages.report(WITH_LAYERS)))
+        .isEqualTo(WITH_LAYERS);
     ChunkserverReport slow = REPORT.withWriteLatency(Duration.ofMillis(250));
     assertThat(ChunkserverMessages.report(ChunkserverMessages.report(slow))).isEqualTo(slow);
     assertThat(ChunkserverMessages.answer(ChunkserverMessages.answer(HEARTBEAT)))
@@ -398,6 +409,7 @@ class SnapshotCallsTest extends ControlFixture {
                 golden("grant-lineage", ChunkserverMessages.grant(GRANT).build()),
                 golden("contents-lineages", ChunkserverMessages.contents(CONTENTS)),
                 golden("heartbeat-format", ChunkserverMessages.report(REPORT)),
+                golden("heartbeat-layers", ChunkserverMessages.report(WITH_LAYERS)),
                 golden("heartbeat-answer-format", ChunkserverMessages.answer(HEARTBEAT))));
     STEPS.forEach((name, step) ->
         tests.add(
