@@ -60,7 +60,7 @@ final class LargeRebuildIT {
       playground.kurve("cluster", "policy", "--rebuild-rate", "1MiB", "--rebuild-moves", "1").ok();
       playground.kurve("disk", "remove", lost).ok();
       Deadline.await("the copying shows", () -> reasons(playground).contains("copied, now at"));
-      assertThat(reasons(playground)).contains("1 are in progress");
+      assertThat(reasons(playground)).contains("1 is in progress");
 
       Path during = folder.resolve("during.json");
       Shell.Running load = Shell.start(load(device, during, Duration.ofHours(1)));

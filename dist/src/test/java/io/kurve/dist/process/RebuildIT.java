@@ -88,7 +88,7 @@ final class RebuildIT {
           "its replicas begin to move",
           () ->
               playground.json("cluster", "status").get("reasons").findValuesAsText("text").stream()
-                  .anyMatch(text -> text.matches(".*; [1-9][0-9]* are in progress.*")));
+                  .anyMatch(text -> text.matches(".*; [1-9][0-9]* (is|are) in progress.*")));
       playground.kill9("mds-1");
       playground.upAgain();
       Deadline.await(
