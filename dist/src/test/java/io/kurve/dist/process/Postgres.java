@@ -34,11 +34,15 @@ final class Postgres implements AutoCloseable {
 
   static Postgres start(Path folder) throws Exception {
     Postgres server = new Postgres(folder);
-    server.run(
-        "pg_ctl",
-        "start",
-        "--log=" + folder.resolve("log"),
-        "--options=-c listen_addresses= -c unix_socket_directories=" + folder);
+    try {
+      server.run(
+          "pg_ctl",
+          "start",
+          "--log=" + folder.resolve("log"),
+          "--options=-c listen_addresses= -c unix_socket_directories=" + folder);
+    } catch (AssertionError failed) {
+      throw new AssertionError("PostgreSQL did not start; its log:\n" + server.log(), failed);
+    }
     return server;
   }
 
@@ -73,6 +77,9 @@ final class Postgres implements AutoCloseable {
 
   @Override
   public void close() throws Exception {
+    String pid = Files.readAllLines(folder.resolve("data/postmaster.pid")).getFirst();
     run("pg_ctl", "stop", "--mode=immediate");
+    // A clone's lock file has this pid too, and its server takes a zombie for a running server.
+    Deadline.await("the server is reaped", () -> Files.notExists(Path.of("/proc", pid)));
   }
 }
