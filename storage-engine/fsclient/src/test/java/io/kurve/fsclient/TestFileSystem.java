@@ -3,6 +3,7 @@ package io.kurve.fsclient;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.fsprotocol.v1.FileReply;
@@ -44,7 +45,12 @@ final class TestFileSystem implements AutoCloseable {
     this.clock = new TestClock(loop);
     this.namespace =
         new Namespace(
-            new MemoryStore(loop), loop, InstantSource.system(), new SeededRandom(1), quotaBytes);
+            new MemoryStore(loop),
+            loop,
+            InstantSource.system(),
+            new SeededRandom(1),
+            quotaBytes,
+            SharedFileSystem.CacheMode.THROUGH);
   }
 
   TestHost mount(String name) {

@@ -1,5 +1,6 @@
 package io.kurve.blockdev.mount;
 
+import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.fsclient.CacheMode;
@@ -30,7 +31,12 @@ final class MemoryBackends implements Backends {
   MemoryBackends(EventLoop loop) {
     namespace =
         new Namespace(
-            new MemoryStore(loop), loop, InstantSource.system(), new SystemRandom(), 1L << 30);
+            new MemoryStore(loop),
+            loop,
+            InstantSource.system(),
+            new SystemRandom(),
+            1L << 30,
+            SharedFileSystem.CacheMode.THROUGH);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.kurve.metaserver.namespace;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.time.RandomSource;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.FileReply;
@@ -53,6 +54,7 @@ final class Attempt {
   private final Quota quota;
   private final Admission admission;
   private final Liveness liveness;
+  private final SpaceHolders holders;
   private final RandomSource random;
   private final Predicate<Block> cannotBeCompacted;
 
@@ -61,6 +63,7 @@ final class Attempt {
       Space space,
       Quota quota,
       Admission admission,
+      CacheMode mode,
       RandomSource random,
       Predicate<Block> cannotBeCompacted) {
     this.records = quota.records();
@@ -69,6 +72,7 @@ final class Attempt {
     this.quota = quota;
     this.admission = admission;
     this.liveness = admission.liveness();
+    this.holders = new SpaceHolders(admission, mode, request.getSession());
     this.random = random;
     this.cannotBeCompacted = cannotBeCompacted;
   }
@@ -96,20 +100,28 @@ final class Attempt {
     };
   }
 
-  /** Stores the reply, an error too, in the transaction that makes the change (F6). */
+  /**
+   * Stores the reply, an error too, in the transaction that makes the change (F6). Waiters poll for
+   * locks, so a refusal that changes nothing is kept only in memory. That still stops a delayed
+   * copy of the request from taking the lock.
+   */
   private Outcome once(Supplier<Optional<FileReply.Builder>> change) {
     Slot slot = request.getSlot();
     if (slot.getIndex() < 0 || slot.getIndex() >= FileLimits.SLOTS || slot.getSequence() == 0) {
       return answered(Errno.EINVAL.reply());
     }
     Key key = Table.SLOTS.key(request.getSession(), slot.getIndex());
-    SlotRecord last = records.get(key, SlotRecord.parser()).orElse(SlotRecord.getDefaultInstance());
+    SlotRecord last = lastUse(key, slot);
     int order = Long.compareUnsigned(slot.getSequence(), last.getSequence());
     if (order <= 0) {
       return order == 0 ? new Answered(last.getReply()) : answered(Errno.EALREADY.reply());
     }
     Outcome outcome = guarded(change);
     if (!(outcome instanceof Answered(FileReply unpositioned))) {
+      return outcome;
+    }
+    if (request.hasLock() && Errno.EAGAIN.isIn(unpositioned) && records.writtenBytes() == 0) {
+      records.transaction().whenApplied(() -> liveness.lockRefused(request.getSession(), slot));
       return outcome;
     }
     FileReply reply = unpositioned.toBuilder().setPosition(records.nextPosition()).build();
@@ -125,10 +137,25 @@ final class Attempt {
     return new Answered(reply);
   }
 
+  private SlotRecord lastUse(Key key, Slot slot) {
+    SlotRecord stored =
+        records.get(key, SlotRecord.parser()).orElse(SlotRecord.getDefaultInstance());
+    long refused = liveness.lastRefusedSequence(request.getSession(), slot);
+    return Long.compareUnsigned(refused, stored.getSequence()) > 0
+        ? SlotRecord.newBuilder()
+            .setSequence(refused)
+            .setReply(Errno.EAGAIN.reply().setPosition(records.position()))
+            .build()
+        : stored;
+  }
+
   private Outcome guarded(Supplier<Optional<FileReply.Builder>> operation) {
+    if (space == Space.STORE_IS_FULL) {
+      return withFullStore();
+    }
     int writtenBefore = records.writtenBytes();
     try {
-      Errno.ENOSPC.when(space == Space.STORE_IS_FULL);
+
       return operation.get().map(this::answered).orElse(Unanswered.PARTLY_DONE);
     } catch (Interruption interruption) {
       if (records.writtenBytes() != writtenBefore) {
@@ -142,11 +169,26 @@ final class Attempt {
                 ? answered(Errno.EIO.reply())
                 : Unanswered.AWAITS_COMPACTION;
         case Interruption.OverQuota() ->
-            space == Space.MAY_WAIT && new Orphans(records, liveness).areAboutToGo()
+            holders.reclaimQuota()
+                    || (space == Space.MAY_WAIT && new Orphans(records, liveness).areAboutToGo())
                 ? Unanswered.AWAITS_DELETIONS
                 : answered(Errno.ENOSPC.reply());
       };
     }
+  }
+
+  private Outcome withFullStore() {
+    if (holders.reclaimMetadataSpace()) {
+      return Unanswered.AWAITS_DELETIONS;
+    }
+    if (request.hasCommit()) {
+      // A mount repeats a commit that fails, but gives up the data of one that gets ENOSPC.
+      throw new KurveException(
+          ErrorCode.NO_SPACE,
+          "the file system's metadata volume is full and cannot grow",
+          "delete files, or free space in the pool (see `kurve cluster status`)");
+    }
+    return answered(Errno.ENOSPC.reply());
   }
 
   private Outcome answered(FileReply.Builder reply) {

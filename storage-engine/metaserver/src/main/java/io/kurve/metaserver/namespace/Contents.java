@@ -80,7 +80,7 @@ final class Contents {
     requireUncrowded(before, after);
 
     // A full metadata volume refuses credit, and so new writes. These may have been answered.
-    records.transaction().useReserve();
+    records.transaction().useReserveForWrites();
     blocks.replace(inode, before, after);
     quota.changeCredit(session, -credit);
     grow(inode, Block.end(after.extents().getLast()));

@@ -40,6 +40,10 @@ public enum Errno {
     return FileReply.newBuilder().setErrno(number);
   }
 
+  boolean isIn(FileReply reply) {
+    return reply.getErrno() == number;
+  }
+
   /** Ends the operation with this error unless the condition holds. */
   void unless(boolean condition) {
     when(!condition);

@@ -2,11 +2,14 @@ package io.kurve.metaserver.namespace;
 
 import io.kurve.core.time.EventLoop;
 import io.kurve.fsprotocol.v1.Renew;
+import io.kurve.fsprotocol.v1.Slot;
 import io.kurve.metaserver.records.v1.SessionRecord;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongPredicate;
 
 /**
  * What this metaserver has heard from the sessions. Nothing is stored: a new metaserver gives every
@@ -14,6 +17,8 @@ import java.util.Set;
  */
 final class Liveness {
   private static final long LOCK_PATIENCE_NANOS = Duration.ofSeconds(60).toNanos();
+
+  private static final Duration RESPONSIVE = Duration.ofSeconds(10);
 
   /** Longer than the interval between renewals. */
   private static final long LONGEST_GAP_NANOS = Duration.ofSeconds(5).toNanos();
@@ -26,6 +31,10 @@ final class Liveness {
   private final Heard atStart;
   private final Map<Long, Heard> heard = new HashMap<>();
   private final Map<Long, Renewal> renewals = new HashMap<>();
+  private final Set<Long> blockingWrites = new HashSet<>();
+
+  /** For each session and slot, the sequence number of the last lock request that got EAGAIN. */
+  private final Map<Long, Map<Integer, Long>> refusedLocks = new HashMap<>();
 
   /**
    * The last request of any session. Time in which none arrives hardly counts as listening: a
@@ -42,6 +51,7 @@ final class Liveness {
   void heardFrom(long session) {
     latest = now();
     heard.put(session, latest);
+    blockingWrites.remove(session);
   }
 
   private Heard now() {
@@ -60,6 +70,32 @@ final class Liveness {
   void forget(long session) {
     heard.remove(session);
     renewals.remove(session);
+    blockingWrites.remove(session);
+    refusedLocks.remove(session);
+  }
+
+  void lockRefused(long session, Slot slot) {
+    refusedLocks
+        .computeIfAbsent(session, _ -> new HashMap<>())
+        .put(slot.getIndex(), slot.getSequence());
+  }
+
+  /** Zero if the slot has had no refusal. */
+  long lastRefusedSequence(long session, Slot slot) {
+    return refusedLocks.getOrDefault(session, Map.of()).getOrDefault(slot.getIndex(), 0L);
+  }
+
+  /** The mark lasts until the session responds or ends. */
+  void markBlockingWrites(long session) {
+    blockingWrites.add(session);
+  }
+
+  boolean blocksWrites(long session) {
+    return blockingWrites.contains(session);
+  }
+
+  boolean isResponsive(long session) {
+    return unresponsiveFor(session).compareTo(RESPONSIVE) < 0;
   }
 
   Duration unresponsiveFor(long session) {
@@ -78,6 +114,12 @@ final class Liveness {
   }
 
   boolean isOpen(long inode) {
-    return renewals.values().stream().anyMatch(renewal -> renewal.openInodes().contains(inode));
+    return isOpen(inode, _ -> true);
+  }
+
+  boolean isOpen(long inode, LongPredicate inSession) {
+    return renewals.entrySet().stream()
+        .anyMatch(
+            one -> one.getValue().openInodes().contains(inode) && inSession.test(one.getKey()));
   }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.RandomSource;
 import io.kurve.fsprotocol.FileMetadata;
@@ -49,6 +50,7 @@ public final class Namespace implements FileMetadata, AutoCloseable {
   private final InstantSource clock;
   private final RandomSource random;
   private final Liveness liveness;
+  private final CacheMode mode;
   private volatile long quotaBytes;
   private volatile boolean closed;
   private Listener listener = new Listener() {};
@@ -61,13 +63,15 @@ public final class Namespace implements FileMetadata, AutoCloseable {
       EventLoop loop,
       InstantSource clock,
       RandomSource random,
-      long quotaBytes) {
+      long quotaBytes,
+      CacheMode mode) {
     this.store = store;
     this.loop = loop;
     this.clock = clock;
     this.random = random;
     this.liveness = new Liveness(loop);
     this.quotaBytes = quotaBytes;
+    this.mode = mode;
   }
 
   /** Below the used bytes, only credit that was granted earlier can still be spent. */
@@ -82,6 +86,11 @@ public final class Namespace implements FileMetadata, AutoCloseable {
   /** Why the last attempt to delete orphans failed. The next renewal starts another. */
   public Optional<Throwable> orphanFailure() {
     return orphanFailure;
+  }
+
+  /** Whether the session is unresponsive, and has held space while another got ENOSPC. */
+  public boolean blocksWrites(long session) {
+    return liveness.blocksWrites(session);
   }
 
   /** Waiting and later calls fail with NOT_LEADER. The store stays open. */
@@ -126,6 +135,7 @@ public final class Namespace implements FileMetadata, AutoCloseable {
                         space,
                         new Quota(records, quotaBytes),
                         new Admission(records, liveness, this::orphansMayGo),
+                        mode,
                         random,
                         listener::cannotBeCompacted)
                     .run())

@@ -5,9 +5,10 @@ import io.kurve.metaserver.records.Inode;
 import io.kurve.metaserver.records.Key;
 import io.kurve.metaserver.records.Records;
 import io.kurve.metaserver.records.Table;
-import java.time.Duration;
+import io.kurve.metaserver.records.v1.SessionRecord;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.LongStream;
 
 /**
  * Deletes the inodes that have no link, once every session has seen the unlinking and does not have
@@ -15,7 +16,6 @@ import java.util.Optional;
  */
 record Orphans(Records records, Liveness liveness) {
   private static final int PER_STEP = 256;
-  private static final Duration RESPONSIVE = Duration.ofSeconds(10);
 
   /** Returns the key at which the next transaction goes on; empty at the end. */
   Optional<Key> deleteFrom(Key from, Contents contents) {
@@ -47,12 +47,24 @@ record Orphans(Records records, Liveness liveness) {
     return true;
   }
 
+  /** Whether the session may have an orphan open that no responsive session has open. */
+  boolean areKeptBy(SessionRecord session) {
+    Key firstUnseen = Table.ORPHANS.key(liveness.seenPosition(session)).end();
+    return LongStream.concat(
+            inodes(firstUnseen, Table.ORPHANS.key().end()),
+            inodes(Table.ORPHANS.key(), firstUnseen)
+                .filter(inode -> liveness.isOpen(inode, id -> id == session.getId())))
+        .anyMatch(inode -> !liveness.isOpen(inode, liveness::isResponsive));
+  }
+
+  private LongStream inodes(Key from, Key to) {
+    return records.scan(from, to, PER_STEP).stream().mapToLong(row -> row.key().number(1));
+  }
+
   /** Whether the next renewals will probably free space. */
   boolean areAboutToGo() {
     return records.scan(Table.ORPHANS.key(), PER_STEP).stream()
             .anyMatch(row -> !liveness.isOpen(row.key().number(1)))
-        && records.sessions().stream()
-            .allMatch(
-                session -> liveness.unresponsiveFor(session.getId()).compareTo(RESPONSIVE) < 0);
+        && records.sessions().stream().allMatch(session -> liveness.isResponsive(session.getId()));
   }
 }

@@ -20,6 +20,8 @@ record Quota(Records records, long limitBytes) {
   }
 
   void require(long bytes) {
+    // Neither waiting nor fencing could help.
+    Errno.ENOSPC.when(bytes > limitBytes);
     if (bytes > free()) {
       throw new Interruption(new Interruption.OverQuota());
     }

@@ -132,7 +132,8 @@ final class OpenFileSystem implements AutoCloseable {
               resources.loop(),
               InstantSource.system(),
               new SystemRandom(),
-              record.quotaBytes());
+              record.quotaBytes(),
+              record.cacheMode());
       closers.push(namespace::close);
       return namespace;
     }

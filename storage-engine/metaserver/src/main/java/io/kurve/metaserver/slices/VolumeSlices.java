@@ -157,6 +157,8 @@ public final class VolumeSlices implements ManagedSlices {
               if (!isStored(transaction, slice, placement)) {
                 if (useReserve) {
                   transaction.useReserve();
+                } else {
+                  transaction.useReserveForWrites();
                 }
                 SliceRecords.add(transaction, slice, placement);
                 transaction.whenApplied(() -> recorded.set(true));

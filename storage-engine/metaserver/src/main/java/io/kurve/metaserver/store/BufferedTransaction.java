@@ -16,7 +16,7 @@ public final class BufferedTransaction implements Transaction {
       new TreeMap<>(Arrays::compareUnsigned);
   private final List<Runnable> effects = new ArrayList<>();
   private int bytes;
-  private boolean usesReserve;
+  private ReserveUse reserveUse = ReserveUse.NONE;
 
   public BufferedTransaction(SortedView base, long position) {
     this.view = new Overlay(base, writes);
@@ -81,7 +81,12 @@ public final class BufferedTransaction implements Transaction {
 
   @Override
   public void useReserve() {
-    usesReserve = true;
+    reserveUse = ReserveUse.ALL;
+  }
+
+  @Override
+  public void useReserveForWrites() {
+    reserveUse = ReserveUse.FOR_WRITES;
   }
 
   @Override
@@ -94,8 +99,8 @@ public final class BufferedTransaction implements Transaction {
     return writes;
   }
 
-  public boolean usesReserve() {
-    return usesReserve;
+  public ReserveUse reserveUse() {
+    return reserveUse;
   }
 
   /** The store calls this once it has applied the writes. */

@@ -20,6 +20,9 @@ public interface Transaction {
   /** Lets this transaction use the space that is kept for deletions. */
   void useReserve();
 
+  /** Lets the records of answered writes use most of that space, so that deleting still works. */
+  void useReserveForWrites();
+
   /** Runs once, when this transaction has taken effect and before any other operation runs. */
   void whenApplied(Runnable effect);
 

@@ -4,6 +4,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.unit.Geometry;
+import io.kurve.metaserver.store.ReserveUse;
 import io.kurve.metaserver.volume.LoopVolume;
 import java.time.Duration;
 import java.util.Set;
@@ -20,7 +21,7 @@ final class Space {
   /** For the copies that one step of a checkpoint makes before it frees the originals. */
   private static final int WORKING_PAGES = 256;
 
-  /** For transactions that delete, but must also put. */
+  /** For answered writes, and for transactions that delete, but must also put. */
   private static final int RESERVE_PAGES = 1024;
 
   static final int MIN_PAGES = WORKING_PAGES + RESERVE_PAGES + 128;
@@ -65,8 +66,13 @@ final class Space {
     this.notBeforeNanos = loop.nanoTime();
   }
 
-  boolean fits(Memtable.Puts puts, boolean useReserve) {
-    return sparePages(puts) >= (useReserve ? 0 : RESERVE_PAGES);
+  boolean fits(Memtable.Puts puts, ReserveUse use) {
+    return sparePages(puts)
+        >= switch (use) {
+          case NONE -> RESERVE_PAGES;
+          case FOR_WRITES -> RESERVE_PAGES / 4;
+          case ALL -> 0;
+        };
   }
 
   void growIfShort(Memtable.Puts puts) {

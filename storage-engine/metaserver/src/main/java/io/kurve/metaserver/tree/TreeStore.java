@@ -331,11 +331,11 @@ public final class TreeStore implements KeyValueStore {
       }
       Memtable.Puts all = own.plus(contents.unmergedPuts());
       space.growIfShort(all);
-      if (space.fits(all, transaction.usesReserve())) {
+      if (space.fits(all, transaction.reserveUse())) {
         return true;
       }
       if (!contents.isMerged()
-          && (space.fits(own, transaction.usesReserve())
+          && (space.fits(own, transaction.reserveUse())
               || waitsForPages++ < CHECKPOINTS_BEFORE_NO_SPACE)) {
         waitingForSpace.add(this);
         contents.startCheckpoint();

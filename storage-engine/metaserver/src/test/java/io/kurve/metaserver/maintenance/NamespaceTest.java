@@ -3,13 +3,13 @@ package io.kurve.metaserver.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.Empty;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Link;
 import io.kurve.fsprotocol.v1.Lock;
-import io.kurve.fsprotocol.v1.OpenSession;
 import io.kurve.fsprotocol.v1.ReadDirectory;
 import io.kurve.fsprotocol.v1.Rename;
 import io.kurve.fsprotocol.v1.Renew;
@@ -17,12 +17,16 @@ import io.kurve.fsprotocol.v1.ReserveCredit;
 import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.fsprotocol.v1.SliceIdRange;
 import io.kurve.metaserver.namespace.Errno;
+import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.Inode;
+import io.kurve.metaserver.store.ReserveUse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NamespaceTest {
   private static final int PAGE = FileLimits.PAGE_BYTES;
@@ -58,19 +62,13 @@ class NamespaceTest {
     return rig.call(rig.request().setReserveCredit(ReserveCredit.newBuilder().setBytes(bytes)));
   }
 
-  private long openSession(String host) {
-    OpenSession.Builder mount =
-        OpenSession.newBuilder().setHost(host).setBootId("b").setMountId(host);
-    return rig.call(FileRequest.newBuilder().setOpenSession(mount)).getSession();
-  }
-
   private long renew(long session, Renew.Builder renewal) {
     return rig.call(FileRequest.newBuilder().setSession(session).setRenew(renewal)).getPosition();
   }
 
   /** Both requests are under way before either is applied. The second comes from another mount. */
   private List<Integer> race(FileRequest.Builder first, FileRequest.Builder second) {
-    second.setSession(openSession("other"));
+    second.setSession(rig.openSession("other"));
     List<CompletionStage<FileReply>> replies =
         List.of(rig.namespace.call(first.build()), rig.namespace.call(second.build()));
     return replies.stream().map(reply -> rig.await(reply).getErrno()).toList();
@@ -120,12 +118,49 @@ class NamespaceTest {
     Lock.Builder lock =
         Lock.newBuilder().setInode(rig.make(Rig.ROOT, "f", Inode.REGULAR)).setExclusive(true);
     rig.call(rig.request().setLock(lock.setOwner(1)));
-    long other = openSession("other");
+    long other = rig.openSession("other");
     for (int renewal = 0; renewal < 25; renewal++) {
       rig.loop.advance(Duration.ofSeconds(3));
       renew(other, Renew.newBuilder());
     }
     expect(Errno.EAGAIN, rig.call(rig.request().setLock(lock.setOwner(2))));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void waitingForALockWritesNothing(boolean flock) {
+    Lock.Builder lock =
+        Lock.newBuilder()
+            .setInode(rig.make(Rig.ROOT, "f", Inode.REGULAR))
+            .setExclusive(true)
+            .setFlock(flock);
+    long other = rig.openSession("other");
+    long position = rig.call(rig.request().setLock(lock)).getPosition();
+
+    for (int waiter = 1; waiter <= 200; waiter++) {
+      expect(
+          Errno.EAGAIN, rig.call(rig.request().setSession(other).setLock(lock.setOwner(waiter))));
+    }
+
+    assertThat(rig.lookup(Rig.ROOT, "f").getPosition()).isEqualTo(position);
+  }
+
+  @Test
+  void f6ADelayedCopyOfARefusedRequestTakesNoLock() {
+    Lock.Builder lock =
+        Lock.newBuilder().setInode(rig.make(Rig.ROOT, "f", Inode.REGULAR)).setExclusive(true);
+    long other = rig.openSession("other");
+    rig.call(rig.request().setLock(lock));
+    FileRequest.Builder first = rig.request().setSession(other).setLock(lock);
+    FileRequest.Builder second = rig.request().setSession(other).setLock(lock);
+    rig.call(first);
+    rig.call(second);
+    rig.call(rig.request().setUnlock(lock));
+
+    expect(Errno.EALREADY, rig.call(first));
+    expect(Errno.EAGAIN, rig.call(second));
+    assertThat(rig.call(rig.request().setTestLock(lock)).hasConflict()).isFalse();
+    assertThat(rig.call(rig.request().setSession(other).setLock(lock)).getErrno()).isZero();
   }
 
   @Test
@@ -173,7 +208,7 @@ class NamespaceTest {
   void f17ALockMovesOnlyWithAFenceOfItsUnresponsiveHolder() {
     long file = rig.make(Rig.ROOT, "f", Inode.REGULAR);
     Lock.Builder lock = Lock.newBuilder().setInode(file).setExclusive(true);
-    long other = openSession("other");
+    long other = rig.openSession("other");
     Slice pending = rig.upload(new byte[1]);
     rig.call(rig.request().setLock(lock));
     for (int second = 0; second < 60; second += 3) {
@@ -189,7 +224,7 @@ class NamespaceTest {
   @Test
   void f18AnUnlinkedFileStaysUntilNoSessionCanHaveItOpen() {
     long file = rig.make(Rig.ROOT, "f", Inode.REGULAR);
-    long other = openSession("other");
+    long other = rig.openSession("other");
     rig.write(file, 0, new byte[] {1});
     long unlinked = rig.call(rig.removing(Rig.ROOT, "f", false)).getPosition();
 
@@ -214,7 +249,7 @@ class NamespaceTest {
     rig.namespace.setQuota(6 * PAGE);
     FileRequest.Builder reserve =
         rig.request()
-            .setSession(openSession("other"))
+            .setSession(rig.openSession("other"))
             .setReserveCredit(ReserveCredit.newBuilder().setBytes(Long.MAX_VALUE));
     assertThat(rig.call(reserve).getCredit()).isEqualTo(PAGE);
 
@@ -240,7 +275,7 @@ class NamespaceTest {
   void f20AFullMetadataVolumeRefusesNewWritesAndTakesAnsweredOnes() {
     long file = rig.make(Rig.ROOT, "f", Inode.REGULAR);
     reserve(PAGE);
-    rig.storeIsFull = true;
+    rig.neededReserve = ReserveUse.FOR_WRITES;
 
     expect(Errno.ENOSPC, reserve(PAGE));
     assertThat(rig.call(rig.request().setAllocateSliceIds(Empty.getDefaultInstance())).getErrno())
@@ -249,5 +284,19 @@ class NamespaceTest {
     rig.write(file, 0, new byte[1]);
     assertThat(reserve(-PAGE).getErrno()).isZero();
     assertThat(rig.call(rig.removing(Rig.ROOT, "f", false)).getErrno()).isZero();
+  }
+
+  @Test
+  void f20ACommitThatFindsTheReserveUsedUpCanBeRepeated() {
+    long file = rig.make(Rig.ROOT, "f", Inode.REGULAR);
+    FileRequest.Builder commit = rig.committing(file, 0, rig.upload(new byte[] {7}));
+    rig.neededReserve = ReserveUse.ALL;
+
+    assertThatThrownBy(() -> rig.call(commit))
+        .matches(failure -> Namespace.hasCode(failure, ErrorCode.NO_SPACE));
+
+    rig.neededReserve = ReserveUse.FOR_WRITES;
+    assertThat(rig.call(commit).getErrno()).isZero();
+    assertThat(rig.read(file)).containsExactly(7);
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.object.ObjectStore;
 import io.kurve.fsprotocol.BucketSlices;
 import io.kurve.fsprotocol.FileLimits;
@@ -32,6 +33,7 @@ import io.kurve.metaserver.slices.VolumeSlices;
 import io.kurve.metaserver.store.BufferedTransaction;
 import io.kurve.metaserver.store.KeyValueStore;
 import io.kurve.metaserver.store.MemoryStore;
+import io.kurve.metaserver.store.ReserveUse;
 import io.kurve.metaserver.store.Transaction;
 import io.kurve.metaserver.tree.StoreRig;
 import io.kurve.metaserver.volume.Checksums;
@@ -67,8 +69,8 @@ final class Rig {
   /** Compaction's puts are stored at once, but not answered before this ends. */
   CompletableFuture<Boolean> putsAnswered = CompletableFuture.completedFuture(true);
 
-  /** Only transactions that may use the reserve can write. */
-  boolean storeIsFull;
+  /** Only transactions that may use so much of the reserve can write. */
+  ReserveUse neededReserve = ReserveUse.NONE;
 
   private SliceIdRange ids = SliceIdRange.getDefaultInstance();
   private long clockSeconds = 1_000_000;
@@ -77,7 +79,11 @@ final class Rig {
   private long position;
 
   private Rig(
-      ObjectStore objects, Optional<SimulatedVolume> data, long seed, Map<byte[], byte[]> records) {
+      ObjectStore objects,
+      Optional<SimulatedVolume> data,
+      long seed,
+      Map<byte[], byte[]> records,
+      CacheMode mode) {
     await(
         store.run(transaction -> {
           records.forEach(transaction::put);
@@ -85,13 +91,13 @@ final class Rig {
         }));
     SeededRandom random = new SeededRandom(seed);
     InstantSource clock = () -> Instant.ofEpochSecond(clockSeconds, loop.nanoTime());
-    namespace = new Namespace(new FillingStore(), loop, clock, random, 1L << 30);
+    namespace = new Namespace(new FillingStore(), loop, clock, random, 1L << 30, mode);
     this.objects = objects;
     ownership =
         new Ownership(namespace, new Ownership.Prefix("files", objects, "fs/"), loop, random);
     if (data.isPresent()) {
       volumes.attach(data.get());
-      VolumeSlices onVolume = await(VolumeSlices.open(loop, data.get(), store));
+      VolumeSlices onVolume = await(VolumeSlices.open(loop, data.get(), new FillingStore()));
       slices = onVolume;
       maintenance = Maintenance.onVolume(namespace, onVolume, loop, random);
     } else {
@@ -101,26 +107,35 @@ final class Rig {
   }
 
   Rig() {
-    this(new InMemoryObjectStore(), Optional.empty(), 1, Map.of());
+    this(CacheMode.THROUGH);
+  }
+
+  Rig(CacheMode mode) {
+    this(new InMemoryObjectStore(), Optional.empty(), 1, Map.of(), mode);
     mount();
   }
 
   static Rig onBucket(ObjectStore objects) {
-    Rig rig = new Rig(objects, Optional.empty(), 1, Map.of());
+    Rig rig = new Rig(objects, Optional.empty(), 1, Map.of(), CacheMode.THROUGH);
     rig.mount();
     return rig;
   }
 
   static Rig onVolume(long bytes) {
     Rig rig =
-        new Rig(new InMemoryObjectStore(), Optional.of(new SimulatedVolume(bytes)), 1, Map.of());
+        new Rig(
+            new InMemoryObjectStore(),
+            Optional.of(new SimulatedVolume(bytes)),
+            1,
+            Map.of(),
+            CacheMode.THROUGH);
     rig.mount();
     return rig;
   }
 
   /** Another metaserver, without a session, on the bucket and a copy of the records. */
   Rig restarted(long seed) {
-    return new Rig(objects, Optional.empty(), seed, store.entries());
+    return new Rig(objects, Optional.empty(), seed, store.entries(), CacheMode.THROUGH);
   }
 
   /** Opens a new session. */
@@ -135,6 +150,12 @@ final class Rig {
         await(maintenance.call(FileRequest.newBuilder().setOpenSession(mount).build()))
             .getSession();
     ids = call(request().setAllocateSliceIds(Empty.getDefaultInstance())).getSliceIds();
+  }
+
+  long openSession(String host) {
+    OpenSession.Builder mount =
+        OpenSession.newBuilder().setHost(host).setBootId("b").setMountId(host);
+    return call(FileRequest.newBuilder().setOpenSession(mount)).getSession();
   }
 
   FileRequest.Builder request() {
@@ -280,7 +301,7 @@ final class Rig {
       return store.run(transaction -> {
         T result = operation.apply(transaction);
         BufferedTransaction buffered = (BufferedTransaction) transaction;
-        if (storeIsFull && !buffered.usesReserve() && !buffered.writes().isEmpty()) {
+        if (buffered.reserveUse().compareTo(neededReserve) < 0 && !buffered.writes().isEmpty()) {
           throw new KurveException(ErrorCode.NO_SPACE, "the store is full", "");
         }
         return result;

@@ -9,6 +9,7 @@ import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.Inode;
+import io.kurve.metaserver.store.ReserveUse;
 import java.nio.ByteBuffer;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -73,6 +74,15 @@ final class ShortVolumeTest {
     rig.call(FileRequest.newBuilder().setEvict(Evict.newBuilder().setSession(rig.session)));
     rig.mount();
     write(0, BLOCK);
+    assertThat(ByteBuffer.wrap(rig.read(file))).isEqualTo(ByteBuffer.wrap(model));
+  }
+
+  @Test
+  void f20AnAnsweredWriteIsStoredWhileTheMetadataVolumeIsFull() {
+    rig.neededReserve = ReserveUse.FOR_WRITES;
+
+    write(0, 100);
+
     assertThat(ByteBuffer.wrap(rig.read(file))).isEqualTo(ByteBuffer.wrap(model));
   }
 }

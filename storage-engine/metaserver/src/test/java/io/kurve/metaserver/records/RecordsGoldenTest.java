@@ -3,6 +3,7 @@ package io.kurve.metaserver.records;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
+import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.SliceId;
@@ -38,7 +39,8 @@ final class RecordsGoldenTest {
           loop,
           InstantSource.fixed(Instant.ofEpochSecond(1000, 5)),
           new SeededRandom(1),
-          1 << 30);
+          1 << 30,
+          SharedFileSystem.CacheMode.THROUGH);
   private long sequence;
 
   @Test

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.metaserver.store.KeyValueStore;
+import io.kurve.metaserver.store.Transaction;
 import io.kurve.metaserver.volume.Checksums;
 import io.kurve.metaserver.volume.LoopVolume;
 import io.kurve.metaserver.volume.SimulatedVolume;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -25,14 +27,13 @@ final class TreeSpaceTest {
   private final StoreRig rig = new StoreRig();
 
   private static CompletionStage<Integer> putBatch(TreeStore store, int batch) {
-    return putBatch(store, batch, false);
+    return putBatch(store, batch, _ -> {});
   }
 
-  private static CompletionStage<Integer> putBatch(TreeStore store, int batch, boolean useReserve) {
+  private static CompletionStage<Integer> putBatch(
+      TreeStore store, int batch, Consumer<Transaction> reserve) {
     return store.run(transaction -> {
-      if (useReserve) {
-        transaction.useReserve();
-      }
+      reserve.accept(transaction);
       IntStream.range(0, BATCH)
           .forEach(number -> transaction.put(key(batch * BATCH + number), VALUE));
       return batch;
@@ -100,6 +101,19 @@ final class TreeSpaceTest {
   }
 
   @Test
+  void f20AnsweredWritesLeaveAPartOfTheReserveForDeletions() {
+    TreeStore store = rig.open();
+    int full = fill(store) / BATCH;
+    int batches = full;
+    while (rig.outcome(putBatch(store, batches, Transaction::useReserveForWrites)).isEmpty()) {
+      batches++;
+    }
+
+    assertThat((batches - full) * BATCH * VALUE.length).isGreaterThan(8 << 20);
+    assertThat(rig.outcome(putBatch(store, batches, Transaction::useReserve))).isEmpty();
+  }
+
+  @Test
   void growthIsTriedAgainAfterItFailed() {
     TreeStore store = rig.open();
     int keys = fill(store);
@@ -126,7 +140,7 @@ final class TreeSpaceTest {
     rig.largestVolumeBytes = StoreRig.VOLUME_BYTES;
     TreeStore store = rig.open();
     int batches = 0;
-    while (rig.outcome(putBatch(store, batches, true)).isEmpty()) {
+    while (rig.outcome(putBatch(store, batches, Transaction::useReserve)).isEmpty()) {
       batches++;
     }
     rig.checkpoint();
