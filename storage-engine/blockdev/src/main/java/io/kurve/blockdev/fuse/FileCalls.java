@@ -63,6 +63,7 @@ final class FileCalls {
 
   private final FileOperations files;
   private final LongConsumer invalidateAttributes;
+  private final OpenFlags openFlags = OpenFlags.ofKernel(System.getProperty("os.version"));
 
   /**
    * @param invalidateAttributes makes the kernel ask for an inode's attributes before their next
@@ -108,7 +109,10 @@ final class FileCalls {
       case FuseWire.RENAME2 -> done(() -> rename(request, 16, request.u32(8)));
       case FuseWire.CREATE ->
           FileReplies.created(
-              files.create(number, newFile(request, 16, request.u32(4)).build(), request.u32(0)));
+              files.create(
+                  number,
+                  newFile(request, 16, request.u32(4)).build(),
+                  openFlags.effective(request.u32(0))));
       case FuseWire.OPEN -> open(request);
       case FuseWire.FLUSH -> done(() -> files.flush(inode, request.u64(0), request.u64(16)));
       case FuseWire.FSYNC -> done(() -> files.fsync(inode, request.u64(0)));
@@ -227,7 +231,8 @@ final class FileCalls {
 
   /** The kernel drops the pages of a file that has changed, but would keep its size (rule F12). */
   private byte[] open(KernelRequest request) {
-    Opened file = files.open(request.number(), request.inode(), request.u32(0));
+    Opened file =
+        files.open(request.number(), request.inode(), openFlags.effective(request.u32(0)));
     if (!file.keepPages()) {
       invalidateAttributes.accept(request.inode());
     }

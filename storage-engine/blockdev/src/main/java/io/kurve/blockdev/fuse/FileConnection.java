@@ -39,13 +39,15 @@ public final class FileConnection {
   private static final long DO_READDIRPLUS = 1 << 13;
   private static final long CACHE_SYMLINKS = 1 << 23;
   private static final long DIRECT_IO_ALLOW_MMAP = 1L << 36;
+  private static final long ALLOW_IDMAP = 1L << 40;
   private static final long FEATURES =
       POSIX_LOCKS
           | FLOCK_LOCKS
           | AUTO_INVAL_DATA
           | DO_READDIRPLUS
           | CACHE_SYMLINKS
-          | DIRECT_IO_ALLOW_MMAP;
+          | DIRECT_IO_ALLOW_MMAP
+          | ALLOW_IDMAP;
 
   private static final Duration STOP_DEADLINE = Duration.ofSeconds(5);
 

@@ -34,6 +34,7 @@ record KernelRequest(MemorySegment bytes) {
     return FuseWire.node(bytes);
   }
 
+  /** The owner of a new inode. With ALLOW_IDMAP, all other requests carry -1 as uid and gid. */
   int uid() {
     return bytes.get(JAVA_INT_UNALIGNED, 24);
   }

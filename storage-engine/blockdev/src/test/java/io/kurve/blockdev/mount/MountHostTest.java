@@ -100,6 +100,28 @@ class MountHostTest {
   }
 
   @Test
+  void anIdmappedMountStoresThePodsOwnIdsAndEnforcesPermissions() throws Exception {
+    IdmappedMount.run(
+        path,
+        """
+        user='setpriv --reuid 7 --regid 8 --clear-groups'
+        echo text >secret; chmod 600 secret; mkdir home; chown 7:8 home
+        $user sh -ec 'echo text >home/old; mv home/old home/file; echo more >>home/file
+          mkdir home/folder; ln -s file home/link; mkfifo home/fifo; flock home/file true'
+        test "$(stat -c %u:%g home/* | uniq)" = 7:8
+        if $user cat secret; then exit 1; fi
+        """);
+
+    shell(
+        """
+        cd "$0"; touch unmapped
+        test "$(stat -c %u:%g secret unmapped | uniq)" = 0:0
+        test "$(stat -c %u:%g home home/* | uniq)" = 7:8
+        """);
+    assertThat(path.resolve("home/file")).hasContent("text\nmore");
+  }
+
+  @Test
   void mountingAgainChangesNothingAlsoThroughALink() throws Exception {
     Path link = Files.createSymbolicLink(folder.resolve("link"), path);
 
