@@ -3,6 +3,7 @@ package io.kurve.blockdev.host;
 import io.kurve.blockdev.keeper.RestartedBy;
 import io.kurve.blockdev.posix.Posix;
 import io.kurve.blockdev.posix.ProcessProtection;
+import io.kurve.blockdev.posix.ProcessProtection.OomKill;
 import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.telemetry.Tracer;
@@ -36,7 +37,7 @@ public final class VolumeHostMain {
     try {
       VolumeHostArguments wanted = VolumeHostArguments.parse(arguments);
       Posix posix = new Posix();
-      new ProcessProtection(posix).apply(); // before any other thread is there
+      new ProcessProtection(posix).apply(OomKill.LAST_RESORT); // before any other thread is there
       start(wanted, posix, tracing.get());
     } catch (KurveException refusal) {
       System.err.println("kurve volume-host: " + refusal.oneLine());

@@ -3,6 +3,7 @@ package io.kurve.blockdev.keeper;
 import io.kurve.blockdev.posix.Posix;
 import io.kurve.blockdev.posix.PosixException;
 import io.kurve.blockdev.posix.ProcessProtection;
+import io.kurve.blockdev.posix.ProcessProtection.OomKill;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import java.io.IOException;
@@ -39,7 +40,7 @@ public final class KeeperMain {
       }
       KeeperArguments wanted = KeeperArguments.parse(words);
       Posix posix = new Posix();
-      new ProcessProtection(posix).apply();
+      new ProcessProtection(posix).apply(OomKill.NEVER);
       telemetry.run();
       KeeperProcess keeper = KeeperProcess.start(wanted, posix);
       Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(keeper), "shut-down"));

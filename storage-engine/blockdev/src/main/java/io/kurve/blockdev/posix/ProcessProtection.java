@@ -16,7 +16,20 @@ import org.slf4j.LoggerFactory;
 public final class ProcessProtection {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessProtection.class);
   private static final Path OOM_SCORE = Path.of("/proc/self/oom_score_adj");
-  private static final String NEVER_KILLED = "-1000";
+
+  /** When the kernel may kill this process to free memory. */
+  public enum OomKill {
+    /** Not even with the rest of its cgroup, under {@code memory.oom.group}. */
+    NEVER(-1000),
+    /** A cgroup at its limit hangs if none of its processes can be killed. */
+    LAST_RESORT(-999);
+
+    private final int scoreAdjustment;
+
+    OomKill(int scoreAdjustment) {
+      this.scoreAdjustment = scoreAdjustment;
+    }
+  }
 
   private final Posix posix;
 
@@ -25,7 +38,7 @@ public final class ProcessProtection {
   }
 
   /** Each step where it is allowed; a line in the log where not. */
-  public void apply() {
+  public void apply(OomKill oomKill) {
     try {
       posix.becomeIoFlusher();
     } catch (PosixException e) {
@@ -40,7 +53,7 @@ public final class ProcessProtection {
       LOG.warn("running without locked memory ({}): needs CAP_IPC_LOCK", e.getMessage());
     }
     try {
-      Files.writeString(OOM_SCORE, NEVER_KILLED);
+      Files.writeString(OOM_SCORE, Integer.toString(oomKill.scoreAdjustment));
     } catch (IOException e) {
       LOG.warn(
           "the kernel may kill this process when memory is short ({}): needs CAP_SYS_RESOURCE",
