@@ -40,8 +40,8 @@ final class WriteBackShare {
   /** The number may be another's device next. */
   void lift(String device) {
     try {
-      set(device, "strict_limit", "0");
       set(device, "max_ratio", ALL);
+      set(device, "strict_limit", "0"); // last, because it fails before Linux 6.2
     } catch (IOException e) {
       LOG.debug("{} keeps its share of the dirty pages", device, e);
     }
