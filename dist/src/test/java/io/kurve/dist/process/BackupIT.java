@@ -42,8 +42,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Backups on a real S3 server, from one playground to the next. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class BackupIT {
+class BackupIT {
   private static final String[] SIZES = {"--size", "64MiB", "--disk-size", "2GiB"};
+  static final String[] PRUNE = {"backup", "prune", "--label=schedule=daily", "--keep=1"};
   private static final int MIB = 1 << 20;
   private static final int ALWAYS = Integer.MAX_VALUE;
 
@@ -52,19 +53,23 @@ final class BackupIT {
 
   private final Random random = new Random(1);
   private final byte[] content = new byte[64 * MIB];
-  private final Map<String, String> variables = new HashMap<>();
+  final Map<String, String> variables = new HashMap<>();
   private Path folder;
-  private S3TestServer server;
+  S3TestServer server;
   private S3ObjectStore bucket;
   private FaultyS3 proxy;
   private TestPlayground playground;
-  private String url;
+  String url;
   private String key;
+
+  S3TestServer startServer(Path home) throws Exception {
+    return S3TestServer.start(home);
+  }
 
   @BeforeAll
   void start(@TempDir Path temporary) throws Exception {
     folder = temporary;
-    server = S3TestServer.start(folder);
+    server = startServer(folder);
     bucket = new S3ObjectStore(Bucket.parse(server.createBucket("data")), S3TestServer.KEYS);
     proxy = new FaultyS3(server.address(), folder.resolve("ca.pem"));
     key =
@@ -206,7 +211,7 @@ final class BackupIT {
     assertRestoresContent("demo@d");
   }
 
-  private void assertRestoresContent(String backup) throws Exception {
+  void assertRestoresContent(String backup) throws Exception {
     run("backup", "restore", backup, "copy").ok();
     assertHoldsContent("copy");
     playground.json("volume", "detach", "copy");
@@ -363,6 +368,35 @@ final class BackupIT {
         .ok();
   }
 
+  @Test
+  @Tag("long")
+  void aRestoreCompletesWhileItsBackupIsPruned() throws Exception {
+    backUpTwice();
+    String direct = url;
+    url = proxy.endpoint() + "/data/backups";
+    proxy.plan("GET" + LATER_RANGES, FaultyS3.Fault.HOLD, ALWAYS);
+    Shell.Running restore = launch("backup", "restore", "demo@old", "copy");
+    Deadline.await(
+        "the restore waits for S3", () -> proxy.spoiled() > 0 || !restore.process().isAlive());
+    url = direct;
+
+    assertThat(run(PRUNE).ok().err()).contains("being restored");
+
+    proxy.heal();
+    Shell.await(restore).ok();
+    assertHoldsContent("copy");
+    assertThat(run(PRUNE).ok().out()).contains("demo@old");
+  }
+
+  /** Makes demo@old and demo@new, which have the same content but share no objects. */
+  void backUpTwice() throws Exception {
+    write(16 * MIB, 2 * MIB);
+    for (String snapshot : List.of("demo@old", "demo@new")) {
+      playground.json("snapshot", "create", snapshot);
+      run("backup", "create", snapshot, "--full", "--label=schedule=daily").ok();
+    }
+  }
+
   private void assertHoldsContent(String volume) throws Exception {
     String device =
         volume.equals("demo")
@@ -391,7 +425,7 @@ final class BackupIT {
     proxy.heal();
   }
 
-  private void assertFails(int exit, String text, String... arguments) throws Exception {
+  void assertFails(int exit, String text, String... arguments) throws Exception {
     Result result = run(arguments);
     assertThat(result.exit()).as(result.err()).isEqualTo(exit);
     assertThat(result.err().lines().filter(line -> !line.endsWith("%)")))
@@ -408,7 +442,7 @@ final class BackupIT {
                 .out());
   }
 
-  private Result run(String... arguments) throws Exception {
+  Result run(String... arguments) throws Exception {
     return Shell.await(launch(arguments));
   }
 

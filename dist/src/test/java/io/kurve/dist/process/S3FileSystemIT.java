@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** File systems on a real S3 server, behind a proxy with a private CA, mounted on two hosts. */
 @TestInstance(Lifecycle.PER_CLASS)
-final class S3FileSystemIT {
+class S3FileSystemIT {
   private static final int ALWAYS = Integer.MAX_VALUE;
 
   private final Random random = new Random(1);
@@ -46,10 +46,14 @@ final class S3FileSystemIT {
   /** Its prefix is its name. */
   private record Mounted(String name, Path one, Path two) {}
 
+  S3TestServer startServer(Path home) throws Exception {
+    return S3TestServer.start(home);
+  }
+
   @BeforeAll
   void start(@TempDir Path temporary) throws Exception {
     folder = temporary;
-    server = S3TestServer.start(folder);
+    server = startServer(folder);
     bucket = new S3ObjectStore(Bucket.parse(server.createBucket("data")), S3TestServer.KEYS);
     proxy = new FaultyS3(server.address(), folder.resolve("ca.pem"));
     Map<String, String> variables = new HashMap<>(S3TestServer.KEYS);

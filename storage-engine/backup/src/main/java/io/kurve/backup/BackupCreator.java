@@ -9,6 +9,7 @@ import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -73,7 +74,8 @@ public final class BackupCreator {
     private final Snapshot snapshot;
     private final Progress progress;
     private final Description.Source source;
-    private final Optional<String> keyId;
+    private final Optional<EncryptionKey> key;
+    private final Map<BackupId, Boolean> restorable = new HashMap<>();
     private final List<Catalog.Entry> entries;
     private final List<Relative> relatives;
 
@@ -82,9 +84,9 @@ public final class BackupCreator {
       this.snapshot = snapshot;
       this.progress = progress;
       this.source = Description.Source.of(cluster.id(), snapshot);
-      this.keyId = request.key().map(EncryptionKey::id);
+
       this.entries = catalog.entries(request.name().volume());
-      this.relatives =
+      List<Relative> fitting =
           catalog
               .describe(entries.stream().filter(Catalog.Entry::isIntact).toList())
               .reversed()
@@ -96,8 +98,14 @@ public final class BackupCreator {
                       .description()
                       .map(read -> new Relative(found.entry(), read))
                       .stream())
-              .filter(other -> other.description().keyId().equals(keyId))
+              .filter(other -> EncryptionKey.fits(request.key(), other.description().keyId()))
               .toList();
+      // A key that was pasted with spaces continues the backups that were made without them.
+      Optional<String> keyId =
+          fitting.stream().findFirst().flatMap(newest -> newest.description().keyId());
+      this.key = EncryptionKey.fitted(request.key(), keyId);
+      this.relatives =
+          fitting.stream().filter(other -> other.description().keyId().equals(keyId)).toList();
     }
 
     /** Empty if a backup that this run wanted to build on has been deleted meanwhile. */
@@ -109,6 +117,7 @@ public final class BackupCreator {
                   sameRequest()
                       .filter(other -> !request.full() || other.description().parent().isEmpty()))
               .findFirst()
+              .filter(this::isRestorable)
               .or(() -> upload(interrupted));
       if (manifest.isPresent()) {
         catalog.abandon(request.name().volume(), interrupted);
@@ -134,7 +143,7 @@ public final class BackupCreator {
     private Optional<Manifest> authenticManifest(Catalog.Entry entry) {
       try {
         Manifest manifest = catalog.readManifest(entry);
-        manifest.authenticate(request.key());
+        manifest.authenticate(key);
         return Optional.of(manifest);
       } catch (KurveException failure) {
         if (areIntact(List.of(entry.id()))) {
@@ -165,7 +174,24 @@ public final class BackupCreator {
           .flatMap(
               parent -> Changes.since(snapshots, repository.workers(), snapshot, parent).stream())
           .findFirst()
+          .filter(changes -> isRestorable(changes.parent().orElseThrow()))
           .orElseGet(() -> Changes.all(snapshots, repository.workers(), snapshot));
+    }
+
+    private boolean isRestorable(Manifest earlier) {
+      return restorable.computeIfAbsent(
+          earlier.description().id(),
+          id -> {
+            Optional<String> problem =
+                new ReuseCheck(repository, request.name().volume()).problem(earlier);
+            if (problem.isPresent() && areIntact(List.of(id))) {
+              progress.warn(
+                  "backup %s (%s) cannot be restored, so the new backup does not build on it: %s — check that no lifecycle rule expires or archives objects in %s"
+                      .formatted(
+                          earlier.description().name(), id, problem.get(), repository.key("")));
+            }
+            return problem.isEmpty();
+          });
     }
 
     /** The backups of this and earlier snapshots that still exist, newest snapshot first. */
@@ -197,7 +223,7 @@ public final class BackupCreator {
               snapshot.sizeBytes(), snapshot.logicalBlockBytes(), shared, snapshot.formatted()),
           repository.now(),
           request.labels(),
-          keyId,
+          key.map(EncryptionKey::id),
           changes.parent().map(parent -> parent.description().id()),
           interrupted.stream().map(Catalog.Entry::id).toList());
     }
@@ -210,13 +236,12 @@ public final class BackupCreator {
             new Upload(
                 repository,
                 description,
-                new Payload(request.key()),
+                new Payload(key),
                 reader.open(),
                 changes.ranges(),
                 progress);
         RangeTable root = upload.run(changes.parent().map(Manifest::root).orElse(RangeTable.EMPTY));
-        return Manifest.signed(
-            description, repository.now(), upload.uploadedBytes(), root, request.key());
+        return Manifest.signed(description, repository.now(), upload.uploadedBytes(), root, key);
       }
     }
 

@@ -26,13 +26,16 @@ public record BackupId(String value) implements Comparable<BackupId> {
 
   /** Sorts after all of the earlier ids, even if this host's clock is behind. */
   static BackupId after(Stream<BackupId> earlier, Instant now, RandomGenerator random) {
-    long newest =
-        earlier.mapToLong(id -> Long.parseLong(id.value, 0, TIME_DIGITS, 16)).max().orElse(0);
+    long newest = earlier.mapToLong(id -> id.time().toEpochMilli()).max().orElse(0);
     byte[] unique = new byte[BYTES - TIME_DIGITS / 2];
     random.nextBytes(unique);
     return new BackupId(
         "%012x".formatted(Math.max(now.toEpochMilli(), newest + 1))
             + HexFormat.of().formatHex(unique));
+  }
+
+  Instant time() {
+    return Instant.ofEpochMilli(Long.parseLong(value, 0, TIME_DIGITS, 16));
   }
 
   @Override

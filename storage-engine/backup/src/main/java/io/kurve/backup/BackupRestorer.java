@@ -48,15 +48,19 @@ public final class BackupRestorer {
       String pool,
       Optional<EncryptionKey> key,
       Progress progress) {
-    Download download = new Download(repository, selection, key);
+    try (Download download =
+        new Download(repository, selection, key, cluster.id() + "/" + name, progress)) {
+      return restore(download, name, pool);
+    }
+  }
+
+  private Restored restore(Download download, String name, String pool) {
     Description.Shape shape = download.shape();
     try (TemporaryVolume target =
         new TemporaryVolume(cluster, createTemporary(name, pool, shape))) {
       BlockVolume volume = target.open();
-      download.run(
-          (offset, range) ->
-              TemporaryVolume.awaitIo(volume, volume.write(offset, ByteBuffer.wrap(range))),
-          progress);
+      download.run((offset, range) ->
+          TemporaryVolume.awaitIo(volume, volume.write(offset, ByteBuffer.wrap(range))));
       TemporaryVolume.awaitIo(volume, volume.flush());
       shape
           .formatted()

@@ -2,6 +2,7 @@ package io.kurve.backup;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.unit.Moment;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What can be done with backups without a cluster. Only {@link #verify} needs the key. */
 public final class Backups {
@@ -24,10 +26,12 @@ public final class Backups {
 
   private final Repository repository;
   private final Catalog catalog;
+  private final Leases leases;
 
   public Backups(Repository repository) {
     this.repository = repository;
     this.catalog = new Catalog(repository);
+    this.leases = new Leases(repository);
   }
 
   /** The backups that have all of the labels, oldest first. */
@@ -69,13 +73,15 @@ public final class Backups {
 
   /** Reads everything that a restore would read. */
   public Backup verify(Selection selection, Optional<EncryptionKey> key, Progress progress) {
-    Download download = new Download(repository, selection, key);
-    download.run((_, _) -> {}, progress);
-    Optional<KurveException> problem = download.backup().problem();
-    if (problem.isPresent()) {
-      throw problem.get();
+    String holder = repository.newId(Stream.empty()).value();
+    try (Download download = new Download(repository, selection, key, holder, progress)) {
+      download.run((_, _) -> {});
+      Optional<KurveException> problem = download.backup().problem();
+      if (problem.isPresent()) {
+        throw problem.get();
+      }
+      return download.backup();
     }
-    return download.backup();
   }
 
   /**
@@ -104,7 +110,7 @@ public final class Backups {
 
   /**
    * Of the complete backups with all of the labels, keeps those of the newest snapshots of each
-   * volume of each cluster, and deletes the others.
+   * volume of each cluster, and deletes the others unless they are being read.
    */
   public Deletion prune(
       Optional<String> volume, Map<String, String> labels, int keep, Duration abandonAfter) {
@@ -139,8 +145,22 @@ public final class Backups {
                         "backup %s (%s) is passed over: %s"
                             .formatted(backup.name(), backup.id(), problem.text()))
                     .stream())
-            .toList();
-    return deleteAll(surplus, abandonAfter, passedOver);
+            .collect(Collectors.toCollection(ArrayList::new));
+    List<Catalog.Described> unused = new ArrayList<>();
+    for (Catalog.Described one : surplus) {
+      inUseWarning(one.backup()).ifPresentOrElse(passedOver::add, () -> unused.add(one));
+    }
+    return deleteAll(unused, abandonAfter, passedOver);
+  }
+
+  private Optional<String> inUseWarning(Backup backup) {
+    return leases.active(backup.name().volume()).stream()
+        .filter(lease -> lease.backup().equals(backup.id()))
+        .map(Leases.Lease::expiry)
+        .max(Comparator.naturalOrder())
+        .map(expiry ->
+            "backup %s (%s) is left for a later prune: it is being restored or verified; if that command was interrupted, its lease ends at %s"
+                .formatted(backup.name(), backup.id(), Moment.toHuman(expiry)));
   }
 
   private static Description.Source source(Catalog.Described complete) {
@@ -149,6 +169,10 @@ public final class Backups {
 
   private Deletion deleteAll(
       List<Catalog.Described> backups, Duration abandonAfter, List<String> earlierWarnings) {
+    backups.stream()
+        .map(one -> one.entry().name().volume())
+        .distinct()
+        .forEach(this::requireDeletable);
     backups.forEach(one -> catalog.markDeleted(one.entry()));
     abandonStartedBefore(repository.now().minus(abandonAfter));
     List<String> warnings = new ArrayList<>(earlierWarnings);
@@ -161,7 +185,23 @@ public final class Backups {
                       + " is left for a later delete or prune: "
                       + cause));
     }
+    try {
+      leases.deleteInactive();
+    } catch (KurveException failure) {
+      warnings.add("ended leases are left for a later delete or prune: " + failure.text());
+    }
     return new Deletion(backups.stream().map(Catalog.Described::backup).toList(), warnings);
+  }
+
+  /** Keys that may write but not delete could write a tombstone, and never take it back. */
+  private void requireDeletable(String volume) {
+    try {
+      catalog.requireDeletable(volume);
+      new VolumeObjects(repository, volume).requireDeletable();
+    } catch (KurveException failure) {
+      throw new KurveException(
+          failure.code(), "no backup was deleted: " + failure.text(), failure.cure(), failure);
+    }
   }
 
   private void abandonStartedBefore(Instant limit) {
@@ -197,9 +237,7 @@ public final class Backups {
   private Optional<String> sweep(String volume) {
     for (int attempt = 1; ; attempt++) {
       try {
-        return new Sweep(repository, volume).run()
-            ? Optional.empty()
-            : Optional.of("an incomplete backup builds on a deleted one");
+        return new Sweep(repository, volume).run();
       } catch (KurveException failure) {
         if (!Decoder.isUnreadable(failure)) {
           throw failure;

@@ -100,6 +100,10 @@ final class Catalog {
     repository.put(key(entry, Mark.MANIFEST), manifest.encode());
   }
 
+  void requireDeletable(String volume) {
+    repository.requireDeletable(folder + volume + "/");
+  }
+
   void markDeleted(Entry entry) {
     repository.put(key(entry, Mark.DELETED), new byte[0]);
   }

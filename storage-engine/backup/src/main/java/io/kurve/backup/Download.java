@@ -8,8 +8,14 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 
-/** Reads one backup and verifies every object. */
-final class Download {
+/**
+ * Reads one backup and verifies every object. Its lease keeps the objects from every deletion that
+ * begins later.
+ */
+final class Download implements AutoCloseable {
+  private final Catalog catalog;
+  private final LeaseHolder lease;
+  private final Progress progress;
   private final VolumeObjects objects;
   private final Workers workers;
   private final Catalog.Described found;
@@ -17,20 +23,33 @@ final class Download {
   private final Payload payload;
   private final AtomicLong doneBytes = new AtomicLong();
 
-  /** Finds the backup and authenticates its manifest. */
-  Download(Repository repository, Selection selection, Optional<EncryptionKey> key) {
-    Catalog catalog = new Catalog(repository);
-    this.found = choose(catalog, selection, key.map(EncryptionKey::id));
+  /**
+   * Finds the backup, authenticates its manifest, and takes a lease.
+   *
+   * @param holder the lease's holder
+   */
+  Download(
+      Repository repository,
+      Selection selection,
+      Optional<EncryptionKey> given,
+      String holder,
+      Progress progress) {
+    this.catalog = new Catalog(repository);
+    this.found = choose(catalog, selection, given);
     this.manifest = catalog.readManifest(found.entry());
+    Optional<EncryptionKey> key = EncryptionKey.fitted(given, manifest.description().keyId());
     manifest.authenticate(key);
     this.objects = new VolumeObjects(repository, selection.name().volume());
     this.workers = repository.workers();
     this.payload = new Payload(key);
+    this.progress = progress;
+    this.lease = new LeaseHolder(repository, found.entry(), holder, progress);
+    lease.renewIfDue();
   }
 
   /** Backups of one snapshot have the same content, so the newest that fits the key will do. */
   private static Catalog.Described choose(
-      Catalog catalog, Selection selection, Optional<String> keyId) {
+      Catalog catalog, Selection selection, Optional<EncryptionKey> key) {
     List<Catalog.Described> copies =
         selection.unambiguous(catalog, catalog.entries(selection.name().volume()));
     if (copies.isEmpty()) {
@@ -40,7 +59,8 @@ final class Download {
         .filter(copy -> copy.entry().has(Catalog.Mark.MANIFEST))
         .max(
             Comparator.comparing((Catalog.Described copy) ->
-                    copy.backup().description().flatMap(Description::keyId).equals(keyId))
+                    EncryptionKey.fits(
+                        key, copy.backup().description().flatMap(Description::keyId)))
                 .thenComparing(copy -> copy.backup().state() == Backup.State.COMPLETE)
                 .thenComparing(copy -> copy.entry().id()))
         .orElseThrow(() ->
@@ -62,13 +82,35 @@ final class Download {
    * Passes each range that is not all zeros, with its offset, to the sink: in parallel and in any
    * order.
    */
-  void run(BiConsumer<Long, byte[]> sink, Progress progress) {
+  void run(BiConsumer<Long, byte[]> sink) {
+    try {
+      read(sink);
+    } catch (KurveException failure) {
+      if (failure.code() == ErrorCode.BAD_STORE && isDeleted()) {
+        throw new KurveException(
+            ErrorCode.NOT_FOUND,
+            "another command deleted backup %s (%s) while it was being read"
+                .formatted(backup().name(), backup().id()),
+            "use another backup, with keys that may write so that it is marked as in use",
+            failure);
+      }
+      throw failure;
+    }
+  }
+
+  private boolean isDeleted() {
+    return catalog.entries(backup().name().volume()).stream()
+        .noneMatch(entry -> entry.id().equals(backup().id()) && !entry.isEnded());
+  }
+
+  private void read(BiConsumer<Long, byte[]> sink) {
     long totalBytes = manifest.totals().dataBytes();
     progress.advanced(0, totalBytes);
     descend(
         Place.ROOT,
         manifest.root(),
         (place, reference) -> {
+          lease.renewIfDue();
           long done =
               workers.withBuffer(() -> {
                 sink.accept(place.offset(), objects.readData(payload, place, reference));
@@ -89,5 +131,10 @@ final class Download {
             descend(child, objects.readTable(child, slot.getValue()), data);
           }
         });
+  }
+
+  @Override
+  public void close() {
+    lease.close();
   }
 }

@@ -8,6 +8,7 @@ import java.security.GeneralSecurityException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.KDF;
@@ -24,6 +25,9 @@ public final class EncryptionKey {
   private static final int KEY_BYTES = 32;
   private static final int NONCE_BYTES = 12;
   private static final int TAG_BITS = 128;
+
+  /** White space, and in UTF-8 the no-break space and the byte order mark. */
+  private static final String PADDING = "(?:\\s|\\xC2\\xA0|\\xEF\\xBB\\xBF)++";
 
   private final byte[] secret;
 
@@ -45,6 +49,32 @@ public final class EncryptionKey {
           "create a key with `openssl rand -hex 32`");
     }
     return new EncryptionKey(Arrays.copyOf(content, length));
+  }
+
+  /**
+   * The key as given, or else without the white space that pasting adds, whichever has the needed
+   * id. If neither has, returns the given key.
+   */
+  static Optional<EncryptionKey> fitted(Optional<EncryptionKey> given, Optional<String> needed) {
+    return given.stream()
+        .flatMap(EncryptionKey::variants)
+        .filter(variant -> needed.equals(Optional.of(variant.id())))
+        .findFirst()
+        .or(() -> given);
+  }
+
+  static boolean fits(Optional<EncryptionKey> given, Optional<String> needed) {
+    return fitted(given, needed).map(EncryptionKey::id).equals(needed);
+  }
+
+  private Stream<EncryptionKey> variants() {
+    // ISO 8859-1 keeps every byte of a binary key.
+    String text = new String(secret, StandardCharsets.ISO_8859_1);
+    String endTrimmed = text.replaceFirst(PADDING + "\\z", "");
+    return Stream.of(text, endTrimmed, endTrimmed.replaceFirst("^" + PADDING, ""))
+        .distinct()
+        .filter(variant -> variant.length() >= MIN_BYTES)
+        .map(variant -> new EncryptionKey(variant.getBytes(StandardCharsets.ISO_8859_1)));
   }
 
   /** Tells keys apart without revealing them. */

@@ -89,12 +89,13 @@ public final class MetadataCopies {
     return copy(wanted);
   }
 
-  public byte[] read(Copy copy, Optional<EncryptionKey> key) {
+  public byte[] read(Copy copy, Optional<EncryptionKey> given) {
     try {
       Decoder in =
           Decoder.withHash(copy.key(), repository.get(copy.key(), MAX_BYTES), ObjectKind.METADATA);
-      EncryptionKey.require(
-          "object " + copy.key(), in.optional(() -> in.hex(EncryptionKey.ID_BYTES)), key);
+      Optional<String> keyId = in.optional(() -> in.hex(EncryptionKey.ID_BYTES));
+      Optional<EncryptionKey> key = EncryptionKey.fitted(given, keyId);
+      EncryptionKey.require("object " + copy.key(), keyId, key);
       int length = in.int32();
       return new Payload(key).unpack(copy.key(), copy.id(), 0, in.rest(), length);
     } catch (KurveException failure) {

@@ -4,4 +4,7 @@ package io.kurve.backup;
 @FunctionalInterface
 public interface Progress {
   void advanced(long doneBytes, long totalBytes);
+
+  /** Hears of a problem that does not stop the transfer. */
+  default void warn(String warning) {}
 }

@@ -4,7 +4,8 @@ import static io.kurve.core.failure.Stages.await;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.object.ObjectStore;
+import io.kurve.core.object.InspectableStore;
+import io.kurve.core.object.InspectableStore.Listed;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -19,9 +20,10 @@ import java.util.stream.Stream;
  * outside the folder is ever listed or changed.
  */
 public final class Repository {
+  public static final String FOLDER = "kurve-backups/";
   static final int PAGE_KEYS = 1000;
 
-  private final ObjectStore store;
+  private final InspectableStore store;
   private final String root;
   private final Executor threads;
   private final InstantSource clock;
@@ -33,13 +35,13 @@ public final class Repository {
    * @param random must be unpredictable, because ids select encryption keys
    */
   public Repository(
-      ObjectStore store,
+      InspectableStore store,
       String prefix,
       Executor threads,
       InstantSource clock,
       RandomGenerator random) {
     this.store = store;
-    this.root = prefix + "kurve-backups/";
+    this.root = prefix + FOLDER;
     this.threads = threads;
     this.clock = clock;
     this.random = random;
@@ -82,22 +84,36 @@ public final class Repository {
     await(store.delete(key));
   }
 
-  /** Fewer keys than the limit only at the end. */
-  List<String> list(String prefix, String after, int limit) {
-    List<String> keys = new ArrayList<>();
-    while (keys.size() < limit) {
-      List<String> page =
+  /**
+   * Fails unless objects in the folder can be deleted. It takes a real object to find out, because
+   * deleting a missing one always succeeds.
+   */
+  void requireDeletable(String folder) {
+    String probe = folder + "deletion-probe";
+    put(probe, new byte[0]);
+    delete(probe);
+  }
+
+  /** Fewer objects than the limit only at the end. */
+  List<Listed> inspect(String prefix, String after, int limit) {
+    List<Listed> objects = new ArrayList<>();
+    while (objects.size() < limit) {
+      List<Listed> page =
           await(
-              store.list(
+              store.inspect(
                   prefix,
-                  keys.isEmpty() ? after : keys.getLast(),
-                  Math.min(PAGE_KEYS, limit - keys.size())));
+                  objects.isEmpty() ? after : objects.getLast().key(),
+                  Math.min(PAGE_KEYS, limit - objects.size())));
       if (page.isEmpty()) {
         break;
       }
-      keys.addAll(page);
+      objects.addAll(page);
     }
-    return keys;
+    return objects;
+  }
+
+  List<String> list(String prefix, String after, int limit) {
+    return inspect(prefix, after, limit).stream().map(Listed::key).toList();
   }
 
   List<String> list(String prefix) {

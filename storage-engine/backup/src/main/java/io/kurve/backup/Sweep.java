@@ -1,9 +1,11 @@
 package io.kurve.backup;
 
+import io.kurve.core.object.InspectableStore.Listed;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -15,8 +17,8 @@ import java.util.stream.Collectors;
  * <ol>
  *   <li>List the objects.
  *   <li>List the catalog. An owner with a tombstone, or without records, has ended for good.
- *   <li>List the catalog again. Keep every backup that had not ended, and all that unfinished ones
- *       pin.
+ *   <li>List the catalog again, and the leases. Keep every backup that had not ended or has a
+ *       lease, and all that unfinished ones pin.
  *   <li>Delete the objects of the other owners that no kept manifest refers to.
  * </ol>
  *
@@ -29,6 +31,7 @@ final class Sweep {
 
   private final Repository repository;
   private final Catalog catalog;
+  private final Leases leases;
   private final VolumeObjects objects;
   private final Workers workers;
   private final String volume;
@@ -37,16 +40,18 @@ final class Sweep {
    * @param kept the backups whose objects stay
    * @param roots of the kept backups that have a manifest
    * @param ended the other entries
+   * @param obstacle why a deleted backup is kept
    */
   private record Census(
       Set<BackupId> kept,
       List<RangeTable> roots,
       List<Catalog.Entry> ended,
-      boolean hasPinnedGarbage) {}
+      Optional<String> obstacle) {}
 
   Sweep(Repository repository, String volume) {
     this.repository = repository;
     this.catalog = new Catalog(repository);
+    this.leases = new Leases(repository);
     this.objects = new VolumeObjects(repository, volume);
     this.workers = repository.workers();
     this.volume = volume;
@@ -55,17 +60,17 @@ final class Sweep {
   /**
    * Throws if a kept backup is unreadable, because any object could belong to that backup.
    *
-   * @return false if a deleted backup has to stay, because an unfinished one builds on it
+   * @return why a deleted backup has to stay
    */
-  boolean run() {
+  Optional<String> run() {
     Census first = census();
-    List<String> keys = objects.keys("", BATCH_KEYS);
-    while (!keys.isEmpty()) {
-      collect(objects.parse(keys), census());
-      keys = objects.keys(keys.getLast(), BATCH_KEYS);
+    List<Listed> batch = objects.list("", BATCH_KEYS);
+    while (!batch.isEmpty()) {
+      collect(objects.parse(batch), census());
+      batch = objects.list(batch.getLast().key(), BATCH_KEYS);
     }
     workers.forEach(first.ended(), catalog::remove);
-    return !first.hasPinnedGarbage();
+    return first.obstacle();
   }
 
   private Census census() {
@@ -84,6 +89,16 @@ final class Sweep {
                 .toList(),
             catalog::readStart)
         .forEach(unfinished -> kept.addAll(unfinished.pins()));
+    Optional<String> obstacle =
+        Collections.disjoint(kept, endedIds)
+            ? Optional.empty()
+            : Optional.of("an incomplete backup builds on a deleted one");
+    for (Leases.Lease lease : leases.active(volume)) {
+      if (endedIds.contains(lease.backup())) {
+        kept.add(lease.backup());
+        obstacle = Optional.of("a deleted backup is being restored or verified");
+      }
+    }
     List<RangeTable> roots =
         workers.map(
             entries.stream()
@@ -91,10 +106,7 @@ final class Sweep {
                 .toList(),
             entry -> catalog.readManifest(entry).root());
     return new Census(
-        kept,
-        roots,
-        ended.stream().filter(entry -> !kept.contains(entry.id())).toList(),
-        !Collections.disjoint(kept, endedIds));
+        kept, roots, ended.stream().filter(entry -> !kept.contains(entry.id())).toList(), obstacle);
   }
 
   private void collect(List<VolumeObjects.Stored> listed, Census census) {

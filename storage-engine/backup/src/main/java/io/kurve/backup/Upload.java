@@ -1,8 +1,6 @@
 package io.kurve.backup;
 
 import io.kurve.client.BlockVolume;
-import io.kurve.core.failure.ErrorCode;
-import io.kurve.core.failure.KurveException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -20,6 +18,7 @@ final class Upload {
   private static final byte[] ZEROS = new byte[Place.RANGE_BYTES];
 
   private final VolumeObjects objects;
+  private final ReuseCheck reuse;
   private final Workers workers;
   private final Description description;
   private final Payload payload;
@@ -41,6 +40,7 @@ final class Upload {
       BitSet changed,
       Progress progress) {
     this.objects = new VolumeObjects(repository, description.name().volume());
+    this.reuse = new ReuseCheck(repository, description.name().volume());
     this.workers = repository.workers();
     this.description = description;
     this.payload = payload;
@@ -88,10 +88,14 @@ final class Upload {
   private Map<Place, Reference> adoptable(Place place) {
     Map<Place, Reference> found = new HashMap<>();
     if (place.child(0).isData() && !description.resumed().isEmpty()) {
-      for (VolumeObjects.Stored stored : objects.inSegment(place.segment())) {
-        if (stored.place().isData() && description.resumed().contains(stored.owner())) {
-          found.put(stored.place(), new Reference(stored.owner(), stored.hash(), 1));
-        }
+      List<VolumeObjects.Stored> uploaded =
+          objects.inSegment(place.segment()).stream()
+              .filter(stored ->
+                  stored.place().isData() && description.resumed().contains(stored.owner()))
+              .toList();
+      if (reuse.areReadable(uploaded)) {
+        uploaded.forEach(
+            stored -> found.put(stored.place(), new Reference(stored.owner(), stored.hash(), 1)));
       }
     }
     return found;
@@ -100,28 +104,11 @@ final class Upload {
   private Optional<Reference> table(Place place, Optional<Reference> before) {
     RangeTable table =
         update(
-            place, before.map(reference -> parentTable(place, reference)).orElse(RangeTable.EMPTY));
+            place,
+            before.map(reference -> objects.readTable(place, reference)).orElse(RangeTable.EMPTY));
     return table.slots().isEmpty()
         ? Optional.empty()
         : Optional.of(put(place, table.ranges(), VolumeObjects.encodeTable(table)));
-  }
-
-  private RangeTable parentTable(Place place, Reference reference) {
-    try {
-      return objects.readTable(place, reference);
-    } catch (KurveException failure) {
-      if (failure.code() != ErrorCode.BAD_STORE) {
-        throw failure;
-      }
-      throw new KurveException(
-          ErrorCode.BAD_STORE,
-          "the previous backup of volume "
-              + description.name().volume()
-              + " is damaged: "
-              + failure.text(),
-          "repeat the command with --full",
-          failure);
-    }
   }
 
   private Optional<Reference> range(Place place, Map<Place, Reference> adopted) {

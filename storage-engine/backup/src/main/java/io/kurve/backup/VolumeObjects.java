@@ -1,5 +1,6 @@
 package io.kurve.backup;
 
+import io.kurve.core.object.InspectableStore.Listed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -21,8 +22,9 @@ final class VolumeObjects {
           "(?<segment>[0-3][0-9a-f]{4})/(?<slot>[0-3][0-9a-f]{2})\\.(?<level>[012])\\.(?<owner>%s)\\.(?<hash>[0-9a-f]{64})"
               .formatted(BackupId.PATTERN));
 
-  /** An object as its key describes it. */
-  record Stored(String key, Place place, BackupId owner, String hash) {}
+  /** An object as a listing describes it. */
+  record Stored(
+      String key, Place place, BackupId owner, String hash, long sizeBytes, boolean archived) {}
 
   private final Repository repository;
   private final String folder;
@@ -48,18 +50,23 @@ final class VolumeObjects {
     return volumes;
   }
 
-  List<String> keys(String after, int limit) {
-    return repository.list(folder, after, limit);
+  void requireDeletable() {
+    repository.requireDeletable(folder);
+  }
+
+  List<Listed> list(String after, int limit) {
+    return repository.inspect(folder, after, limit);
   }
 
   List<Stored> inSegment(int segment) {
-    return parse(repository.list(segmentFolder(segment)));
+    return parse(repository.inspect(segmentFolder(segment), "", Integer.MAX_VALUE));
   }
 
   /** Leaves out foreign objects. */
-  List<Stored> parse(List<String> keys) {
+  List<Stored> parse(List<Listed> listing) {
     List<Stored> objects = new ArrayList<>();
-    for (String key : keys) {
+    for (Listed listed : listing) {
+      String key = listed.key();
       Matcher parts = KEY.matcher(key.substring(folder.length()));
       if (parts.matches()) {
         int range =
@@ -70,7 +77,9 @@ final class VolumeObjects {
                 key,
                 new Place(Integer.parseInt(parts.group("level")), range),
                 new BackupId(parts.group("owner")),
-                parts.group("hash")));
+                parts.group("hash"),
+                listed.sizeBytes(),
+                listed.archived()));
       }
     }
     return objects;

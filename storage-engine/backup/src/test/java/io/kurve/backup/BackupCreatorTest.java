@@ -43,7 +43,7 @@ final class BackupCreatorTest {
   }
 
   @Test
-  void theBucketWorkOfAnIncrementalBackupDoesNotGrowWithTheVolume() {
+  void theUploadsOfAnIncrementalBackupDoNotGrowWithTheVolume() {
     Rig large = new Rig(VolumeFixture.builder().sizeBytes(16L << 40));
     large.backUp("a", LongStream.range(0, 256).map(part -> part * 64 * GIB).toArray());
     rig.backUp("a", 0);
@@ -55,7 +55,10 @@ final class BackupCreatorTest {
     large.create(ofLarge, "b");
     rig.create(ofSmall, "b");
 
-    assertThat(ofLarge.requests(".*")).hasSameSizeAs(ofSmall.requests(".*"));
+    assertThat(ofLarge.requests("PUT.*")).hasSameSizeAs(ofSmall.requests("PUT.*"));
+    assertThat(ofLarge.requests(".*").size() - ofSmall.requests(".*").size())
+        .as("the check takes four requests for each further GiB with data, and one for each TiB")
+        .isEqualTo(4 * 255 + 15);
     assertThat(large.keys(".*manifest")).hasSize(2).allMatch(key -> large.get(key).length < 2048);
     large.delete(large.bucket, "a");
     large.assertRestores("b");
@@ -187,11 +190,8 @@ final class BackupCreatorTest {
     rig.backUp("a", 0);
     rig.keys(Rig.TABLE).forEach(key -> await(rig.bucket.delete(key)));
 
-    Rig.assertFails(ErrorCode.BAD_STORE, "--full", () -> rig.backUp("b", MIB));
-    rig.create(
-        rig.bucket,
-        rig.cluster,
-        new BackupCreator.Request(Rig.named("b").name(), Map.of(), rig.key, true));
+    assertThat(parent(rig.backUp("b", MIB))).isEmpty();
+    assertThat(rig.warnings).singleElement().asString().contains("db@a", "is missing");
     rig.assertRestores("b");
   }
 
@@ -280,5 +280,20 @@ final class BackupCreatorTest {
     rig.now = rig.now.minus(Rig.WEEK);
 
     assertThat(rig.backUp("b", 0).id()).isGreaterThan(first.id());
+  }
+
+  @Test
+  void aFullBackupSharesNoObjects() {
+    rig.backUp("a", 0);
+    Backup incremental = rig.backUp("b", 0);
+
+    Backup full =
+        rig.create(
+            rig.bucket,
+            rig.cluster,
+            new BackupCreator.Request(incremental.name(), Map.of(), rig.key, true));
+
+    assertThat(parent(full)).isEmpty();
+    assertThat(rig.keys(DATA)).hasSize(3);
   }
 }

@@ -1,6 +1,8 @@
 package io.kurve.backup;
 
-import io.kurve.core.object.ObjectStore;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.object.InspectableStore;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -8,20 +10,22 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
 /** One process's view of a bucket, with a hook before each request. */
-final class FaultyBucket implements ObjectStore {
+final class FaultyBucket implements InspectableStore {
   /** The process is dead: nothing that it asks for happens any more. */
   static final class Killed extends Error {
     private static final long serialVersionUID = 1;
   }
 
-  private final ObjectStore bucket;
+  private final InspectableStore bucket;
   private final List<String> requests = Collections.synchronizedList(new ArrayList<>());
   private Consumer<String> before = _ -> {};
+  private UnaryOperator<Listed> listing = UnaryOperator.identity();
   private int pageKeys = Integer.MAX_VALUE;
 
-  FaultyBucket(ObjectStore bucket) {
+  FaultyBucket(InspectableStore bucket) {
     this.bucket = bucket;
   }
 
@@ -48,6 +52,19 @@ final class FaultyBucket implements ObjectStore {
         action.run();
       }
     });
+  }
+
+  FaultyBucket failing(String pattern, ErrorCode code) {
+    return before(request -> {
+      if (request.matches(pattern)) {
+        throw new KurveException(code, request + " was answered with 403", "");
+      }
+    });
+  }
+
+  FaultyBucket listing(UnaryOperator<Listed> change) {
+    listing = change;
+    return this;
   }
 
   FaultyBucket killedAt(int number) {
@@ -92,8 +109,10 @@ final class FaultyBucket implements ObjectStore {
   }
 
   @Override
-  public CompletionStage<List<String>> list(String prefix, String after, int limit) {
+  public CompletionStage<List<Listed>> inspect(String prefix, String after, int limit) {
     admit("LIST " + prefix);
-    return bucket.list(prefix, after, Math.min(limit, pageKeys));
+    return bucket
+        .inspect(prefix, after, Math.min(limit, pageKeys))
+        .thenApply(page -> page.stream().map(listing).toList());
   }
 }

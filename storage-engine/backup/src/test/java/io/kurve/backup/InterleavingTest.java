@@ -5,7 +5,7 @@ import static io.kurve.backup.Rig.MIB;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.object.ObjectStore;
+import io.kurve.core.object.InspectableStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ final class InterleavingTest {
     private final CompletableFuture<Boolean> succeeded = new CompletableFuture<>();
     private volatile boolean doomed;
 
-    Process(Rig rig, Consumer<ObjectStore> command) {
+    Process(Rig rig, Consumer<InspectableStore> command) {
       FaultyBucket view = rig.view().withPagesOf(2).before(_ -> awaitTurn());
       Thread.ofVirtual().start(() -> run(() -> command.accept(view)));
       paused.acquireUninterruptibly();

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.object.ObjectStore;
+import io.kurve.core.object.InspectableStore;
 import io.kurve.testkit.object.InMemoryObjectStore;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.nio.ByteBuffer;
@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -45,6 +46,18 @@ final class Rig {
   Executor threads = Runnable::run;
   Instant now = Instant.parse("2027-01-01T00:00:00Z");
 
+  final List<String> warnings = new CopyOnWriteArrayList<>();
+  final Progress progress =
+      new Progress() {
+        @Override
+        public void advanced(long doneBytes, long totalBytes) {}
+
+        @Override
+        public void warn(String warning) {
+          warnings.add(warning);
+        }
+      };
+
   private final Random random = new Random(1);
   private long lastNumber;
 
@@ -57,7 +70,7 @@ final class Rig {
   }
 
   static Optional<EncryptionKey> key(String text) {
-    return Optional.of(EncryptionKey.of("key", text.getBytes(StandardCharsets.US_ASCII)));
+    return Optional.of(EncryptionKey.of("key", text.getBytes(StandardCharsets.UTF_8)));
   }
 
   static Selection named(String snapshot) {
@@ -68,7 +81,7 @@ final class Rig {
     return new Selection(backup.name(), Optional.of(backup.id()));
   }
 
-  Repository repository(ObjectStore view) {
+  Repository repository(InspectableStore view) {
     return new Repository(view, "p/", threads, () -> now, random);
   }
 
@@ -97,26 +110,30 @@ final class Rig {
     return create(bucket, name);
   }
 
-  Backup create(ObjectStore view, String snapshot) {
+  Backup create(InspectableStore view, String snapshot) {
     return create(
         view, cluster, new BackupCreator.Request(named(snapshot).name(), Map.of(), key, false));
   }
 
-  Backup create(ObjectStore view, MemoryCluster from, BackupCreator.Request request) {
-    return new BackupCreator(repository(view), from).create(request, QUIET);
+  Backup create(InspectableStore view, MemoryCluster from, BackupCreator.Request request) {
+    return new BackupCreator(repository(view), from).create(request, progress);
   }
 
-  Backups.Deletion delete(ObjectStore view, String snapshot) {
+  Backups.Deletion delete(InspectableStore view, String snapshot) {
     return new Backups(repository(view)).delete(named(snapshot), WEEK);
   }
 
   /** Collects garbage, and deletes no backup but the abandoned ones. */
-  Backups.Deletion sweep(ObjectStore view) {
+  Backups.Deletion sweep(InspectableStore view) {
     return new Backups(repository(view)).prune(Optional.empty(), Map.of("no", "backup"), 1, WEEK);
   }
 
   MemoryVolume restore(Selection selection, MemoryCluster target) {
-    var _ = new BackupRestorer(repository(bucket), target).restore(selection, "new", key, QUIET);
+    return restore(bucket, selection, target);
+  }
+
+  MemoryVolume restore(InspectableStore view, Selection selection, MemoryCluster target) {
+    var _ = new BackupRestorer(repository(view), target).restore(selection, "new", key, progress);
     return target.active("new").orElseThrow();
   }
 

@@ -155,7 +155,7 @@ final class SweepTest {
     rig.create(rig.bucket, "a");
 
     assertThat(view.requests("DELETE.*"))
-        .hasSize(8)
+        .hasSize(10)
         .allSatisfy(request -> await(rig.bucket.delete(request.substring("DELETE ".length()))));
 
     rig.assertRestores("a");

@@ -3,7 +3,7 @@ package io.kurve.objectstore;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
-import io.kurve.core.object.ObjectStore;
+import io.kurve.core.object.InspectableStore;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -17,17 +17,17 @@ import java.util.function.Supplier;
  * Carries a long transfer over a short outage of the bucket. Until the bucket has answered once,
  * nothing is retried, so that a wrong URL is reported at once.
  */
-public final class RetryingObjectStore implements ObjectStore {
+public final class RetryingObjectStore implements InspectableStore {
   private static final int MAX_RETRIES = 6;
 
-  private final ObjectStore store;
+  private final InspectableStore store;
   private final Duration firstPause;
   private volatile boolean reached;
 
   /**
    * @param firstPause doubles with each retry, and has jitter
    */
-  public RetryingObjectStore(ObjectStore store, Duration firstPause) {
+  public RetryingObjectStore(InspectableStore store, Duration firstPause) {
     this.store = store;
     this.firstPause = firstPause;
   }
@@ -48,8 +48,8 @@ public final class RetryingObjectStore implements ObjectStore {
   }
 
   @Override
-  public CompletionStage<List<String>> list(String prefix, String after, int limit) {
-    return attempt(0, () -> store.list(prefix, after, limit));
+  public CompletionStage<List<Listed>> inspect(String prefix, String after, int limit) {
+    return attempt(0, () -> store.inspect(prefix, after, limit));
   }
 
   private <T> CompletionStage<T> attempt(int retries, Supplier<CompletionStage<T>> call) {

@@ -5,12 +5,14 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.object.Bucket;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
 import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /**
@@ -21,27 +23,50 @@ final class S3Clients implements AutoCloseable {
   private static final int CONNECTIONS = 32;
   private static final Duration CONNECT_TIME = Duration.ofSeconds(5);
   private static final Duration IDLE_TIME = Duration.ofSeconds(30);
-  private static final Duration ATTEMPT_TIME = Duration.ofSeconds(60);
+  static final Duration ATTEMPT_TIME = Duration.ofSeconds(60);
   private static final Duration SETTINGS_LIFE = Duration.ofSeconds(1);
+
+  /** A large upload looks idle while it drains from the buffers of the kernel and of proxies. */
+  private static final Duration UPLOAD_IDLE_TIME = Duration.ofMinutes(5);
 
   /** A client with the count of its users. Each user closes it once. */
   final class Shared implements AutoCloseable {
     final S3Settings settings;
     final S3Client client;
+    private volatile @Nullable S3Client uploader;
 
     /** Being the current client counts as a use. */
     private int users = 1;
 
     private Shared(S3Settings settings) {
       this.settings = settings;
-      this.client = build(settings);
+      this.client = build(settings, IDLE_TIME);
+    }
+
+    /** The client for large uploads. */
+    synchronized S3Client uploader() {
+      S3Client built = uploader;
+      if (built == null) {
+        built = build(settings, UPLOAD_IDLE_TIME);
+        uploader = built;
+      }
+      if (closed) {
+        closeClients();
+        throw closedError();
+      }
+      return built;
+    }
+
+    private void closeClients() {
+      client.close();
+      Optional.ofNullable(uploader).ifPresent(S3Client::close);
     }
 
     @Override
     public void close() {
       synchronized (S3Clients.this) {
         if (--users == 0) {
-          client.close();
+          closeClients();
         }
       }
     }
@@ -68,7 +93,7 @@ final class S3Clients implements AutoCloseable {
       S3Settings settings = S3Settings.read(bucket, variables);
       if (shared == null || !shared.settings.equals(settings)) {
         Shared replaced = shared;
-        shared = new Shared(settings);
+        shared = open(settings);
         current = shared;
         if (replaced != null) {
           replaced.close();
@@ -79,10 +104,28 @@ final class S3Clients implements AutoCloseable {
     }
     if (closed || shared == null) {
       close();
-      throw new KurveException(ErrorCode.UNAVAILABLE, "the client of " + bucket + " is closed", "");
+      throw closedError();
     }
     shared.users++;
     return shared;
+  }
+
+  private Shared open(S3Settings settings) {
+    try {
+      return new Shared(settings);
+    } catch (KurveException known) {
+      throw known;
+    } catch (RuntimeException invalid) {
+      throw new KurveException(
+          ErrorCode.UNAVAILABLE,
+          "the settings for S3 at " + bucket + " are invalid: " + PlainWords.of(invalid),
+          "check the AWS_* and proxy variables, and the AWS profile",
+          invalid);
+    }
+  }
+
+  private KurveException closedError() {
+    return new KurveException(ErrorCode.UNAVAILABLE, "the client of " + bucket + " is closed", "");
   }
 
   /** After a failure, the next call reads the settings again at once. */
@@ -90,21 +133,29 @@ final class S3Clients implements AutoCloseable {
     stale = true;
   }
 
-  private S3Client build(S3Settings settings) {
+  private S3Client build(S3Settings settings, Duration idleTime) {
     // Profiles and web identities have chains of their own inside the SDK, which would ask the
     // instance metadata address for a region or keys. The SDK has only this global switch.
     System.setProperty(SdkSystemSetting.AWS_EC2_METADATA_DISABLED.property(), "true");
+    // The SDK would take HTTP_PROXY for every endpoint.
+    ProxyConfiguration.Builder proxy =
+        ProxyConfiguration.builder().useEnvironmentVariableValues(false);
+    settings.proxy(bucket).ifPresent(chosen -> chosen.configure(proxy));
     Apache5HttpClient.Builder http =
         Apache5HttpClient.builder()
             .maxConnections(CONNECTIONS)
             .connectionTimeout(CONNECT_TIME)
             .connectionAcquisitionTimeout(ATTEMPT_TIME)
-            .socketTimeout(IDLE_TIME)
+            .socketTimeout(idleTime)
+            .proxyConfiguration(proxy.build())
             .expectContinueEnabled(false);
     settings.trust().ifPresent(managers -> http.tlsTrustManagersProvider(() -> managers));
     return S3Client.builder()
         .defaultsMode(DefaultsMode.STANDARD)
         .endpointOverride(bucket.endpoint())
+        // The URL names the endpoint, and the SDK refuses it if the environment asks for a variant.
+        .dualstackEnabled(false)
+        .fipsEnabled(false)
         .forcePathStyle(!bucket.hostStyle())
         .region(settings.region(bucket))
         .credentialsProvider(settings.credentials())
@@ -123,7 +174,7 @@ final class S3Clients implements AutoCloseable {
     closed = true;
     Shared shared = current;
     if (shared != null) {
-      shared.client.close();
+      shared.closeClients();
     }
   }
 }

@@ -4,23 +4,31 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.object.Bucket;
-import io.kurve.core.object.ObjectStore;
+import io.kurve.core.object.InspectableStore;
+import io.kurve.objectstore.S3Failures.Verb;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.utils.Md5Utils;
@@ -29,13 +37,26 @@ import software.amazon.awssdk.utils.Md5Utils;
  * A bucket of an S3 server. Each call runs on a virtual thread, and the SDK tries it up to three
  * times. Keys are complete: the caller adds the bucket's prefix.
  */
-public final class S3ObjectStore implements ObjectStore, AutoCloseable {
+public final class S3ObjectStore implements InspectableStore, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(S3ObjectStore.class);
   private static final int MAX_CALLS = 1024;
   private static final int RANGE_NOT_SATISFIABLE = 416;
+  private static final int FORBIDDEN = 403;
+  private static final int LARGE_UPLOAD_BYTES = 64 << 10;
+  private static final Duration RULES_TIME = Duration.ofSeconds(10);
+
+  // A transfer's time limit grows by a second for this many bytes. Downloads get more time, because
+  // all of them share the link at once, and the socket's timeout ends one that stalls.
+  private static final int UPLOAD_BYTES_PER_SECOND = 64 << 10;
+  private static final int DOWNLOAD_BYTES_PER_SECOND = 4 << 10;
 
   private final Bucket bucket;
   private final S3Clients clients;
   private final Semaphore calls = new Semaphore(MAX_CALLS);
+  private final UploadWindow window = new UploadWindow(System::nanoTime);
+
+  /** Whether the last PUT made a version. Asking the bucket would need a permission of its own. */
+  private volatile boolean versioned;
 
   /** Takes keys, region and certificates from this process's environment. */
   public S3ObjectStore(Bucket bucket) {
@@ -55,21 +76,47 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
   public CompletionStage<Void> put(String key, ByteBuffer content) {
     byte[] bytes = new byte[content.remaining()];
     content.duplicate().get(bytes);
-    // With the digest, the server refuses an upload that was damaged in transit.
-    return run(
-            "PUT " + key,
-            s3 ->
-                s3.putObject(
-                    request ->
-                        request
-                            .bucket(bucket.name())
-                            .key(key)
-                            .contentMD5(Md5Utils.md5AsBase64(bytes)),
-                    RequestBody.fromContentProvider(
-                        () -> new ByteArrayInputStream(bytes),
-                        bytes.length,
-                        "application/octet-stream")))
-        .thenAccept(_ -> {});
+    return start(
+            () -> bytes.length < LARGE_UPLOAD_BYTES ? upload(key, bytes) : uploadInTurn(key, bytes))
+        .thenAccept(response ->
+            versioned = response.versionId() != null && !response.versionId().equals("null"));
+  }
+
+  private PutObjectResponse uploadInTurn(String key, byte[] bytes) {
+    UploadWindow.Permit permit = window.acquire(bytes.length).join();
+    try {
+      PutObjectResponse response = upload(key, bytes);
+      window.succeeded(permit);
+      return response;
+    } catch (RuntimeException | Error failure) {
+      window.failed(permit, failure);
+      throw failure;
+    }
+  }
+
+  private PutObjectResponse upload(String key, byte[] bytes) {
+    Duration time = S3Clients.ATTEMPT_TIME.plusSeconds(bytes.length / UPLOAD_BYTES_PER_SECOND);
+    return call(
+        Verb.PUT,
+        key,
+        (s3, _) -> {
+          PutObjectRequest.Builder request =
+              PutObjectRequest.builder()
+                  .bucket(bucket.name())
+                  .key(key)
+                  // With the digest, the server refuses an upload that was damaged in transit.
+                  .contentMD5(Md5Utils.md5AsBase64(bytes))
+                  // The caller repeats an upload that has timed out, and by then the window is
+                  // smaller.
+                  .overrideConfiguration(
+                      limits -> limits.apiCallAttemptTimeout(time).apiCallTimeout(time));
+          s3.settings.encrypt(request);
+          S3Client client = bytes.length < LARGE_UPLOAD_BYTES ? s3.client : s3.uploader();
+          return client.putObject(
+              request.build(),
+              RequestBody.fromContentProvider(
+                  () -> new ByteArrayInputStream(bytes), bytes.length, "application/octet-stream"));
+        });
   }
 
   @Override
@@ -77,22 +124,25 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     if (length == 0) {
       return CompletableFuture.completedStage(ByteBuffer.allocate(0));
     }
+    Duration time = S3Clients.ATTEMPT_TIME.plusSeconds(length / DOWNLOAD_BYTES_PER_SECOND);
     return run(
-        "GET " + key,
-        s3 -> {
+        Verb.GET,
+        key,
+        (s3, failures) -> {
           try {
-            return s3.getObject(
+            return s3.client.getObject(
                 request ->
                     request
                         .bucket(bucket.name())
                         .key(key)
+                        .overrideConfiguration(limits -> limits.apiCallAttemptTimeout(time))
                         .range("bytes=" + offset + "-" + (offset + length - 1)),
                 (response, body) -> readRange(response, body, offset, length));
           } catch (S3Exception answer) {
             if (answer.statusCode() == RANGE_NOT_SATISFIABLE) {
               return ByteBuffer.allocate(0);
             }
-            throw answer;
+            throw hidesMissingObject(answer, key) ? failures.missing() : answer;
           }
         });
   }
@@ -113,8 +163,15 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
   @Override
   public CompletionStage<Void> delete(String key) {
     return run(
-            "DELETE " + key,
-            s3 -> s3.deleteObject(request -> request.bucket(bucket.name()).key(key)))
+            Verb.DELETE,
+            key,
+            (s3, failures) -> {
+              try {
+                return s3.client.deleteObject(request -> request.bucket(bucket.name()).key(key));
+              } catch (S3Exception answer) {
+                throw hidesMissingObject(answer, key) ? failures.missing() : answer;
+              }
+            })
         .handle((_, thrown) -> {
           // Some servers answer NoSuchKey where Amazon S3 answers with success.
           if (thrown != null
@@ -126,30 +183,79 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         });
   }
 
-  @Override
-  public CompletionStage<List<String>> list(String prefix, String after, int limit) {
-    // S3 may send an empty page that is not the last.
-    return run(
-        "LIST " + prefix,
-        s3 ->
-            s3
-                .listObjectsV2Paginator(request ->
-                    request
-                        .bucket(bucket.name())
-                        .prefix(prefix)
-                        .startAfter(after.isEmpty() ? null : after)
-                        .maxKeys(limit))
-                .stream()
-                .map(ListObjectsV2Response::contents)
-                .filter(page -> !page.isEmpty())
-                .findFirst()
-                .orElse(List.of())
-                .stream()
-                .map(S3Object::key)
-                .toList());
+  /** Some servers deny access to a missing object unless the keys may list the whole bucket. */
+  private boolean hidesMissingObject(S3Exception answer, String key) {
+    return answer.statusCode() == FORBIDDEN
+        && S3Failures.code(answer).equals("AccessDenied")
+        && page(key, "", 1).stream().noneMatch(listed -> listed.key().equals(key));
   }
 
-  private <T> CompletionStage<T> run(String action, Function<S3Client, T> call) {
+  @Override
+  public CompletionStage<List<Listed>> inspect(String prefix, String after, int limit) {
+    return start(() -> page(prefix, after, limit));
+  }
+
+  private List<Listed> page(String prefix, String after, int limit) {
+    return call(
+        Verb.LIST,
+        prefix,
+        (s3, failures) -> {
+          for (ListObjectsV2Response page :
+              s3.client.listObjectsV2Paginator(request ->
+                  request
+                      .bucket(bucket.name())
+                      .prefix(prefix)
+                      .startAfter(after.isEmpty() ? null : after)
+                      .maxKeys(limit))) {
+            // S3 may send an empty page that is not the last.
+            if (!page.contents().isEmpty()) {
+              return page.contents().stream().map(S3ObjectStore::listed).toList();
+            }
+            // The SDK takes any XML, such as a web page, for an empty listing.
+            if (page.name() == null && page.isTruncated() == null && page.keyCount() == null) {
+              throw failures.notS3();
+            }
+          }
+          return List.of();
+        });
+  }
+
+  private static Listed listed(S3Object object) {
+    return new Listed(
+        object.key(),
+        Objects.requireNonNullElse(object.size(), 0L),
+        LifecycleRules.isArchive(object.storageClassAsString()));
+  }
+
+  /**
+   * The bucket's settings that harm the objects below the prefix, each with its remedy. Versioning
+   * shows only after a PUT. Never fails.
+   */
+  public CompletionStage<List<String>> warnings(String prefix) {
+    return run(
+            Verb.GET,
+            "?lifecycle",
+            (s3, _) ->
+                s3.client
+                    .getBucketLifecycleConfiguration(request ->
+                        request
+                            .bucket(bucket.name())
+                            .overrideConfiguration(limits -> limits.apiCallTimeout(RULES_TIME)))
+                    .rules())
+        .exceptionally(failure -> {
+          // The usual case: the bucket has no rules, or the keys may not read them.
+          LOG.debug("no lifecycle rules are known: {}", Stages.cause(failure).getMessage());
+          return List.of();
+        })
+        .thenApply(rules -> new LifecycleRules(bucket, prefix, rules).warnings(versioned));
+  }
+
+  private <T> CompletionStage<T> run(
+      Verb verb, String key, BiFunction<S3Clients.Shared, S3Failures, T> request) {
+    return start(() -> call(verb, key, request));
+  }
+
+  private <T> CompletionStage<T> start(Supplier<T> work) {
     if (!calls.tryAcquire()) {
       return CompletableFuture.failedStage(
           new KurveException(
@@ -160,7 +266,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
-            return now(action, call);
+            return work.get();
           } finally {
             calls.release();
           }
@@ -168,14 +274,15 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         Thread.ofVirtual().name("s3")::start);
   }
 
-  private <T> T now(String action, Function<S3Client, T> call) {
-    String keysRemedy = "check the AWS_* variables of the servers";
+  private <T> T call(Verb verb, String key, BiFunction<S3Clients.Shared, S3Failures, T> request) {
     try (S3Clients.Shared shared = clients.acquire()) {
-      keysRemedy = shared.settings.keysRemedy();
-      return call.apply(shared.client);
-    } catch (RuntimeException failure) {
-      clients.doubtSettings();
-      throw S3Failures.of(bucket, action, failure, keysRemedy);
+      S3Failures failures = new S3Failures(bucket, shared.settings, verb, key);
+      try {
+        return request.apply(shared, failures);
+      } catch (RuntimeException failure) {
+        clients.doubtSettings();
+        throw failures.of(failure);
+      }
     }
   }
 

@@ -15,8 +15,11 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
@@ -29,16 +32,22 @@ import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.WebIdentityTokenFileCredentialsProvider;
 import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 
 /**
- * Keys, region and trusted certificates: from the bucket's store in the {@link StoreFolder}, or
- * else from the variables that the AWS tools read. The SDK's default chain is not used, because it
- * ends by asking the cloud's metadata address.
+ * Keys, region, server-side encryption and trusted certificates: from the bucket's store in the
+ * {@link StoreFolder}, or else from the variables that the AWS tools read. The SDK's default chain
+ * is not used, because it ends by asking the cloud's metadata address.
  */
 record S3Settings(
     Map<String, String> variables, Optional<StoreFolder> folder, Optional<Store> store) {
   private static final String KEY_ID = "AWS_ACCESS_KEY_ID";
   private static final String SECRET = "AWS_SECRET_ACCESS_KEY";
+  private static final String SSE = "KURVE_S3_SSE";
+  private static final String KMS_KEY = "KURVE_S3_SSE_KMS_KEY_ID";
+  private static final Pattern AMAZON_HOST =
+      Pattern.compile(
+          "s3[.-](?:fips\\.)?(?:dualstack\\.)?([a-z]{2}(?:-[a-z]+)+-\\d+)\\.amazonaws\\.com(?:\\.cn)?");
 
   static S3Settings read(Bucket bucket, Map<String, String> variables) {
     Optional<StoreFolder> folder =
@@ -95,10 +104,47 @@ record S3Settings(
     return bucket
         .region()
         .or(() -> store.flatMap(own -> own.bucket().region()))
+        .or(() ->
+            Optional.of(AMAZON_HOST.matcher(bucket.endpoint().getHost()))
+                .filter(Matcher::matches)
+                .map(host -> host.group(1)))
         .or(() -> variable("AWS_REGION"))
         .or(() -> variable("AWS_DEFAULT_REGION"))
         .map(Region::of)
         .orElse(Region.US_EAST_1);
+  }
+
+  Optional<HttpProxy> proxy(Bucket bucket) {
+    return HttpProxy.of(bucket, this::variable);
+  }
+
+  /** Adds the headers for server-side encryption, if that is configured. */
+  void encrypt(PutObjectRequest.Builder request) {
+    Map<String, String> source =
+        store
+            .map(Store::files)
+            .filter(files -> value(files, SSE).isPresent() || value(files, KMS_KEY).isPresent())
+            .orElse(variables);
+    Optional<String> key = value(source, KMS_KEY);
+    Optional<String> method = value(source, SSE).or(() -> key.map(_ -> "aws:kms"));
+    if (method.isPresent()
+        && !List.of("aws:kms", "aws:kms:dsse").contains(method.get())
+        && !(method.get().equals("AES256") && key.isEmpty())) {
+      throw new KurveException(
+          ErrorCode.REFUSED,
+          SSE + " cannot be '" + method.get() + "'",
+          "set it to aws:kms or aws:kms:dsse, or to AES256 without " + KMS_KEY);
+    }
+    method.ifPresent(request::serverSideEncryption);
+    key.ifPresent(request::ssekmsKeyId);
+  }
+
+  String encryptionRemedy() {
+    return store
+            .map(own ->
+                "set serverSideEncryption of object store " + own.name() + ", or " + SSE + ",")
+            .orElse("set " + SSE)
+        + " to AES256 or aws:kms";
   }
 
   /** Empty to trust the JDK's certificate authorities. */
@@ -134,7 +180,7 @@ record S3Settings(
     } catch (IOException | GeneralSecurityException unreadable) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          source + " is unreadable: " + unreadable,
+          source + " is unreadable: " + PlainWords.of(unreadable),
           "provide certificates in PEM format",
           unreadable);
     }

@@ -4,6 +4,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.object.Bucket;
 import java.io.IOException;
+import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -26,6 +27,8 @@ import java.util.TreeMap;
  *   NAME.AWS_SECRET_ACCESS_KEY
  *   NAME.AWS_SESSION_TOKEN
  *   NAME.ca.crt
+ *   NAME.KURVE_S3_SSE
+ *   NAME.KURVE_S3_SSE_KMS_KEY_ID
  * </pre>
  */
 record StoreFolder(Path path) {
@@ -98,7 +101,7 @@ record StoreFolder(Path path) {
     } catch (IOException | DirectoryIteratorException unreadable) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
-          "the object stores in " + path + " are unreadable: " + unreadable,
+          "the object stores in " + path + " are unreadable: " + PlainWords.of(unreadable),
           "correct " + VARIABLE + " or the permissions of the folder",
           unreadable);
     }

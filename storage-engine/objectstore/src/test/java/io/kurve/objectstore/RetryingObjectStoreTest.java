@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.object.ObjectStore;
+import io.kurve.core.object.InspectableStore;
 import io.kurve.testkit.object.InMemoryObjectStore;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Test;
 final class RetryingObjectStoreTest {
   private final InMemoryObjectStore bucket = new InMemoryObjectStore();
   private final AtomicInteger failures = new AtomicInteger();
-  private final ObjectStore store = new RetryingObjectStore(new Failing(), Duration.ZERO);
+  private final InspectableStore store = new RetryingObjectStore(new Failing(), Duration.ZERO);
   private ErrorCode code = ErrorCode.UNAVAILABLE;
 
-  private final class Failing implements ObjectStore {
+  private final class Failing implements InspectableStore {
     private <T> CompletionStage<T> failOr(Supplier<CompletionStage<T>> call) {
       return failures.getAndUpdate(left -> Math.max(0, left - 1)) > 0
           ? CompletableFuture.failedStage(new KurveException(code, "no answer", ""))
@@ -46,8 +46,8 @@ final class RetryingObjectStoreTest {
     }
 
     @Override
-    public CompletionStage<List<String>> list(String prefix, String after, int limit) {
-      return failOr(() -> bucket.list(prefix, after, limit));
+    public CompletionStage<List<Listed>> inspect(String prefix, String after, int limit) {
+      return failOr(() -> bucket.inspect(prefix, after, limit));
     }
   }
 

@@ -5,7 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kurve.core.object.Bucket;
 import io.kurve.core.object.BucketFault;
 import io.kurve.core.object.BucketFault.Kind;
+import java.io.IOException;
 import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.net.URL;
+import java.net.UnknownHostException;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
@@ -16,8 +24,16 @@ class S3FailuresTest {
   private static final String URL = "http://127.0.0.1:8333/files/kurve?region=eu-west-1";
 
   private static Optional<BucketFault> fault(String action, Exception failure) {
-    return BucketFault.in(
-        "collection fails: " + S3Failures.of(Bucket.parse(URL), action, failure, "").oneLine());
+    return BucketFault.in("collection fails: " + explain(action, failure));
+  }
+
+  private static String explain(String action, Exception failure) {
+    Bucket bucket = Bucket.parse(URL);
+    String[] words = action.split(" ", 2);
+    return new S3Failures(
+            bucket, S3Settings.read(bucket, Map.of()), S3Failures.Verb.valueOf(words[0]), words[1])
+        .of(failure)
+        .oneLine();
   }
 
   private static Exception answer(int status, String code) {
@@ -43,5 +59,33 @@ class S3FailuresTest {
   @Test
   void aMissingBucketIsNeither() {
     assertThat(fault("LIST a/", answer(404, "NoSuchBucket"))).isEmpty();
+  }
+
+  @Test
+  void failuresOfTheConnectionAreInPlainWords() {
+    Map.of(
+            new SocketTimeoutException(),
+            "did not answer in time",
+            new UnknownHostException("s3"),
+            "DNS",
+            new CertificateExpiredException(),
+            "renew the certificate",
+            new CertPathBuilderException(),
+            "AWS_CA_BUNDLE",
+            new CertificateException("no such name"),
+            "use a host name",
+            new IOException("java.net.SocketException: Broken pipe"),
+            "failed: Broken pipe")
+        .forEach((cause, words) ->
+            assertThat(explain("GET a", new IOException(cause)))
+                .contains(words)
+                .doesNotContain("Exception", "java."));
+  }
+
+  @Test
+  void anAmazonEndpointGivesTheRegion() {
+    Bucket bucket = Bucket.parse("https://s3.dualstack.eu-west-1.amazonaws.com/b");
+    assertThat(S3Settings.read(bucket, Map.of("AWS_REGION", "us-east-2")).region(bucket).id())
+        .isEqualTo("eu-west-1");
   }
 }

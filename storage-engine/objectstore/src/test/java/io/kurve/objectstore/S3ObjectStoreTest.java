@@ -35,14 +35,18 @@ import org.junit.jupiter.api.io.TempDir;
 /** The adapter on a real S3 server, beside the fake that other tests use. */
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-final class S3ObjectStoreTest {
-  private S3TestServer server;
+class S3ObjectStoreTest {
+  S3TestServer server;
   private Bucket bucket;
   private S3ObjectStore s3;
 
+  S3TestServer startServer(Path home) throws Exception {
+    return S3TestServer.start(home);
+  }
+
   @BeforeAll
   void start(@TempDir Path folder) throws Exception {
-    server = S3TestServer.start(folder);
+    server = startServer(folder);
     bucket = Bucket.parse(server.createBucket("data"));
     s3 = new S3ObjectStore(bucket, S3TestServer.KEYS);
   }
@@ -100,7 +104,7 @@ final class S3ObjectStoreTest {
   @Test
   void aSecondTestServerSharesNothingWithTheFirst(@TempDir Path folder) throws Exception {
     await(s3.put("first/a", ByteBuffer.allocate(1)));
-    try (S3TestServer second = S3TestServer.start(folder);
+    try (S3TestServer second = startServer(folder);
         S3ObjectStore other =
             new S3ObjectStore(Bucket.parse(second.createBucket("data")), S3TestServer.KEYS)) {
       await(other.put("second/a", ByteBuffer.allocate(1)));
@@ -148,10 +152,13 @@ final class S3ObjectStoreTest {
     }
   }
 
-  private static void assertFails(CompletionStage<?> call, ErrorCode code, String text) {
+  static void assertFails(CompletionStage<?> call, ErrorCode code, String text) {
     assertThatThrownBy(() -> await(call))
-        .hasMessageContaining(text)
         .isInstanceOfSatisfying(
-            KurveException.class, failure -> assertThat(failure.code()).isEqualTo(code));
+            KurveException.class,
+            failure -> {
+              assertThat(failure.oneLine()).contains(text).doesNotContain("Exception", "java.");
+              assertThat(failure.code()).isEqualTo(code);
+            });
   }
 }

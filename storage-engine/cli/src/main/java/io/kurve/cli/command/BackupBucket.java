@@ -2,6 +2,7 @@ package io.kurve.cli.command;
 
 import io.kurve.backup.Repository;
 import io.kurve.cli.playground.Playground;
+import io.kurve.core.failure.Stages;
 import io.kurve.core.object.Bucket;
 import io.kurve.objectstore.RetryingObjectStore;
 import io.kurve.objectstore.S3ObjectStore;
@@ -11,6 +12,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -51,6 +53,11 @@ final class BackupBucket implements AutoCloseable {
         Thread.ofVirtual().name("backup")::start,
         InstantSource.system(),
         new SecureRandom());
+  }
+
+  /** About the bucket's versioning and lifecycle rules. Call it after the command's writes. */
+  List<String> warnings() {
+    return Stages.await(store.warnings(bucket.prefix() + Repository.FOLDER));
   }
 
   String urlOf(String key) {

@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -150,6 +151,7 @@ public final class BackupCommand {
           BackupView.of(
               new BackupCreator(bucket.repository(), cluster)
                   .create(request, progress("backing up " + snapshot)));
+      bucket.warnings().forEach(this::warn);
       return show(options, backup, backup.title() + " is complete: " + backup.summary());
     }
   }
@@ -238,6 +240,7 @@ public final class BackupCommand {
     try (BackupBucket bucket = options.bucket()) {
       return show(
           options,
+          bucket,
           new Backups(bucket.repository()).delete(backup.selection(), abandon.age),
           "backup " + backup.name + " is deleted");
     }
@@ -266,6 +269,7 @@ public final class BackupCommand {
     try (BackupBucket bucket = options.bucket()) {
       return show(
           options,
+          bucket,
           new Backups(bucket.repository())
               .prune(volumeName(volume), labels.labels(), keep, abandon.age),
           "no backup needs to be deleted");
@@ -298,12 +302,19 @@ public final class BackupCommand {
     return backups.stream().map(BackupView::of).toList();
   }
 
-  private int show(CommonOptions options, Backups.Deletion deletion, String ifNone) {
-    deletion.warnings().forEach(warning -> session.console().progress("warning: " + warning));
+  private void warn(String warning) {
+    session.console().progress("warning: " + warning);
+  }
+
+  private int show(
+      CommonOptions options, BackupBucket bucket, Backups.Deletion deletion, String ifNone) {
+    List<String> warnings =
+        Stream.concat(deletion.warnings().stream(), bucket.warnings().stream()).toList();
+    warnings.forEach(this::warn);
     List<BackupView> deleted = views(deletion.deleted());
     return show(
         options,
-        new DeletionView(deleted, deletion.warnings()),
+        new DeletionView(deleted, warnings),
         deleted.isEmpty()
             ? ifNone
             : deleted.stream()

@@ -194,7 +194,7 @@ public final class MetadataCommand {
     return CopyView.of(file.toString(), MetadataFiles.exportTo(store.arguments(), file));
   }
 
-  private static CopyView exportToBucket(
+  private CopyView exportToBucket(
       StoreOptions store, String url, Optional<EncryptionKey> key, int keep) throws IOException {
     try (BackupBucket bucket = new BackupBucket(url, Optional.of(store.playground()))) {
       MetadataFiles.Export export = MetadataFiles.export(store.arguments());
@@ -202,6 +202,7 @@ public final class MetadataCommand {
       MetadataCopies.Copy copy =
           new MetadataCopies(bucket.repository(), export.summary().cluster())
               .add(export.content(), key, keep);
+      bucket.warnings().forEach(warning -> session.console().progress("warning: " + warning));
       return CopyView.of(bucket.urlOf(copy.key()), export.summary());
     }
   }

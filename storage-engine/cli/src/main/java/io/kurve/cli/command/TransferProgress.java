@@ -36,4 +36,9 @@ final class TransferProgress implements Progress {
                   totalBytes == 0 ? 100 : 100 * doneBytes / totalBytes));
     }
   }
+
+  @Override
+  public void warn(String warning) {
+    console.progress("warning: " + warning);
+  }
 }

@@ -12,7 +12,10 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The AWS_* variables that {@code up} was given, kept for the servers that a later one starts. */
+/**
+ * The AWS_* and KURVE_S3_* variables that {@code up} was given, kept for the servers that a later
+ * one starts.
+ */
 record S3Variables(Path file) {
   private static final String KEY_ID = "AWS_ACCESS_KEY_ID";
   private static final Set<String> KEYS =
@@ -31,7 +34,7 @@ record S3Variables(Path file) {
       after.keySet().removeAll(KEYS);
     }
     environment.forEach((name, value) -> {
-      if (name.startsWith("AWS_")) {
+      if (name.startsWith("AWS_") || name.startsWith("KURVE_S3_")) {
         after.put(name, namesFile(name) && !value.isEmpty() ? absolute(value) : value);
       }
     });

@@ -42,6 +42,9 @@ public record Bucket(
     if (url.length() > MAX_URL_CHARACTERS) {
       throw invalid("is longer than " + MAX_URL_CHARACTERS + " characters");
     }
+    if (url.strip().matches("(?i)(s3a?://|arn:).*")) {
+      throw invalid("names no server; for Amazon S3, HOST is s3.REGION.amazonaws.com");
+    }
     URI parsed;
     try {
       parsed = new URI(url.strip());
@@ -49,16 +52,24 @@ public record Bucket(
       throw invalid("is malformed (" + malformed.getReason() + ")");
     }
     String scheme = String.valueOf(parsed.getScheme()).toLowerCase(Locale.ROOT);
+    if (parsed.getHost() == null && parsed.getRawAuthority() != null) {
+      throw invalid(
+          "has an invalid host name or port; a host name has only letters, digits, dots and hyphens");
+    }
     if (!List.of("http", "https").contains(scheme) || parsed.getHost() == null) {
       throw invalid("does not start with http:// or https:// and a host name");
     }
     if (parsed.getPort() == 0 || parsed.getPort() > 0xFFFF) {
       throw invalid("has a port outside 1 to 65535");
     }
+    if (parsed.getRawPath().matches("/?")) {
+      throw invalid(
+          "has no bucket in its path; if the host name starts with the bucket, move that part to the path");
+    }
     Matcher path = PATH.matcher(parsed.getRawPath());
     if (!path.matches() || parsed.getRawFragment() != null) {
       throw invalid(
-          "has no bucket, or has characters other than letters, digits and ._=- in its path");
+          "has an empty or relative folder, or characters other than letters, digits and ._=- in its path");
     }
     String prefix = path.group("prefix");
     Optional<String> region = Optional.empty();
@@ -71,7 +82,8 @@ public record Bucket(
       } else if (option.equals("style=host") || option.equals("style=path")) {
         hostStyle = option.equals("style=host");
       } else {
-        throw invalid("has an unknown option");
+        throw invalid(
+            "has an unknown option; the options are region=REGION and style=path or style=host");
       }
     }
     return new Bucket(

@@ -8,8 +8,9 @@ import java.util.concurrent.CompletionStage;
  * A bucket. Nothing blocks, and stages end on any thread.
  *
  * <p>Stages fail with a {@link io.kurve.core.failure.KurveException}: NOT_FOUND for a missing
- * object, REFUSED for wrong keys or a missing bucket, and UNAVAILABLE where a retry may succeed. A
- * put or delete that has failed may still take effect later.
+ * object, BAD_STORE for an archived one, REFUSED for wrong keys or a missing bucket, and
+ * UNAVAILABLE where a retry may succeed. A put or delete that has failed may still take effect
+ * later.
  */
 public interface ObjectStore {
   /** Stores the buffer's remaining bytes. The buffer's position does not move. */

@@ -9,6 +9,7 @@ import java.net.URI;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class BucketTest {
@@ -59,5 +60,18 @@ final class BucketTest {
               assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
               assertThat(refusal.oneLine()).doesNotContain("hunter2");
             });
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "s3://bucket/p, s3.REGION.amazonaws.com",
+    "arn:aws:s3:::bucket, names no server",
+    "https://bucket.s3.example/, move that part to the path",
+    "http://my_minio:9000/b, invalid host name",
+    "http://h/b//c, empty or relative folder",
+    "http://h/b?Region=x, region=REGION"
+  })
+  void aUsualMistakeIsNamed(String url, String cause) {
+    assertThatThrownBy(() -> Bucket.parse(url)).hasMessageContaining(cause);
   }
 }

@@ -2,6 +2,7 @@ package io.kurve.metaserver.server;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
@@ -9,6 +10,7 @@ import io.kurve.fsprotocol.BucketSlices;
 import io.kurve.objectstore.S3ObjectStore;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
 
 /** A file system's part of its bucket. */
 record BucketPrefix(S3ObjectStore objects, String prefix) implements AutoCloseable {
@@ -26,6 +28,16 @@ record BucketPrefix(S3ObjectStore objects, String prefix) implements AutoCloseab
     attempt.await(objects.put(key, content));
     ByteBuffer read = attempt.await(objects.get(key, 0, content.remaining()));
     attempt.await(objects.delete(key));
+    // The first claim of the prefix depends on telling a missing object from a forbidden one.
+    var _ =
+        attempt.await(
+            objects
+                .get(key, 0, 1)
+                .exceptionallyCompose(failure ->
+                    Stages.cause(failure) instanceof KurveException known
+                            && known.code() == ErrorCode.NOT_FOUND
+                        ? CompletableFuture.completedStage(content)
+                        : CompletableFuture.failedStage(failure)));
     if (!read.equals(content)) {
       throw new KurveException(
           ErrorCode.REFUSED,

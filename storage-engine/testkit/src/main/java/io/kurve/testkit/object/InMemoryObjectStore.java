@@ -2,7 +2,7 @@ package io.kurve.testkit.object;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.object.ObjectStore;
+import io.kurve.core.object.InspectableStore;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /** A bucket in memory. Every call ends at once. */
-public final class InMemoryObjectStore implements ObjectStore {
+public final class InMemoryObjectStore implements InspectableStore {
   private final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
 
   @Override
@@ -45,11 +45,12 @@ public final class InMemoryObjectStore implements ObjectStore {
   }
 
   @Override
-  public CompletionStage<List<String>> list(String prefix, String after, int limit) {
+  public CompletionStage<List<Listed>> inspect(String prefix, String after, int limit) {
     return CompletableFuture.completedStage(
-        objects.tailMap(after, false).keySet().stream()
-            .filter(key -> key.startsWith(prefix))
+        objects.tailMap(after, false).entrySet().stream()
+            .filter(object -> object.getKey().startsWith(prefix))
             .limit(limit)
+            .map(object -> new Listed(object.getKey(), object.getValue().length, false))
             .toList());
   }
 }

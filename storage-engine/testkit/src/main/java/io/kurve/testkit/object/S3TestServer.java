@@ -1,6 +1,7 @@
 package io.kurve.testkit.object;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -32,6 +33,16 @@ public final class S3TestServer implements AutoCloseable {
 
   /** Returns once the server listens. The first start installs the server. */
   public static S3TestServer start(Path folder) throws IOException, InterruptedException {
+    return start(folder, "");
+  }
+
+  /** The same with MinIO, which has policies, versioning and server-side encryption. */
+  public static S3TestServer startMinio(Path folder) throws IOException, InterruptedException {
+    return start(folder, "minio");
+  }
+
+  private static S3TestServer start(Path folder, String product)
+      throws IOException, InterruptedException {
     SecureRandom random = new SecureRandom();
     String host =
         "127.%d.%d.%d"
@@ -42,6 +53,7 @@ public final class S3TestServer implements AutoCloseable {
             .redirectErrorStream(true)
             .redirectOutput(log.toFile());
     command.environment().putAll(KEYS);
+    command.environment().put("S3_SERVER", product);
     S3TestServer server = new S3TestServer(new InetSocketAddress(host, PORT), command.start(), log);
     boolean listening = false;
     try {
@@ -87,17 +99,57 @@ public final class S3TestServer implements AutoCloseable {
   /** Creates a bucket and returns its URL once the bucket accepts objects. */
   public String createBucket(String name) throws IOException, InterruptedException {
     String url = endpoint() + "/" + name;
-    request("PUT", url).requireSuccess();
-    // SeaweedFS answers 500 until its volume server has registered and has made the bucket's
-    // volumes. The test's time limit ends the wait for a server that never gets ready.
-    Answer probe;
-    do {
-      probe =
-          request("PUT", url + "/ready", "--data", "ready", "--header", "content-type: text/plain");
-    } while (probe.isServerError() && !process.waitFor(100, TimeUnit.MILLISECONDS));
-    probe.requireSuccess();
+    putWhenReady(url);
+    putWhenReady(url + "/ready", "--data", "ready", "--header", "content-type: text/plain");
     request("DELETE", url + "/ready").requireSuccess();
     return url;
+  }
+
+  /**
+   * MinIO answers 503 while it starts, and SeaweedFS 500 until it has made the bucket's volumes.
+   * The test's time limit ends the wait for a server that never gets ready.
+   */
+  private void putWhenReady(String url, String... options)
+      throws IOException, InterruptedException {
+    Answer answer;
+    do {
+      answer = request("PUT", url, options);
+    } while (answer.isServerError() && !process.waitFor(100, TimeUnit.MILLISECONDS));
+    answer.requireSuccess();
+  }
+
+  /** Adds a user to MinIO, with the JSON statements of a policy, and returns the user's keys. */
+  public Map<String, String> addUser(String name, String... statements)
+      throws IOException, InterruptedException {
+    Path policy =
+        Files.writeString(
+            log.resolveSibling(name + ".json"),
+            "{\"Version\":\"2012-10-17\",\"Statement\":[" + String.join(",", statements) + "]}");
+    String secret = name + "-secret";
+    mc("", "admin", "user", "add", "test", name, secret);
+    mc("", "admin", "policy", "create", "test", name, policy.toString());
+    mc("", "admin", "policy", "attach", "test", name, "--user", name);
+    return Map.of("AWS_ACCESS_KEY_ID", name, "AWS_SECRET_ACCESS_KEY", secret);
+  }
+
+  /** Runs MinIO's client, in which this server has the alias "test". */
+  public void mc(String input, String... arguments) throws IOException, InterruptedException {
+    ProcessBuilder command =
+        new ProcessBuilder(log.resolveSibling("s3/mc").toString()).redirectErrorStream(true);
+    command.command().addAll(List.of(arguments));
+    command
+        .environment()
+        .putAll(
+            Map.of(
+                "MC_CONFIG_DIR",
+                log.resolveSibling("mc").toString(),
+                "MC_UPDATE",
+                "off",
+                "MINIO_UPDATE",
+                "off",
+                "MC_HOST_test",
+                endpoint().replace("//", "//" + login() + "@")));
+    run("mc " + String.join(" ", arguments), command, input).requireSuccess();
   }
 
   private record Answer(String request, int exitCode, String output) {
@@ -126,7 +178,7 @@ public final class S3TestServer implements AutoCloseable {
                 "--aws-sigv4",
                 "aws:amz:us-east-1:s3",
                 "--user",
-                KEYS.get("AWS_ACCESS_KEY_ID") + ":" + KEYS.get("AWS_SECRET_ACCESS_KEY"),
+                login(),
                 "--header",
                 "x-amz-content-sha256: UNSIGNED-PAYLOAD",
                 "--request",
@@ -134,9 +186,21 @@ public final class S3TestServer implements AutoCloseable {
                 url)
             .redirectErrorStream(true);
     command.command().addAll(List.of(options));
-    Process curl = command.start();
-    String output = new String(curl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    return new Answer(method + " " + url, curl.waitFor(), output);
+    return run(method + " " + url, command, "");
+  }
+
+  private static String login() {
+    return KEYS.get("AWS_ACCESS_KEY_ID") + ":" + KEYS.get("AWS_SECRET_ACCESS_KEY");
+  }
+
+  private static Answer run(String request, ProcessBuilder command, String input)
+      throws IOException, InterruptedException {
+    Process client = command.start();
+    try (OutputStream in = client.getOutputStream()) {
+      in.write(input.getBytes(StandardCharsets.UTF_8));
+    }
+    String output = new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    return new Answer(request, client.waitFor(), output);
   }
 
   @Override
