@@ -1,12 +1,8 @@
 package io.kurve.blockdev.fuse;
 
-import io.kurve.blockdev.posix.Posix;
-import io.kurve.blockdev.posix.PosixException;
-import java.lang.foreign.MemorySegment;
+import io.kurve.blockdev.fuse.RequestBuffer.Size;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
+import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -15,48 +11,33 @@ import org.jspecify.annotations.Nullable;
  * The request buffers of one connection. A reader without one waits, and so do the kernel's
  * requests: that is the back-pressure.
  *
- * <p>The kernel hands a request only to a buffer that could take the longest write. Such buffers
- * come from {@link SharedBuffers}. A short request then moves to a small buffer of this pool's own,
- * so other connections do not limit how many short requests are in flight.
+ * <p>Requests are read into large buffers, which {@link SharedBuffers} limits. A short request then
+ * moves to a smaller buffer, so other connections do not limit how many of those are in flight.
  */
 final class BufferPool {
-  static final int SMALL_PAYLOAD_BYTES = 16 << 10;
-  private static final long SMALL_BYTES = RequestBuffer.bytesFor(SMALL_PAYLOAD_BYTES);
-
-  /** Guards the mutable fields. */
+  /** Guards the mutable fields and the file's slots. */
   private final ReentrantLock lock;
 
   private final Condition quieter;
+  private final RequestFile file;
   private final SharedBuffers.Account large;
-  private final MemorySegment smallMemory;
-  private final ArrayDeque<RequestBuffer> small;
   private final int capacity;
-  private final CompletableFuture<@Nullable Void> exhausted = new CompletableFuture<>();
   private int inUse;
   private int waiting;
   private boolean closed;
 
-  /** With large buffers that no other connection shares. */
-  BufferPool(Posix posix, FuseLimits limits) throws PosixException {
-    this(posix, limits, new SharedBuffers(posix, 0), limits.buffers());
-  }
-
-  /** With one guaranteed large buffer for each reader. */
-  BufferPool(Posix posix, FuseLimits limits, SharedBuffers shared) throws PosixException {
-    this(posix, limits, shared, limits.readers());
-  }
-
-  private BufferPool(Posix posix, FuseLimits limits, SharedBuffers shared, int guaranteed)
-      throws PosixException {
+  /**
+   * @param inherited the file's buffers that are in use already
+   * @param capacity the number of buffers in use, of all sizes, at which readers wait
+   */
+  BufferPool(SharedBuffers shared, RequestFile file, List<RequestBuffer> inherited, int capacity) {
     this.lock = shared.lock;
     this.quieter = lock.newCondition();
-    this.capacity = limits.buffers();
-    this.small = new ArrayDeque<>(capacity);
-    this.smallMemory = posix.mapPages(SMALL_BYTES * capacity);
-    for (int i = 0; i < capacity; i++) {
-      small.add(new RequestBuffer(smallMemory.asSlice(i * SMALL_BYTES, SMALL_BYTES)));
-    }
-    this.large = shared.open(guaranteed);
+    this.file = file;
+    this.capacity = capacity;
+    this.inUse = inherited.size();
+    this.large =
+        shared.open(file, (int) inherited.stream().filter(one -> one.size() == Size.LARGE).count());
   }
 
   /**
@@ -65,7 +46,7 @@ final class BufferPool {
    * @return null when the pool is closed
    */
   @Nullable RequestBuffer take() {
-    return take(false);
+    return take(false, Long.MAX_VALUE);
   }
 
   /**
@@ -73,52 +54,93 @@ final class BufferPool {
    * predecessor had read: until then, the first ones may wait for the numbers of the last ones.
    */
   @Nullable RequestBuffer takeForResend() {
-    return take(true);
+    return take(true, Long.MAX_VALUE);
   }
 
-  private @Nullable RequestBuffer take(boolean overdraws) {
+  /**
+   * As {@link #take}, but borrows beyond the surplus if this pool gets no large buffer back for the
+   * given time. A mount must read the unlocks and interrupts that queue behind stalled writes.
+   */
+  @Nullable RequestBuffer takeDespiteStall(Duration stall) {
+    return take(false, stall.toNanos());
+  }
+
+  private @Nullable RequestBuffer take(boolean overdraws, long stallNanos) {
+    RequestBuffer buffer;
     lock.lock();
     try {
-      while (!closed && (inUse == capacity || !(overdraws || large.mayTake()))) {
-        exhausted.complete(null);
-        waiting++;
-        if (inUse == capacity) {
-          large.await();
-        } else {
-          large.awaitLoan();
-        }
-        waiting--;
-      }
+      awaitTurn(overdraws, stallNanos);
       if (closed) {
         quieter.signalAll();
         return null;
       }
-      RequestBuffer buffer = large.take();
+      buffer = large.take();
       inUse++;
-      return buffer;
     } finally {
       lock.unlock();
+    }
+    buffer.populate();
+    return buffer;
+  }
+
+  private void awaitTurn(boolean overdraws, long stallNanos) {
+    long left = stallNanos;
+    while (!closed) {
+      boolean full = inUse >= capacity || large.isFull();
+      if (!full && (overdraws || large.mayTake() || (left <= 0 && large.mayOverdraw()))) {
+        return;
+      }
+      long lastReturn = large.lastReturn();
+      waiting++;
+      if (full) {
+        large.await();
+      } else {
+        left = large.awaitLoan(left > 0 ? left : stallNanos);
+      }
+      waiting--;
+      if (large.lastReturn() != lastReturn) {
+        left = stallNanos;
+      }
     }
   }
 
   /**
-   * Moves a request to a small buffer if it and its reply fit there.
+   * Moves a request to a tiny or small buffer. The caller keeps the large one, which is then empty.
    *
-   * @param requestBytes as read from the kernel
-   * @param replyBytes the longest body that the reply can have
-   * @return the buffer that holds the request now
+   * @return null if the request does not fit, or no buffer of that size is free
    */
-  RequestBuffer shrink(RequestBuffer buffer, long requestBytes, long replyBytes) {
-    if (replyBytes > SMALL_PAYLOAD_BYTES
-        || requestBytes > RequestBuffer.HEAD_BYTES + SMALL_PAYLOAD_BYTES) {
-      return buffer;
+  @Nullable RequestBuffer move(RequestBuffer buffer, Size size) {
+    if (buffer.length() > RequestBuffer.HEAD_BYTES + size.payloadBytes) {
+      return null;
     }
+    RequestBuffer smaller;
     lock.lock();
     try {
-      RequestBuffer smaller = small.pop();
-      smaller.request().copyFrom(buffer.request().asSlice(0, requestBytes));
-      large.giveBack(buffer);
-      large.wake();
+      if (!file.hasFreeSlot(size)) {
+        return null;
+      }
+      smaller = file.allocate(size);
+      inUse++;
+    } finally {
+      lock.unlock();
+    }
+    buffer.moveTo(smaller);
+    return smaller;
+  }
+
+  /**
+   * Exchanges a large buffer for a small one if the request fits there.
+   *
+   * @return the buffer that holds the request now
+   */
+  RequestBuffer shrink(RequestBuffer buffer) {
+    lock.lock(); // throughout, so that the request never counts twice
+    try {
+      RequestBuffer smaller = move(buffer, Size.SMALL);
+      if (smaller == null) {
+        return buffer;
+      }
+      giveBack(buffer);
       return smaller;
     } finally {
       lock.unlock();
@@ -128,22 +150,32 @@ final class BufferPool {
   void giveBack(RequestBuffer buffer) {
     lock.lock();
     try {
-      if (buffer.memory().byteSize() == SMALL_BYTES) {
-        small.push(buffer);
-      } else {
+      if (buffer.size() == Size.LARGE) {
+        buffer.clear();
         large.giveBack(buffer);
+      } else {
+        file.free(buffer);
       }
       inUse--;
       large.wake();
       quieter.signalAll();
+      unmapIfUnused();
     } finally {
       lock.unlock();
     }
   }
 
-  /** Completes when a reader first has to wait. What depends on it must not block. */
-  CompletionStage<@Nullable Void> exhausted() {
-    return exhausted;
+  /**
+   * Once the readers have stopped: waits for all replies, and notes in the file if none is left.
+   *
+   * @return false if the successor inherits requests
+   */
+  boolean handOver(Duration deadline) throws InterruptedException {
+    boolean allAnswered = awaitDemandAtMost(0, deadline);
+    if (allAnswered) {
+      file.markAllAnswered();
+    }
+    return allAnswered;
   }
 
   /**
@@ -175,9 +207,10 @@ final class BufferPool {
     }
   }
 
-  /** For a closed pool whose readers have ended; the rest is for the garbage collection. */
-  void empty(Posix posix) throws PosixException {
-    posix.emptyPages(smallMemory);
+  private void unmapIfUnused() {
+    if (closed && inUse == 0) {
+      file.unmap();
+    }
   }
 
   /** Wakes those that wait; nobody gets a buffer any more. */
@@ -187,6 +220,7 @@ final class BufferPool {
       closed = true;
       large.close();
       large.wake();
+      unmapIfUnused();
     } finally {
       lock.unlock();
     }

@@ -117,11 +117,11 @@ final class DataRequests {
 
   /**
    * A mount that an earlier release made has no max_read. An exception would end this process, and
-   * the kernel would send its successor the same request.
+   * its successor would inherit the same request.
    */
   private boolean refusesOversized(Meter meter, RequestBuffer buffer) {
     int bytes = FuseWire.size(buffer.request());
-    if (buffer.holds(bytes)) {
+    if (buffer.size().holdsPayload(bytes)) {
       return false;
     }
     new Pending(meter, buffer, FuseWire.unique(buffer.request()), 0)

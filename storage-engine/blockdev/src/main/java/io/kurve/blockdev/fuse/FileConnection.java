@@ -1,5 +1,6 @@
 package io.kurve.blockdev.fuse;
 
+import io.kurve.blockdev.fuse.RequestBuffer.Size;
 import io.kurve.blockdev.posix.Errno;
 import io.kurve.blockdev.posix.OwnedDescriptor;
 import io.kurve.blockdev.posix.Posix;
@@ -10,7 +11,9 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.fsclient.FileOperations;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,8 +24,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * With one reader, an INTERRUPT always finds its request, and a successor knows where the resent
- * requests end. Only READ and WRITE keep a buffer while they wait, and each connection has buffers
- * of its own.
+ * requests end. Only long transfers keep a large buffer while they wait.
  */
 public final class FileConnection {
   /** As it shows in /proc/mounts. */
@@ -51,6 +53,26 @@ public final class FileConnection {
 
   private static final Duration STOP_DEADLINE = Duration.ofSeconds(5);
 
+  /** A mount that completes no long transfer for this time is stalled, not busy. */
+  private static final Duration STALL = Duration.ofSeconds(1);
+
+  /**
+   * What a connection works with.
+   *
+   * @param device /dev/fuse
+   * @param memoryFile empty, or as the previous host left it
+   */
+  public record Resources(
+      Posix posix,
+      OwnedDescriptor device,
+      OwnedDescriptor memoryFile,
+      SharedBuffers buffers,
+      FaultHandler faults) {
+    private RequestFile requestFile() throws PosixException {
+      return new RequestFile(posix, memoryFile, RequestFile.MOUNT_MARKER_AT);
+    }
+  }
+
   private final FuseDevice device;
   private final FuseLimits limits;
   private final BufferPool pool;
@@ -61,20 +83,51 @@ public final class FileConnection {
   private final CompletableFuture<Boolean> negotiated = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
-  public FileConnection(
-      Posix posix,
-      OwnedDescriptor descriptor,
+  /** The empty buffer that the reader keeps between requests. Only the reader uses this field. */
+  private @Nullable RequestBuffer spare;
+
+  private FileConnection(
+      Resources resources,
       FuseLimits limits,
       FileOperations files,
-      FaultHandler faults)
+      RequestFile file,
+      List<RequestBuffer> inherited)
       throws PosixException {
-    this.device = new FuseDevice(posix, descriptor);
+    this.device = new FuseDevice(resources.posix(), resources.device());
     this.limits = limits;
-    this.pool = new BufferPool(posix, limits);
-    this.replies = new FuseReplies(posix, descriptor, pool);
+    this.faults = resources.faults();
+    this.reader = new ReaderThreads(resources.posix());
+    this.pool = new BufferPool(resources.buffers(), file, inherited, Size.TINY.slots);
+    this.replies = new FuseReplies(resources.posix(), resources.device(), pool);
     this.requests = new FileRequests(files, replies, pool, faults);
-    this.reader = new ReaderThreads(posix);
-    this.faults = faults;
+  }
+
+  /** A new connection; {@link #mount} must follow. */
+  public static FileConnection create(Resources resources, FileOperations files)
+      throws PosixException {
+    RequestFile file = resources.requestFile();
+    file.format();
+    return new FileConnection(resources, LIMITS, files, file, List.of());
+  }
+
+  /**
+   * Serves a connection that another process has mounted.
+   *
+   * @throws KurveException UNSUPPORTED if its unanswered requests cannot be found
+   */
+  public static FileConnection resume(
+      Resources resources, FuseLimits limits, FileOperations files, boolean kernelResends)
+      throws PosixException {
+    RequestFile file = resources.requestFile();
+    List<RequestBuffer> inherited =
+        new FuseDevice(resources.posix(), resources.device()).takeOver(file, kernelResends);
+    FileConnection connection = new FileConnection(resources, limits, files, file, inherited);
+    connection.startReader(() -> {
+      inherited.forEach(connection.requests::inherit);
+      connection.readResent();
+      connection.readRequests();
+    });
+    return connection;
   }
 
   /** Returns the descriptor for a new connection. */
@@ -95,21 +148,11 @@ public final class FileConnection {
     try {
       device.posix().mount(source, path, TYPE, flags, options);
     } catch (PosixException e) {
+      pool.close();
       throw FuseDevice.refused(PURPOSE, e);
     }
     startReader(this::readRequests);
     return negotiated;
-  }
-
-  /** Serves a connection that another process has mounted. */
-  public void resume(boolean kernelResends) throws PosixException {
-    if (kernelResends) {
-      device.askAgain();
-    }
-    startReader(() -> {
-      readResent();
-      readRequests();
-    });
   }
 
   /** Completes when the kernel has ended the connection, by the last unmount or by an abort. */
@@ -117,21 +160,12 @@ public final class FileConnection {
     return ended;
   }
 
-  /**
-   * Reads no more requests, and waits for the answers to those that were read.
-   *
-   * @param kernelResends if so, the successor takes over the waits for locks; otherwise they fail
-   * @return false if requests are unanswered at the deadline
-   */
-  public boolean handOver(Duration deadline, boolean kernelResends) throws InterruptedException {
+  /** Reads no more requests. The successor inherits those that are unanswered at the deadline. */
+  public void handOver(Duration deadline) throws InterruptedException {
     long end = System.nanoTime() + deadline.toNanos();
-    if (!reader.stop(deadline)) {
-      return false;
+    if (reader.stop(deadline)) {
+      var _ = pool.handOver(Duration.ofNanos(end - System.nanoTime()));
     }
-    if (!kernelResends) {
-      requests.endLockWaits();
-    }
-    return requests.awaitAnswers(!kernelResends, Duration.ofNanos(end - System.nanoTime()));
   }
 
   /**
@@ -146,10 +180,9 @@ public final class FileConnection {
     requests.endLockWaits();
   }
 
-  /** After {@link #stop}: waits for the calls that still run, and frees the buffers. */
-  public void awaitCalls() throws PosixException {
+  /** After {@link #stop}: waits for the calls that still run. */
+  public void awaitCalls() {
     requests.awaitAll();
-    pool.empty(device.posix());
   }
 
   private void startReader(Runnable task) {
@@ -159,7 +192,7 @@ public final class FileConnection {
   private void readResent() {
     Read last = Read.RESENT;
     while (last == Read.RESENT && device.isReadable()) {
-      last = readOne();
+      last = readOne(pool::takeForResend);
     }
     if (last != Read.END) {
       requests.resendEnded();
@@ -169,8 +202,11 @@ public final class FileConnection {
   private void readRequests() {
     Read last;
     do {
-      last = readOne();
+      last = readOne(() -> pool.takeDespiteStall(STALL));
     } while (last != Read.END);
+    if (spare != null) {
+      pool.giveBack(spare);
+    }
   }
 
   private enum Read {
@@ -180,8 +216,12 @@ public final class FileConnection {
     END
   }
 
-  private Read readOne() {
-    RequestBuffer buffer = reader.isStopping() ? null : pool.take();
+  private Read readOne(Supplier<@Nullable RequestBuffer> take) {
+    if (reader.isStopping()) {
+      return Read.END;
+    }
+    RequestBuffer buffer = spare == null ? take.get() : spare;
+    spare = null;
     if (buffer == null) {
       return Read.END;
     }
@@ -190,15 +230,16 @@ public final class FileConnection {
       boolean resent = FuseWire.belongsToResend(buffer.request());
       if (FuseWire.opcode(buffer.request()) == FuseWire.INIT) {
         negotiate(buffer);
-      } else {
-        requests.dispatch(buffer, length);
+      } else if (requests.dispatch(buffer)) {
+        spare = buffer;
       }
       return resent ? Read.RESENT : Read.NEW;
     }
-    pool.giveBack(buffer);
+    spare = buffer;
     if (!device.hasEnded(length)) {
       return Read.RESENT;
     }
+    pool.close();
     negotiated.completeExceptionally(
         new KurveException(
             ErrorCode.UNAVAILABLE, "the kernel ended the new FUSE connection", "see dmesg"));

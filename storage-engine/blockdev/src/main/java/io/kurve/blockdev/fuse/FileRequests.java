@@ -1,16 +1,16 @@
 package io.kurve.blockdev.fuse;
 
+import io.kurve.blockdev.fuse.RequestBuffer.Size;
 import io.kurve.blockdev.posix.Errno;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.SuspendedException;
-import java.time.Duration;
+import java.lang.foreign.MemorySegment;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,12 +21,30 @@ final class FileRequests {
   private static final Logger LOG = LoggerFactory.getLogger(FileRequests.class);
   private static final int NOTIFY_INVAL_INODE = 2;
 
+  /** Leaves half of the tiny buffers to the requests that end the waits. */
+  private static final int MAX_LOCK_WAITS = Size.TINY.slots / 2;
+
+  /**
+   * @param buffer holds the request for a successor until it is answered
+   * @param repeated whether a predecessor may have begun the request
+   */
   private record Running(
       KernelRequest request,
+      RequestBuffer buffer,
+      boolean repeated,
       CompletableFuture<@Nullable Void> interrupted,
       CompletableFuture<@Nullable Void> done) {
-    Running(KernelRequest request) {
-      this(request, new CompletableFuture<>(), new CompletableFuture<>());
+    Running(RequestBuffer buffer, boolean repeated) {
+      this(
+          KernelRequest.copyOf(buffer),
+          buffer,
+          repeated,
+          new CompletableFuture<>(),
+          new CompletableFuture<>());
+    }
+
+    boolean waitsForLock() {
+      return is(FuseWire.SETLKW) && request.u32(32) != FileReplies.NO_LOCK;
     }
 
     boolean is(int opcode) {
@@ -62,28 +80,55 @@ final class FileRequests {
             .factory();
   }
 
-  /** On the reader's thread. Takes the buffer over. */
-  void dispatch(RequestBuffer buffer, long length) {
-    int opcode = FuseWire.opcode(buffer.request());
-    if (opcode == FuseWire.READ || opcode == FuseWire.WRITE) {
-      KernelRequest request =
-          KernelRequest.copyOf(
-              buffer.request(), FuseWire.IN_HEADER_BYTES + FuseWire.WRITE_IN_BYTES);
-      start(new Running(request), () -> transfer(request, buffer));
-      return;
+  /**
+   * On the reader's thread.
+   *
+   * @return true if the buffer is empty and still the reader's, false if the request keeps it
+   */
+  boolean dispatch(RequestBuffer buffer) {
+    if (!FuseWire.needsReply(buffer.request())) {
+      // FORGET needs nothing, since there is no table of nodes.
+      if (FuseWire.opcode(buffer.request()) == FuseWire.INTERRUPT) {
+        interrupt(FuseWire.requestNumber(KernelRequest.copyOf(buffer).u64(0)));
+      }
+      buffer.clear();
+      return true;
     }
-    KernelRequest request = KernelRequest.copyOf(buffer.request(), length);
-    pool.giveBack(buffer);
-    switch (opcode) {
-      case FuseWire.FORGET, FuseWire.BATCH_FORGET -> {} // there is no table of nodes
-      case FuseWire.INTERRUPT -> interrupt(FuseWire.requestNumber(request.u64(0)));
-      case FuseWire.GETLK, FuseWire.SETLK -> startAfterReleases(new Running(request));
+    boolean resent = FuseWire.isResent(FuseWire.unique(buffer.request()));
+    RequestBuffer smaller = moveToSmaller(buffer);
+    run(new Running(smaller == null ? buffer : smaller, resent));
+    return smaller != null;
+  }
+
+  /** Runs a request that a predecessor has left unanswered. */
+  void inherit(RequestBuffer buffer) {
+    run(new Running(buffer, true));
+  }
+
+  private @Nullable RequestBuffer moveToSmaller(RequestBuffer buffer) {
+    int opcode = FuseWire.opcode(buffer.request());
+    if (opcode == FuseWire.WRITE) {
+      return pool.move(buffer, Size.SMALL);
+    }
+    boolean shortRead =
+        opcode == FuseWire.READ && Size.SMALL.holdsPayload(FuseWire.size(buffer.request()));
+    RequestBuffer moved = pool.move(buffer, shortRead ? Size.SMALL : Size.TINY);
+    return moved != null ? moved : pool.move(buffer, shortRead ? Size.TINY : Size.SMALL);
+  }
+
+  private void run(Running call) {
+    switch (call.request().opcode()) {
+      case FuseWire.READ -> start(call, () -> read(call));
+      case FuseWire.WRITE -> start(call, () -> write(call));
+      case FuseWire.GETLK, FuseWire.SETLK -> startAfterReleases(call);
       default -> {
-        Running call = new Running(request);
-        if (FileCalls.isImmediate(request)) {
-          guarded(request, () -> answer(call));
-        } else {
+        if (call.waitsForLock() && !call.repeated() && running.size() >= MAX_LOCK_WAITS) {
+          fail(call.request(), Errno.ENOLCK.number());
+          pool.giveBack(call.buffer());
+        } else if (!FileCalls.isImmediate(call.request())) {
           start(call, () -> answer(call));
+        } else if (guarded(call.request(), () -> answer(call))) {
+          pool.giveBack(call.buffer());
         }
       }
     }
@@ -116,7 +161,7 @@ final class FileRequests {
     threads
         .newThread(() -> {
           if (guarded(call.request(), work)) {
-            files.answered(number);
+            replies.release(call.buffer(), () -> files.answered(number));
           }
           running.remove(number);
           call.done().complete(null);
@@ -128,21 +173,34 @@ final class FileRequests {
     replies.send(call.request().unique(), 0, calls.answer(call.request(), call.interrupted()));
   }
 
-  private void transfer(KernelRequest request, RequestBuffer buffer) {
-    int bytes;
-    try {
-      if (request.opcode() == FuseWire.READ) {
-        bytes = calls.read(request, buffer.payload(request.u32(16)));
-      } else {
-        bytes =
-            FuseWire.putWritten(
-                buffer.body(), calls.write(request, buffer.payload(request.u32(16))));
-      }
-    } catch (RuntimeException e) {
-      pool.giveBack(buffer);
-      throw e;
+  /** A long read waits here for its reply's buffer, so stalled reads never hold up the reader. */
+  private void read(Running call) {
+    if (call.buffer().size().holdsPayload(call.request().u32(16))) {
+      readInto(call.buffer(), call.request());
+      return;
     }
-    replies.done(buffer, request.unique(), bytes);
+    RequestBuffer large = pool.take();
+    if (large == null) {
+      throw new ErrnoException(Errno.ENOTCONN.number());
+    }
+    try {
+      readInto(large, call.request());
+    } finally {
+      pool.giveBack(large);
+    }
+  }
+
+  private void readInto(RequestBuffer buffer, KernelRequest request) {
+    int bytes = calls.read(request, buffer.payload(request.u32(16)));
+    replies.send(buffer, request.unique(), 0, buffer.payload().asSlice(0, bytes));
+  }
+
+  private void write(Running call) {
+    KernelRequest request = call.request();
+    RequestBuffer buffer = call.buffer();
+    int written = calls.write(request, buffer.payload(request.u32(16)));
+    MemorySegment body = buffer.body();
+    replies.send(buffer, request.unique(), 0, body.asSlice(0, FuseWire.putWritten(body, written)));
   }
 
   /**
@@ -155,7 +213,7 @@ final class FileRequests {
     } catch (ErrnoException e) {
       fail(request, e.errno());
     } catch (SuspendedException e) {
-      return false; // the kernel resends the request to the successor
+      return false; // the request stays in its buffer, for the successor
     } catch (RuntimeException e) {
       LOG.error(
           "FUSE operation {} on inode {} failed and returns EIO",
@@ -173,26 +231,16 @@ final class FileRequests {
     replies.send(request.unique(), -answer, FileReplies.empty());
   }
 
-  /** All resent requests have been dispatched. */
+  /** All inherited and resent requests have been dispatched. */
   void resendEnded() {
     var _ =
-        answers(call -> FuseWire.isResent(call.request().unique()) && !call.is(FuseWire.SETLKW))
+        answers(call -> call.repeated() && !call.is(FuseWire.SETLKW))
             .thenRunAsync(files::resendEnded, task -> threads.newThread(task).start());
   }
 
   void endLockWaits() {
     lockWaitsEnded = true;
     running.values().forEach(call -> call.interrupted().complete(null));
-  }
-
-  /**
-   * @return false at the deadline
-   */
-  boolean awaitAnswers(boolean ofLockWaitsToo, Duration deadline) {
-    return answers(call -> ofLockWaitsToo || !call.is(FuseWire.SETLKW))
-        .thenApply(_ -> true)
-        .completeOnTimeout(false, deadline.toNanos(), TimeUnit.NANOSECONDS)
-        .join();
   }
 
   void awaitAll() {

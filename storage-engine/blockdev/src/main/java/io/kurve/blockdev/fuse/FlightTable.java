@@ -1,7 +1,5 @@
 package io.kurve.blockdev.fuse;
 
-import io.kurve.blockdev.posix.Posix;
-import io.kurve.blockdev.posix.PosixException;
 import io.kurve.client.Flight;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -23,7 +21,7 @@ import java.util.stream.IntStream;
  *    0  u64 magic "KVFLIGHT"
  *    8  u32 version, u32 slots
  *   16  u64 the highest request number that was used
- *   24  u64 1 when nothing was in flight at the end
+ *   24  u64 the marker of the {@link RequestFile}, whose first page this table is
  *   64  slots: { u64 the kernel's request number, or 0; u64 ours }     in host order
  *
  *   request read --> number noted --> sent ... answered in /dev/fuse --> slot cleared
@@ -44,7 +42,6 @@ public final class FlightTable {
   private static final long VERSION_AT = 8;
   private static final long SLOTS_AT = 12;
   private static final long HIGHEST_AT = 16;
-  private static final long IDLE_AT = 24;
   private static final long FIRST_SLOT_AT = 64;
   private static final long SLOT_BYTES = 16;
   private static final VarHandle LONG = ValueLayout.JAVA_LONG.varHandle();
@@ -105,11 +102,6 @@ public final class FlightTable {
     return table;
   }
 
-  static FlightTable map(Posix posix, int descriptor, boolean isLeft) throws PosixException {
-    MemorySegment memory = posix.mapShared(descriptor, BYTES);
-    return isLeft ? left(memory) : fresh(memory);
-  }
-
   long highest() {
     return get(HIGHEST_AT);
   }
@@ -122,15 +114,6 @@ public final class FlightTable {
     } finally {
       lock.unlock();
     }
-  }
-
-  /** Whether the predecessor had answered all when it ended. */
-  boolean wasIdle() {
-    return get(IDLE_AT) == 1;
-  }
-
-  void idle(boolean nothingInFlight) {
-    set(IDLE_AT, nothingInFlight ? 1 : 0);
   }
 
   /** Of all requests that change nothing. */

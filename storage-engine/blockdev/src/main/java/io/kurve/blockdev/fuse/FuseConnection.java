@@ -1,5 +1,6 @@
 package io.kurve.blockdev.fuse;
 
+import io.kurve.blockdev.fuse.RequestBuffer.Size;
 import io.kurve.blockdev.posix.Errno;
 import io.kurve.blockdev.posix.OwnedDescriptor;
 import io.kurve.blockdev.posix.Posix;
@@ -10,6 +11,7 @@ import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.failure.KurveException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,9 +25,9 @@ import org.slf4j.LoggerFactory;
  *                                   +--> look-ups, attributes: answered on the spot
  * </pre>
  *
- * A successor first asks the kernel to send again what it has no answer to. That comes before all
- * else, so one reader alone reads until it meets a request that is new, or none: then it knows
- * which of its predecessor's requests were answered.
+ * A successor first runs the requests that it has inherited. Requests that the kernel resends come
+ * before all others, so one reader alone then reads until it meets a new request, or none. After
+ * that it knows which of its predecessor's requests were answered.
  */
 final class FuseConnection {
   private static final Logger LOG = LoggerFactory.getLogger(FuseConnection.class);
@@ -70,19 +72,17 @@ final class FuseConnection {
   /**
    * Goes on where another process stopped.
    *
-   * @param askAgain whether it may have left requests without an answer: then the kernel must know
-   *     how to send them again
+   * @param inherited from {@link FuseDevice#takeOver}
    */
-  void resume(FaultHandler faults, boolean askAgain, boolean kernelResends) throws PosixException {
+  void resume(FaultHandler faults, List<RequestBuffer> inherited, boolean kernelResends) {
     negotiated.complete(null);
     resends = kernelResends;
-    if (askAgain) {
-      device.askAgain();
-    }
     startReader(
         0,
         faults,
         () -> {
+          inherited.forEach(this::dispatch);
+          // Also after inherited requests: the predecessor may have died while it read resent ones.
           readWhatComesAgain();
           for (int i = 1; i < limits.readers(); i++) {
             startReader(i, faults, this::readRequests);
@@ -122,7 +122,7 @@ final class FuseConnection {
         more = count == -Errno.EINTR.number() || count == -Errno.ENOENT.number();
       } else {
         more = FuseWire.belongsToResend(buffer.request());
-        dispatch(shrunk(buffer, count));
+        dispatch(shrunk(buffer));
       }
     }
     if (!readers.isStopping()) {
@@ -155,7 +155,7 @@ final class FuseConnection {
       }
       long count = device.read(buffer);
       if (count >= FuseWire.IN_HEADER_BYTES) {
-        dispatch(shrunk(buffer, count));
+        dispatch(shrunk(buffer));
         continue;
       }
       pool.giveBack(buffer);
@@ -170,13 +170,12 @@ final class FuseConnection {
   }
 
   /** Only the requests that wait for the volume keep their buffer long enough to matter. */
-  private RequestBuffer shrunk(RequestBuffer buffer, long requestBytes) {
+  private RequestBuffer shrunk(RequestBuffer buffer) {
     MemorySegment request = buffer.request();
     return switch (FuseWire.opcode(request)) {
       case FuseWire.READ ->
-          pool.shrink(buffer, requestBytes, Integer.toUnsignedLong(FuseWire.size(request)));
-      case FuseWire.WRITE, FuseWire.FSYNC, FuseWire.FALLOCATE ->
-          pool.shrink(buffer, requestBytes, FuseWire.WRITE_OUT_BYTES);
+          Size.SMALL.holdsPayload(FuseWire.size(request)) ? pool.shrink(buffer) : buffer;
+      case FuseWire.WRITE, FuseWire.FSYNC, FuseWire.FALLOCATE -> pool.shrink(buffer);
       default -> buffer;
     };
   }

@@ -1,5 +1,6 @@
 package io.kurve.blockdev.fuse;
 
+import io.kurve.blockdev.fuse.RequestFile.Unanswered;
 import io.kurve.blockdev.posix.Errno;
 import io.kurve.blockdev.posix.OwnedDescriptor;
 import io.kurve.blockdev.posix.Posix;
@@ -8,6 +9,8 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.function.Consumer;
 
 /** An open /dev/fuse: the reading side of one connection, for block devices and file systems. */
 record FuseDevice(Posix posix, OwnedDescriptor descriptor) {
@@ -60,7 +63,7 @@ record FuseDevice(Posix posix, OwnedDescriptor descriptor) {
       return -Errno.EBADF.number();
     }
     try {
-      return posix.read(descriptor.number(), buffer.request(), buffer.readCapture());
+      return posix.read(descriptor.number(), buffer.request(), buffer.capture());
     } finally {
       descriptor.exit();
     }
@@ -102,16 +105,57 @@ record FuseDevice(Posix posix, OwnedDescriptor descriptor) {
     }
   }
 
+  /**
+   * Takes the connection over from a host that has ended. That host's unanswered requests come
+   * either from its file or from the kernel, never from both.
+   *
+   * @return the requests to answer before any other is read
+   * @throws KurveException UNSUPPORTED if neither has them
+   */
+  List<RequestBuffer> takeOver(RequestFile file, boolean kernelResends) throws PosixException {
+    Unanswered unanswered = file.unanswered();
+    if (unanswered == Unanswered.IN_SLOTS) {
+      return file.recover(this::awaitsReply);
+    }
+    if (kernelResends) {
+      askAgain(); // also after NONE, which in earlier releases leaves out the waits for locks
+    } else if (unanswered == Unanswered.ONLY_IN_KERNEL) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "the previous volume host was of another release and left requests of "
+              + descriptor.attachment()
+              + " unanswered, which this kernel can't resend",
+          "attach or mount again, and restart the programs or pods that use it");
+    }
+    file.format();
+    return List.of();
+  }
+
+  /**
+   * Replies EAGAIN to the request's INTERRUPT, which leaves the request itself alone. The kernel
+   * returns ENOENT if the request has ended, and EINVAL if it was not interrupted. Otherwise the
+   * kernel sends the INTERRUPT again, which the previous host may have read.
+   */
+  private boolean awaitsReply(long unique) {
+    long result =
+        writeHeader(header ->
+            FuseWire.putOutHeader(header, 0, -Errno.EAGAIN.number(), FuseWire.interruptOf(unique)));
+    return result >= 0 || result == -Errno.EINVAL.number();
+  }
+
   /** Has the kernel send again all requests that it has no answer to, ahead of new ones. */
-  void askAgain() throws PosixException {
+  private void askAgain() throws PosixException {
+    long written = writeHeader(FuseWire::putResend);
+    if (written < 0 && written != -Errno.ENODEV.number()) {
+      throw new PosixException("FUSE_NOTIFY_RESEND", (int) -written);
+    }
+  }
+
+  private long writeHeader(Consumer<MemorySegment> fill) {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment notice = arena.allocate(FuseWire.OUT_HEADER_BYTES, 8);
-      FuseWire.putResend(notice);
-      long written =
-          posix.write(descriptor.number(), notice, arena.allocate(Posix.CAPTURE_BYTES, 8));
-      if (written < 0 && written != -Errno.ENODEV.number()) {
-        throw new PosixException("FUSE_NOTIFY_RESEND", (int) -written);
-      }
+      MemorySegment header = arena.allocate(FuseWire.OUT_HEADER_BYTES, 8);
+      fill.accept(header);
+      return posix.write(descriptor.number(), header, arena.allocate(Posix.CAPTURE_BYTES, 8));
     }
   }
 }

@@ -11,8 +11,6 @@ import io.kurve.core.failure.KurveException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.CompletionStage;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +28,6 @@ public final class FuseMount {
   private final BlockVolume volume;
   private final BufferPool pool;
   private final DataRequests data;
-  private final FlightTable flights;
   private final FuseLimits limits;
   private final FuseConnection connection;
 
@@ -42,18 +39,12 @@ public final class FuseMount {
     this.volume = volume;
     this.pool = parts.pool();
     this.data = parts.data();
-    this.flights = parts.flights();
     this.connection = parts.connection();
     this.limits = parts.limits();
   }
 
   /** What works for one mount. */
-  record Parts(
-      FuseLimits limits,
-      BufferPool pool,
-      DataRequests data,
-      FlightTable flights,
-      FuseConnection connection) {}
+  record Parts(FuseLimits limits, BufferPool pool, DataRequests data, FuseConnection connection) {}
 
   /** Reads and writes of it are the volume's. Its inode number is the attachment id. */
   public Path file() {
@@ -63,14 +54,6 @@ public final class FuseMount {
   /** Requests that have no answer yet. */
   public int inFlight() {
     return Math.max(0, pool.demand() - connection.aliveReaders());
-  }
-
-  /**
-   * Completes when this mount first runs out of buffers. While its volume stalls, it may then not
-   * even answer for the file's attributes. What depends on the stage must not block.
-   */
-  public CompletionStage<@Nullable Void> exhausted() {
-    return pool.exhausted();
   }
 
   /** As the kernel was told. */
@@ -91,11 +74,8 @@ public final class FuseMount {
    */
   public boolean handOver(Duration deadline) throws InterruptedException {
     long end = System.nanoTime() + deadline.toNanos();
-    boolean idle =
-        connection.stopReading(deadline)
-            && pool.awaitDemandAtMost(0, Duration.ofNanos(Math.max(0, end - System.nanoTime())));
-    flights.idle(idle);
-    return idle;
+    return connection.stopReading(deadline)
+        && pool.handOver(Duration.ofNanos(end - System.nanoTime()));
   }
 
   /** Every request from now on is EIO; those that are in flight end as the volume ends them. */
@@ -157,6 +137,5 @@ public final class FuseMount {
               + " s",
           "look in `grep fuse /proc/mounts` for a mount that keeps the connection open");
     }
-    pool.empty(posix);
   }
 }

@@ -17,6 +17,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -57,7 +58,7 @@ public final class FuseMounts {
     this.descriptors = descriptors;
     this.parent = parent;
     this.limits = limits;
-    this.buffers = new SharedBuffers(posix, SURPLUS_BUFFERS);
+    this.buffers = new SharedBuffers(SURPLUS_BUFFERS);
     this.metrics = metrics;
     this.faults = faults;
   }
@@ -83,9 +84,10 @@ public final class FuseMounts {
     Path directory = parent.resolve(volume.attachment().toString());
     FuseMount.Parts parts;
     try {
-      FlightTable flights = ownFlights(volume.attachment());
+      RequestFile file = createRequestFile(volume.attachment());
+      Requests none = new Requests(file, FlightTable.fresh(file.firstPage()), List.of());
       mountOn(directory, number, volume);
-      parts = parts(descriptor, volume, limits, flights, onRefused);
+      parts = parts(descriptor, volume, limits, none, onRefused);
     } catch (IOException | RuntimeException e) {
       closeAll(volume.attachment());
       throw e;
@@ -96,24 +98,33 @@ public final class FuseMounts {
     return mount;
   }
 
-  private FlightTable ownFlights(AttachmentId attachment) throws PosixException {
-    int number = posix.memoryFile("kurve-" + attachment, FlightTable.BYTES);
+  private RequestFile createRequestFile(AttachmentId attachment) throws PosixException {
+    int number = posix.memoryFile("kurve-" + attachment);
     OwnedDescriptor owned = descriptors.own(attachment, OwnedDescriptor.Role.FLIGHT_TABLE, number);
-    return FlightTable.map(posix, owned.number(), false);
+    RequestFile file = new RequestFile(posix, owned, RequestFile.DEVICE_MARKER_AT);
+    file.format();
+    return file;
   }
+
+  /** What a device's memory file holds. */
+  private record Requests(RequestFile file, FlightTable flights, List<RequestBuffer> inherited) {}
 
   /**
    * A mount that another process made and served until it ended.
    *
    * @param known its limits, as the kernel was told; its descriptors are owned already
    * @param resends whether the kernel sends unanswered requests again
+   * @throws KurveException UNSUPPORTED if its unanswered requests cannot be found
    */
   public Inherited inherit(AttachmentId attachment, FuseLimits known, boolean resends)
       throws PosixException {
     OwnedDescriptor connection = owned(attachment, OwnedDescriptor.Role.FUSE_CONNECTION);
     OwnedDescriptor table = owned(attachment, OwnedDescriptor.Role.FLIGHT_TABLE);
+    RequestFile file = new RequestFile(posix, table, RequestFile.DEVICE_MARKER_AT);
+    FlightTable flights = FlightTable.left(file.firstPage());
+    List<RequestBuffer> inherited = new FuseDevice(posix, connection).takeOver(file, resends);
     return new Inherited(
-        attachment, known, resends, connection, FlightTable.map(posix, table.number(), true));
+        attachment, known, resends, connection, new Requests(file, flights, inherited));
   }
 
   private OwnedDescriptor owned(AttachmentId attachment, OwnedDescriptor.Role role) {
@@ -129,43 +140,37 @@ public final class FuseMounts {
     private final FuseLimits known;
     private final boolean resends;
     private final OwnedDescriptor connection;
-    private final FlightTable flights;
+    private final Requests requests;
 
     private Inherited(
         AttachmentId attachment,
         FuseLimits known,
         boolean resends,
         OwnedDescriptor connection,
-        FlightTable flights) {
+        Requests requests) {
       this.attachment = attachment;
       this.known = known;
       this.resends = resends;
       this.connection = connection;
-      this.flights = flights;
+      this.requests = requests;
     }
 
     /** With what its volume is resumed. */
     public Resumption resumption(Volume volume) {
+      FlightTable flights = requests.flights();
       return new Resumption(volume, attachment, flights.highest(), flights.unanswered());
     }
 
-    /** Whether its last process had answered all. */
-    public boolean wasIdle() {
-      return flights.wasIdle();
-    }
-
     /**
-     * Serves it. The kernel is asked again for what the last process did not answer.
+     * Serves it, beginning with what the last process did not answer.
      *
      * @param onRefused told why, once, when the mount has become EIO for ever
      */
     public FuseMount serve(BlockVolume volume, Consumer<String> onRefused) throws IOException {
-      boolean askAgain = !flights.wasIdle();
-      flights.idle(false);
-      FuseMount.Parts parts = parts(connection, volume, known, flights, onRefused);
+      FuseMount.Parts parts = parts(connection, volume, known, requests, onRefused);
       FuseMount mount =
           new FuseMount(posix, descriptors, parent.resolve(attachment.toString()), volume, parts);
-      parts.connection().resume(faults, askAgain, resends);
+      parts.connection().resume(faults, requests.inherited(), resends);
       return mount;
     }
   }
@@ -174,17 +179,18 @@ public final class FuseMounts {
       OwnedDescriptor descriptor,
       BlockVolume volume,
       FuseLimits agreed,
-      FlightTable flights,
+      Requests requests,
       Consumer<String> onRefused)
       throws PosixException {
-    BufferPool pool = new BufferPool(posix, agreed, buffers);
+    BufferPool pool =
+        new BufferPool(buffers, requests.file(), requests.inherited(), agreed.buffers());
     FuseReplies replies = new FuseReplies(posix, descriptor, pool);
-    DataRequests data = new DataRequests(volume, replies, flights, metrics, onRefused);
+    DataRequests data = new DataRequests(volume, replies, requests.flights(), metrics, onRefused);
     // Its device may be idle: no request would tell.
     var unused = volume.fenced().thenAccept(data::refuse);
     FuseConnection connection =
         new FuseConnection(posix, descriptor, volume, agreed, pool, replies, data);
-    return new FuseMount.Parts(agreed, pool, data, flights, connection);
+    return new FuseMount.Parts(agreed, pool, data, connection);
   }
 
   private void closeAll(AttachmentId attachment) {
@@ -197,9 +203,9 @@ public final class FuseMounts {
     return limits;
   }
 
-  /** The memory of the large request buffers of all mounts. */
-  public long bufferBytes() {
-    return buffers.bytes();
+  /** For the host's file systems too. */
+  public SharedBuffers buffers() {
+    return buffers;
   }
 
   /** Ends a mount that nobody serves: what waits in it fails. */

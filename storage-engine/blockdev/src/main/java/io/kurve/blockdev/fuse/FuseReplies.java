@@ -5,6 +5,7 @@ import io.kurve.blockdev.posix.OwnedDescriptor;
 import io.kurve.blockdev.posix.Posix;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.function.IntToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +27,7 @@ final class FuseReplies {
    * @param bodyBytes of the buffer's body
    */
   void done(RequestBuffer buffer, long unique, int bodyBytes) {
-    send(buffer, unique, bodyBytes, 0, () -> {});
+    answer(buffer, unique, bodyBytes, 0, () -> {});
   }
 
   /**
@@ -34,15 +35,15 @@ final class FuseReplies {
    * @param afterwards runs once the kernel has the answer, and before the buffer is free
    */
   void done(RequestBuffer buffer, long unique, int bodyBytes, Runnable afterwards) {
-    send(buffer, unique, bodyBytes, 0, afterwards);
+    answer(buffer, unique, bodyBytes, 0, afterwards);
   }
 
   void failed(RequestBuffer buffer, long unique, Errno errno) {
-    send(buffer, unique, 0, -errno.number(), () -> {});
+    answer(buffer, unique, 0, -errno.number(), () -> {});
   }
 
   void failed(RequestBuffer buffer, long unique, Errno errno, Runnable afterwards) {
-    send(buffer, unique, 0, -errno.number(), afterwards);
+    answer(buffer, unique, 0, -errno.number(), afterwards);
   }
 
   /** For the few requests that the kernel wants no answer to. */
@@ -60,24 +61,42 @@ final class FuseReplies {
       MemorySegment message = arena.allocate(FuseWire.OUT_HEADER_BYTES + (long) body.length, 8);
       FuseWire.putOutHeader(message, body.length, error, unique);
       message.asSlice(FuseWire.OUT_HEADER_BYTES).copyFrom(MemorySegment.ofArray(body));
-      logRefusal(unique, write(message, arena.allocate(Posix.CAPTURE_BYTES, 8)));
+      MemorySegment capture = arena.allocate(Posix.CAPTURE_BYTES, 8);
+      write(unique, number -> posix.write(number, message, capture));
     }
   }
 
-  private void send(
-      RequestBuffer buffer, long unique, int bodyBytes, int error, Runnable afterwards) {
-    long written = write(buffer.reply(bodyBytes, error, unique), buffer.writeCapture());
-    afterwards.run();
-    pool.giveBack(buffer);
-    logRefusal(unique, written);
+  /** Sends a reply whose body lies in the buffer. The caller keeps the buffer. */
+  void send(RequestBuffer buffer, long unique, int error, MemorySegment body) {
+    MemorySegment reply = buffer.reply(unique, error, body);
+    write(unique, number -> posix.writeVectors(number, reply, buffer.capture()));
   }
 
-  private long write(MemorySegment message, MemorySegment capture) {
+  private void answer(
+      RequestBuffer buffer, long unique, int bodyBytes, int error, Runnable afterwards) {
+    boolean isRead = FuseWire.opcode(buffer.request()) == FuseWire.READ;
+    send(buffer, unique, error, (isRead ? buffer.payload() : buffer.body()).asSlice(0, bodyBytes));
+    release(buffer, afterwards);
+  }
+
+  /**
+   * Frees the buffer of an answered request. The request goes first, so that no successor finds it
+   * without the record of what it did (rule 13).
+   *
+   * @param forgetProgress removes that record
+   */
+  void release(RequestBuffer buffer, Runnable forgetProgress) {
+    buffer.clear();
+    forgetProgress.run();
+    pool.giveBack(buffer);
+  }
+
+  private void write(long unique, IntToLongFunction call) {
     if (!descriptor.enter()) {
-      return 0;
+      return;
     }
     try {
-      return posix.write(descriptor.number(), message, capture);
+      logRefusal(unique, call.applyAsLong(descriptor.number()));
     } finally {
       descriptor.exit();
     }

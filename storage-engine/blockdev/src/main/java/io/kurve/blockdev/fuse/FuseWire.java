@@ -222,11 +222,17 @@ final class FuseWire {
    * answer come ahead of all others, resent or not.
    */
   static boolean belongsToResend(MemorySegment request) {
+    return isResent(unique(request)) || !needsReply(request);
+  }
+
+  static boolean needsReply(MemorySegment request) {
     int opcode = opcode(request);
-    return isResent(unique(request))
-        || opcode == FORGET
-        || opcode == BATCH_FORGET
-        || opcode == INTERRUPT;
+    return opcode != FORGET && opcode != BATCH_FORGET && opcode != INTERRUPT;
+  }
+
+  /** The {@code unique} of the INTERRUPT for a request. */
+  static long interruptOf(long unique) {
+    return unique | 1;
   }
 
   /** Asks the kernel to send all again that it has no answer to. */

@@ -8,11 +8,14 @@ import com.google.protobuf.ByteString;
 import java.lang.foreign.MemorySegment;
 
 /**
- * A copy of a FUSE request on the heap, so that a waiting request holds no buffer. Offsets count
- * from the start of the body.
+ * A copy of a FUSE request on the heap, without a WRITE's payload. Offsets count from the start of
+ * the body.
  */
 record KernelRequest(MemorySegment bytes) {
-  static KernelRequest copyOf(MemorySegment request, long length) {
+  static KernelRequest copyOf(RequestBuffer buffer) {
+    MemorySegment request = buffer.request();
+    int length =
+        FuseWire.opcode(request) == FuseWire.WRITE ? RequestBuffer.HEAD_BYTES : buffer.length();
     return new KernelRequest(MemorySegment.ofArray(request.asSlice(0, length).toArray(JAVA_BYTE)));
   }
 

@@ -18,8 +18,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,8 +87,9 @@ public final class Devices {
   }
 
   /**
-   * A device that another process made and served until it ended. Its requests are served from the
-   * beginning of this on: the kernel asks for its file's attributes when it is looked at.
+   * A device that another process made and served until it ended. It is identified through sysfs. A
+   * question to its file would be a request to this process, and a process that is killed while it
+   * holds its own request never ends.
    */
   Device inherit(
       KeptAttachment kept,
@@ -100,37 +99,7 @@ public final class Devices {
       throws IOException {
     FuseMount mount = inherited.serve(volume, onFailed);
     LoopDevice loop = loops.inherit(kept.attachment(), kept.device().loop(), mount.file());
-    verifyInherited(kept.attachment(), loop, mount);
     return new Device(volume, mount, loop, Path.of(kept.device().link()));
-  }
-
-  /**
-   * The answer may queue behind a stalled volume's requests, and the devices after this one must
-   * not wait for it. A wrong answer that comes late still fails the device.
-   */
-  private static void verifyInherited(AttachmentId attachment, LoopDevice loop, FuseMount mount)
-      throws IOException {
-    CompletableFuture<Optional<IOException>> failure = new CompletableFuture<>();
-    Runnable verify =
-        () -> {
-          try {
-            if (loop.backingInode() != attachment.value()) {
-              mount.refuse(loop.path() + " is not backed by the file of " + attachment);
-            }
-          } catch (IOException e) {
-            if (!failure.complete(Optional.of(e))) {
-              mount.refuse(loop.path() + " could not be verified: " + e.getMessage());
-            }
-          } finally {
-            failure.complete(Optional.empty());
-          }
-        };
-    Thread.ofPlatform().daemon().name("verify-" + attachment).start(verify);
-    var _ = mount.exhausted().thenRun(() -> failure.complete(Optional.empty()));
-    Optional<IOException> found = failure.join();
-    if (found.isPresent()) {
-      throw found.get();
-    }
   }
 
   /** Who uses it, other than those who hold it for us. */

@@ -27,9 +27,6 @@ import org.slf4j.LoggerFactory;
 /**
  * Goes on with the attachments of the host before, who is dead. No attachment is taken anew: each
  * keeps its id, its mount and its device; if it was fenced meanwhile, the device answers EIO.
- *
- * <p>Where the kernel does not send unanswered requests again (before Linux 6.9) and the host
- * before did not end in order, those requests have no answer to come: the device is aborted.
  */
 final class Inheritance {
   private static final Logger LOG = LoggerFactory.getLogger(Inheritance.class);
@@ -62,7 +59,7 @@ final class Inheritance {
     List<Resumed> resumed = new ArrayList<>();
     for (KeptAttachment kept : left) {
       try {
-        resume(kept).ifPresent(resumed::add);
+        resumed.add(resume(kept));
       } catch (IOException | KurveException e) {
         LOG.error(
             "could not resume {} of volume {}: its device is lost",
@@ -96,27 +93,15 @@ final class Inheritance {
   private record Resumed(
       KeptAttachment kept, FuseMounts.Inherited mount, CompletableFuture<BlockVolume> volume) {}
 
-  private Optional<Resumed> resume(KeptAttachment kept) throws IOException {
+  private Resumed resume(KeptAttachment kept) throws IOException {
     FuseLimits limits =
         new FuseLimits(
             mounts.limits().readers(),
             kept.kernel().maxBackground(),
             kept.kernel().maxWriteBytes());
     FuseMounts.Inherited mount = mounts.inherit(kept.attachment(), limits, kept.kernel().resends());
-    if (!mount.wasIdle() && !kept.kernel().resends()) {
-      LOG.error(
-          "volume {}: /dev/loop{} returns EIO: the previous volume host was killed, and"
-              + " this kernel can't resend its unanswered requests (that needs Linux 6.9)",
-          kept.volume().name(),
-          kept.device().loop());
-      abandon(kept);
-      return Optional.empty();
-    }
-    return Optional.of(
-        new Resumed(
-            kept,
-            mount,
-            resume.apply(mount.resumption(volumeOf(kept.volume()))).toCompletableFuture()));
+    return new Resumed(
+        kept, mount, resume.apply(mount.resumption(volumeOf(kept.volume()))).toCompletableFuture());
   }
 
   private void serve(Resumed one, VolumeHost host)

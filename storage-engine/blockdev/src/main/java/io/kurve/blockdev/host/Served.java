@@ -10,7 +10,6 @@ import java.util.concurrent.CompletableFuture;
  */
 final class Served {
   private static final Duration HAND_OVER = Duration.ofSeconds(2);
-  private static final Duration PATIENT_HAND_OVER = Duration.ofSeconds(25);
 
   private final VolumeHost devices;
   private volatile Optional<FileSystemSupport> fileSystems = Optional.empty();
@@ -35,7 +34,7 @@ final class Served {
   /** After this only the end of the process may follow. */
   void handOver() throws InterruptedException {
     Optional<CompletableFuture<Void>> suspended = fileSystems.map(all -> all.mounts().handOver());
-    devices.handOver(devices.allResend() ? HAND_OVER : PATIENT_HAND_OVER);
+    devices.handOver(HAND_OVER);
     suspended.ifPresent(CompletableFuture::join);
   }
 }

@@ -217,19 +217,12 @@ public final class VolumeHost implements VolumeHostService {
     try {
       if (!devices.handOver(device, timeout)) {
         LOG.warn(
-            "volume {} is handed over with requests in flight: the kernel resends them",
+            "volume {} is handed over with requests in flight: the next host answers them",
             volumeName);
       }
     } catch (InterruptedException e) {
       throw new IllegalStateException("a hand-over was unexpectedly interrupted", e);
     }
-  }
-
-  /** Whether the kernel sends what a killed host leaves to its successor, for all attachments. */
-  boolean allResend() {
-    return all().stream()
-        .flatMap(attachment -> attachment.device().stream())
-        .allMatch(device -> device.mount().resends());
   }
 
   interface Making {

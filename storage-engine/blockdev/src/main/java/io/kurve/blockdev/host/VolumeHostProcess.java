@@ -143,6 +143,7 @@ final class VolumeHostProcess implements AutoCloseable {
             descriptors,
             keepingOf(link),
             new MountPoints(posix, arguments.places().run()),
+            kernel.mounts().buffers(),
             faults);
     MountHost mounts =
         served.add(

@@ -47,7 +47,7 @@ final class KeeperProcess {
   private static final Logger LOG = LoggerFactory.getLogger(KeeperProcess.class);
   private static final Duration HAND_OVER = Duration.ofSeconds(3);
 
-  /** For kernels that don't send again: then all must be answered first. */
+  /** Where the kernel can't resend, a host of an earlier release must answer all requests first. */
   private static final Duration PATIENT_HAND_OVER = Duration.ofSeconds(28);
 
   private static final Duration STOP = Duration.ofSeconds(60);

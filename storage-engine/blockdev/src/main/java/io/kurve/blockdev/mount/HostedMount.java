@@ -7,7 +7,6 @@ import io.kurve.core.metadata.MountService.MountUsage;
 import io.kurve.core.metadata.MountService.Mounted;
 import io.kurve.fsclient.Mount;
 import io.kurve.fsclient.MountStatus;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -112,7 +111,7 @@ final class HostedMount {
       connection.awaitCalls();
       client.close();
       LOG.info("{} is unmounted from {}", fileSystem(), place().path());
-    } catch (IOException | InterruptedException | RuntimeException e) {
+    } catch (InterruptedException | RuntimeException e) {
       LOG.error(
           "the mount of {} at {} did not close; the next start of this host commits its data",
           fileSystem(),
@@ -138,7 +137,7 @@ final class HostedMount {
   /** After this only the end of the process may follow. */
   void handOver(Duration deadline) throws InterruptedException {
     if (!ending.get()) {
-      deposit.noteIdle(connection.handOver(deadline, resends()));
+      connection.handOver(deadline);
     }
     client.suspend();
   }

@@ -1,7 +1,5 @@
 package io.kurve.blockdev.mount;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-
 import io.kurve.blockdev.fuse.FileConnection;
 import io.kurve.blockdev.fuse.FuseLimits;
 import io.kurve.blockdev.keeper.KeptAttachment;
@@ -12,7 +10,6 @@ import io.kurve.blockdev.posix.Posix;
 import io.kurve.blockdev.posix.PosixException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
-import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
@@ -24,11 +21,10 @@ import java.util.random.RandomGenerator;
  *   attachment id   random, at least 2^62; in hexadecimal it names the mount's cache folder
  *   volume          the file system's id and name
  *   loop device     -1; its link is the mount's device number, such as 0:57
- *   descriptors     the FUSE connection, the cache folder, and a memory file of one byte:
- *                   1 if the last process answered all that it read, otherwise 0
+ *   descriptors     the FUSE connection, the cache folder, and the memory file of requests
  * </pre>
  */
-record MountDeposit(Store store, KeptAttachment kept, MemorySegment idle) {
+record MountDeposit(Store store, KeptAttachment kept) {
   private static final long LEAST_ID = 1L << 62;
 
   /** This process's descriptors and their keeper. */
@@ -64,7 +60,7 @@ record MountDeposit(Store store, KeptAttachment kept, MemorySegment idle) {
         new KeptAttachment.KernelTerms(limits.maxBackground(), limits.maxWriteBytes(), resends));
   }
 
-  /** The store must own the FUSE connection already. */
+  /** The store must own the FUSE connection and the memory file already. */
   static MountDeposit make(Store store, KeptAttachment kept, Path folder) throws PosixException {
     Posix posix = store.posix();
     AttachmentId id = kept.attachment();
@@ -72,16 +68,8 @@ record MountDeposit(Store store, KeptAttachment kept, MemorySegment idle) {
         store
             .descriptors()
             .own(id, Role.LOOP_DEVICE, posix.open(folder.toString(), Posix.O_RDONLY));
-    var _ = store.descriptors().own(id, Role.FLIGHT_TABLE, posix.memoryFile("kurve-" + id, 1));
-    MountDeposit deposit = of(store, kept);
     store.keeping().deposit(kept);
-    return deposit;
-  }
-
-  /** The store must own all three descriptors. */
-  static MountDeposit of(Store store, KeptAttachment kept) throws PosixException {
-    int memoryFile = store.descriptor(kept.attachment(), Role.FLIGHT_TABLE).number();
-    return new MountDeposit(store, kept, store.posix().mapShared(memoryFile, 1));
+    return new MountDeposit(store, kept);
   }
 
   String device() {
@@ -94,14 +82,6 @@ record MountDeposit(Store store, KeptAttachment kept, MemorySegment idle) {
 
   FuseLimits limits() {
     return new FuseLimits(1, kept.kernel().maxBackground(), kept.kernel().maxWriteBytes());
-  }
-
-  boolean wasIdle() {
-    return idle.get(JAVA_BYTE, 0) == 1;
-  }
-
-  void noteIdle(boolean allAnswered) {
-    idle.set(JAVA_BYTE, 0, (byte) (allAnswered ? 1 : 0));
   }
 
   void release() {

@@ -43,10 +43,11 @@ public final class MountHost implements MountService {
   private static final Duration FORCED_DRAIN = Duration.ofSeconds(3);
   private static final Duration SHUT_DOWN = Duration.ofSeconds(20);
 
-  /** Block devices stall until this process has ended, and the kernel resends what is left. */
+  /** Block devices stall until this process has ended, and the successor inherits what is left. */
   private static final Duration HAND_OVER = Duration.ofMillis(100);
 
-  private static final Duration PATIENT_HAND_OVER = Duration.ofSeconds(12);
+  /** Where the kernel can't resend, a downgrade keeps a mount only if all is answered. */
+  private static final Duration PATIENT_HAND_OVER = Duration.ofSeconds(1);
 
   private final Mounter mounter;
   private final MountPoints points;

@@ -1,7 +1,7 @@
 package io.kurve.blockdev.mount;
 
 import io.kurve.blockdev.fuse.FileConnection;
-import io.kurve.blockdev.fuse.FuseLimits;
+import io.kurve.blockdev.fuse.SharedBuffers;
 import io.kurve.blockdev.keeper.KeptAttachment;
 import io.kurve.blockdev.mount.Backends.Backend;
 import io.kurve.blockdev.posix.DescriptorOwner;
@@ -40,6 +40,7 @@ public final class Mounter {
       DescriptorOwner descriptors,
       MountKeeping keeping,
       MountPoints points,
+      SharedBuffers buffers,
       FaultHandler faults) {}
 
   private final String host;
@@ -123,7 +124,10 @@ public final class Mounter {
         kernel
             .descriptors()
             .own(id, Role.FUSE_CONNECTION, FileConnection.openDevice(kernel.posix()));
-    FileConnection connection = connection(descriptor, FileConnection.LIMITS, client);
+    OwnedDescriptor memoryFile =
+        kernel.descriptors().own(id, Role.FLIGHT_TABLE, kernel.posix().memoryFile("kurve-" + id));
+    FileConnection connection =
+        FileConnection.create(resources(descriptor, memoryFile), client.files());
     boolean resends =
         connection
             .mount(points().source(name), place.path(), place.readOnly())
@@ -141,17 +145,9 @@ public final class Mounter {
   /** Aborts the connection if it cannot be served. */
   HostedMount resume(KeptAttachment kept, List<MountSettings> leftBehind) throws PosixException {
     try {
-      MountDeposit deposit = MountDeposit.of(store, kept);
-      if (!deposit.resends() && !deposit.wasIdle()) {
-        throw new KurveException(
-            ErrorCode.UNSUPPORTED,
-            "the previous volume host was killed, and this kernel can't resend its unanswered requests",
-            "run Linux 6.9 or newer");
-      }
-      deposit.noteIdle(false);
       String mountId = MountDeposit.mountId(kept.attachment());
       return resume(
-          deposit,
+          new MountDeposit(store, kept),
           leftBehind.stream()
               .filter(settings -> settings.mountId().equals(mountId))
               .findAny()
@@ -171,10 +167,13 @@ public final class Mounter {
     try {
       Mount client = clients.resume(settings.mountId(), backend.metadata(), backend.slices());
       try {
-        OwnedDescriptor descriptor =
-            store.descriptor(deposit.kept().attachment(), Role.FUSE_CONNECTION);
-        FileConnection connection = connection(descriptor, deposit.limits(), client);
-        connection.resume(deposit.resends());
+        AttachmentId id = deposit.kept().attachment();
+        FileConnection.Resources resources =
+            resources(
+                store.descriptor(id, Role.FUSE_CONNECTION),
+                store.descriptor(id, Role.FLIGHT_TABLE));
+        FileConnection connection =
+            FileConnection.resume(resources, deposit.limits(), client.files(), deposit.resends());
         return new HostedMount(deposit, connection, client, backend);
       } catch (PosixException | RuntimeException e) {
         client.suspend(); // frees the folder for a salvage
@@ -217,8 +216,8 @@ public final class Mounter {
     return clients.lost();
   }
 
-  private FileConnection connection(OwnedDescriptor descriptor, FuseLimits limits, Mount client)
-      throws PosixException {
-    return new FileConnection(kernel.posix(), descriptor, limits, client.files(), kernel.faults());
+  private FileConnection.Resources resources(OwnedDescriptor device, OwnedDescriptor memoryFile) {
+    return new FileConnection.Resources(
+        kernel.posix(), device, memoryFile, kernel.buffers(), kernel.faults());
   }
 }

@@ -23,7 +23,7 @@ public final class OwnedDescriptor {
      * system, its cache folder.
      */
     LOOP_DEVICE,
-    /** Memory in which the numbers of unanswered changes are noted for a successor. */
+    /** The memory file in which a successor finds the unanswered requests and their numbers. */
     FLIGHT_TABLE
   }
 

@@ -41,7 +41,11 @@ public final class Posix {
   /** Bytes that a caller of {@link #read} or {@link #write} sets aside for the errno. */
   public static final long CAPTURE_BYTES = Linker.Option.captureStateLayout().byteSize();
 
+  /** {@code struct iovec}: an address and a length. */
+  public static final long IOVEC_BYTES = 16;
+
   private static final int PROT_READ_WRITE = 3;
+  private static final int PUNCH_HOLE_KEEP_SIZE = 2 | 1;
 
   /** More than a process here ever has open besides, and half of what it may have, if less. */
   private static final int HIGHEST_LEAST_NUMBER = 4096;
@@ -66,6 +70,9 @@ public final class Posix {
   private static final MethodHandle FCNTL = variadic("fcntl", 2, JAVA_INT, JAVA_INT, JAVA_INT);
   private static final MethodHandle READ = of("read", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
   private static final MethodHandle WRITE = of("write", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
+  private static final MethodHandle WRITEV = of("writev", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT);
+  private static final MethodHandle FALLOCATE =
+      of("fallocate", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG);
   private static final MethodHandle FSYNC = of("fsync", JAVA_INT, JAVA_INT);
   private static final MethodHandle MOUNT =
       of("mount", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG, ADDRESS);
@@ -126,6 +133,12 @@ public final class Posix {
    */
   public long write(int descriptor, MemorySegment source, MemorySegment capture) {
     return result(c -> (long) WRITE.invokeExact(c, descriptor, source, source.byteSize()), capture);
+  }
+
+  /** As {@link #write}, from an array of iovecs. */
+  public long writeVectors(int descriptor, MemorySegment vectors, MemorySegment capture) {
+    int count = (int) (vectors.byteSize() / IOVEC_BYTES);
+    return result(c -> (long) WRITEV.invokeExact(c, descriptor, vectors, count), capture);
   }
 
   /** Waits for the device; under a stall it waits for as long as that lasts. */
@@ -195,26 +208,8 @@ public final class Posix {
     }
   }
 
-  /**
-   * Page-aligned zeroed memory that takes room only where it was touched and goes away when nobody
-   * can reach it any more: a late user of a closed device's buffer finds memory, not a fault. It
-   * does not count against the JVM's limit on direct memory.
-   */
-  public MemorySegment mapPages(long bytes) throws PosixException {
-    long address =
-        checked(
-            "mmap " + bytes + " bytes",
-            c ->
-                (long)
-                    MMAP.invokeExact(
-                        c, 0L, bytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_NORESERVE, -1, 0L));
-    return MemorySegment.ofAddress(address)
-        .reinterpret(bytes, Arena.ofAuto(), segment -> unmapPages(address, bytes));
-  }
-
-  /** Gives back the room that such memory takes, now; it reads as zeros again. */
+  /** Replaces a mapping with private zeros, so that a late user finds memory and not a fault. */
   public void emptyPages(MemorySegment pages) throws PosixException {
-    // In place of them, because it may be locked.
     long address =
         checked(
             "mmap anew",
@@ -233,24 +228,27 @@ public final class Posix {
     }
   }
 
-  /** A file without a name, in memory, zeroed: it lives as long as somebody has it open. */
-  public int memoryFile(String name, long bytes) throws PosixException {
-    int descriptor;
+  /** An empty file without a name, in memory. It lives while it is open or mapped. */
+  public int memoryFile(String name) throws PosixException {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment label = arena.allocateFrom(name);
-      descriptor =
-          (int)
-              checked(
-                  "memfd_create " + name,
-                  c -> (int) MEMFD_CREATE.invokeExact(c, label, MFD_CLOEXEC));
+      return (int)
+          checked(
+              "memfd_create " + name, c -> (int) MEMFD_CREATE.invokeExact(c, label, MFD_CLOEXEC));
     }
-    try {
-      check("ftruncate " + name, c -> (int) FTRUNCATE.invokeExact(c, descriptor, bytes));
-      return descriptor;
-    } catch (PosixException e) {
-      close(descriptor);
-      throw e;
-    }
+  }
+
+  public void resize(int descriptor, long bytes) throws PosixException {
+    check(
+        "ftruncate descriptor " + descriptor,
+        c -> (int) FTRUNCATE.invokeExact(c, descriptor, bytes));
+  }
+
+  /** Frees a range of a file, also where it is mapped and locked. The range then reads as zeros. */
+  public void punchHole(int descriptor, long offset, long bytes) throws PosixException {
+    check(
+        "fallocate descriptor " + descriptor,
+        c -> (int) FALLOCATE.invokeExact(c, descriptor, PUNCH_HOLE_KEEP_SIZE, offset, bytes));
   }
 
   /** Memory that all who map the file share; what is stored there outlives this process. */

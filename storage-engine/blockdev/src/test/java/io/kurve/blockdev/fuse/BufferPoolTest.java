@@ -2,32 +2,30 @@ package io.kurve.blockdev.fuse;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kurve.blockdev.posix.Posix;
+import io.kurve.blockdev.fuse.RequestBuffer.Size;
+import io.kurve.blockdev.host.HostFixture;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
 class BufferPoolTest {
-  private static final int PAGE_BYTES = 4096;
   private static final int SURPLUS = 8;
-  private static final int GUARANTEED = FuseLimits.standard().readers();
-  private static final long LARGE_BYTES = RequestBuffer.bytesFor(1 << 20);
+  private static final int GUARANTEED = SharedBuffers.GUARANTEED;
+  private static final long LARGE_BYTES = Size.LARGE.bytes();
 
-  /** Of an entry in /proc/self/pagemap, whose bytes are turned round here. */
-  private static final long IN_MEMORY = 0x80;
-
-  private final Posix posix = new Posix();
-  private final SharedBuffers shared = new SharedBuffers(posix, SURPLUS);
+  @AutoClose private final MemoryFiles files = new MemoryFiles();
+  private final SharedBuffers shared = new SharedBuffers(SURPLUS);
   private final List<BufferPool> pools = new ArrayList<>();
 
   @AfterEach
@@ -47,7 +45,7 @@ class BufferPoolTest {
   }
 
   @Test
-  void aReturnedBufferGoesToAConnectionThatWaitsForOne() throws Exception {
+  void aReturnedLoanGoesToAConnectionThatWaitsForOne() throws Exception {
     BufferPool first = pool();
     List<RequestBuffer> ofFirst = List.copyOf(stall(first));
     exhaustTheSurplus();
@@ -57,29 +55,28 @@ class BufferPoolTest {
     first.close();
     ofFirst.forEach(first::giveBack);
 
-    assertThat(ofLast.take()).isIn(ofFirst);
+    assertThat(ofLast.take()).isNotNull();
   }
 
   @Test
   void shortRequestsKeepTheirDepthWithoutAnySurplus() throws Exception {
     exhaustTheSurplus();
     BufferPool pool = pool();
-    int requestBytes = RequestBuffer.HEAD_BYTES + BufferPool.SMALL_PAYLOAD_BYTES;
+    int requestBytes = RequestBuffer.HEAD_BYTES + Size.SMALL.payloadBytes;
     List<RequestBuffer> inFlight = new ArrayList<>();
 
     for (int n = 0; n < FuseLimits.standard().buffers(); n++) {
       RequestBuffer buffer = Objects.requireNonNull(pool.take());
-      buffer.request().asSlice(0, requestBytes).fill((byte) n);
-      inFlight.add(pool.shrink(buffer, requestBytes, 0));
+      inFlight.add(pool.shrink(MemoryFiles.receive(buffer, FuseWire.WRITE, n, requestBytes)));
     }
 
     for (int n = 0; n < inFlight.size(); n++) {
-      assertThat(inFlight.get(n).request().toArray(ValueLayout.JAVA_BYTE)).containsOnly(n);
+      assertThat(inFlight.get(n).payload().toArray(ValueLayout.JAVA_BYTE)).containsOnly(n);
     }
     inFlight.forEach(pool::giveBack);
     RequestBuffer large = Objects.requireNonNull(pool.take());
-    assertThat(pool.shrink(large, requestBytes + 1, 0)).isSameAs(large);
-    assertThat(pool.shrink(large, 80, BufferPool.SMALL_PAYLOAD_BYTES + 1)).isSameAs(large);
+    MemoryFiles.receive(large, FuseWire.WRITE, 2, requestBytes + 1);
+    assertThat(pool.shrink(large)).isSameAs(large);
   }
 
   @Test
@@ -97,27 +94,39 @@ class BufferPoolTest {
     assertThat(shared.bytes()).isEqualTo(bound);
   }
 
-  /** The garbage collection would do it, but may not come for days. */
   @Test
-  void anEmptiedPoolTakesNoMemory() throws Exception {
-    BufferPool pool = new BufferPool(posix, FuseLimits.standard());
-    RequestBuffer small = pool.shrink(Objects.requireNonNull(pool.take()), 80, 0);
-    List<RequestBuffer> buffers = List.of(small, Objects.requireNonNull(pool.take()));
-    for (RequestBuffer buffer : buffers) {
-      assertThat(pagesInMemory(buffer.request().fill((byte) 7))).isPositive();
-      pool.giveBack(buffer);
+  void stalledMountsKeepReadingUntilTheSurplusIsExceededByHalf() throws Exception {
+    exhaustTheSurplus();
+    BufferPool pool = pool();
+    for (int n = 0; n < GUARANTEED + SURPLUS / 2; n++) {
+      assertThat(pool.takeDespiteStall(Duration.ofMillis(1))).isNotNull();
     }
 
-    pool.close();
-    pool.empty(posix);
+    assertThat(shared.open(files.map(files.create()), 0).mayOverdraw()).isFalse();
+  }
 
-    for (RequestBuffer buffer : buffers) {
-      assertThat(pagesInMemory(buffer.request())).isZero();
+  @Test
+  void memoryMovesBetweenConnectionsAndIsFreedWhenTheyClose() throws Exception {
+    int connections = 5;
+    for (int connection = 0; connection < connections; connection++) {
+      BufferPool pool = pool();
+      Stream.generate(() -> Objects.requireNonNull(pool.take()))
+          .limit(GUARANTEED + SURPLUS / 2)
+          .toList()
+          .forEach(pool::giveBack);
     }
+    assertThat(files.allocatedBytes() / LARGE_BYTES).isEqualTo(connections * GUARANTEED + SURPLUS);
+
+    pools.forEach(BufferPool::close);
+
+    assertThat(files.allocatedBytes()).isLessThan(LARGE_BYTES);
+    assertThat(shared.bytes()).isZero();
   }
 
   private BufferPool pool() throws IOException {
-    pools.add(new BufferPool(posix, FuseLimits.standard(), shared));
+    pools.add(
+        new BufferPool(
+            shared, files.map(files.create()), List.of(), FuseLimits.standard().buffers()));
     return pools.getLast();
   }
 
@@ -130,24 +139,14 @@ class BufferPoolTest {
   /** Starts a reader that keeps every buffer, and returns when that reader has to wait. */
   private static BlockingQueue<RequestBuffer> stall(BufferPool pool) {
     BlockingQueue<RequestBuffer> taken = new LinkedBlockingQueue<>();
-    Thread.startVirtualThread(() -> {
-      for (RequestBuffer buffer = pool.take(); buffer != null; buffer = pool.take()) {
-        taken.add(buffer);
-      }
-    });
-    pool.exhausted().toCompletableFuture().join();
+    Thread reader =
+        Thread.startVirtualThread(() -> {
+          for (RequestBuffer buffer = pool.take(); buffer != null; buffer = pool.take()) {
+            taken.add(buffer);
+          }
+        });
+    HostFixture.awaitTrue(
+        "a wait for a loan", () -> reader.getState() == Thread.State.TIMED_WAITING);
     return taken;
-  }
-
-  private static int pagesInMemory(MemorySegment memory) throws IOException {
-    int found = 0;
-    try (RandomAccessFile pages = new RandomAccessFile("/proc/self/pagemap", "r")) {
-      long end = (memory.address() + memory.byteSize()) / PAGE_BYTES;
-      for (long page = memory.address() / PAGE_BYTES; page < end; page++) {
-        pages.seek(page * Long.BYTES);
-        found += (pages.readLong() & IN_MEMORY) == 0 ? 0 : 1;
-      }
-    }
-    return found;
   }
 }

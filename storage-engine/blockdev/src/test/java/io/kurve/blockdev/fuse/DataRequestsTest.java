@@ -13,13 +13,16 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** With a file in the place of /dev/fuse: a kernel with 4 KiB pages sends no such request. */
 class DataRequestsTest {
+  @AutoClose private final MemoryFiles files = new MemoryFiles();
 
   @ParameterizedTest
   @CsvSource({"true, 1310720", "true, -1", "false, 1310720"})
@@ -29,8 +32,8 @@ class DataRequestsTest {
     DescriptorOwner descriptors = new DescriptorOwner(posix);
     MemoryVolume volume = new MemoryVolume("demo", 7, 2 << 20, 512);
     Path kernel = Files.createFile(folder.resolve("replies"));
-    BufferPool pool = new BufferPool(posix, new FuseLimits(1, 1, 1 << 20));
-    int table = posix.memoryFile("flights", FlightTable.BYTES);
+    RequestFile file = files.map(files.create());
+    BufferPool pool = new BufferPool(new SharedBuffers(0), file, List.of(), 1);
     DataRequests data =
         new DataRequests(
             volume,
@@ -41,7 +44,7 @@ class DataRequestsTest {
                     Role.FUSE_CONNECTION,
                     posix.open(kernel.toString(), Posix.O_RDWR)),
                 pool),
-            FlightTable.map(posix, table, false),
+            FlightTable.fresh(file.firstPage()),
             new FuseMetrics(new CollectorRegistry()),
             _ -> {});
     RequestBuffer buffer = Objects.requireNonNull(pool.take());
@@ -53,7 +56,6 @@ class DataRequestsTest {
       data.write(buffer);
     }
     descriptors.close(volume.attachment(), Role.FUSE_CONNECTION);
-    posix.close(table);
 
     assertThat(MemorySegment.ofArray(Files.readAllBytes(kernel)).get(JAVA_INT_UNALIGNED, 4))
         .isEqualTo(-Errno.EIO.number());

@@ -3,20 +3,27 @@ package io.kurve.blockdev.fuse;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kurve.blockdev.posix.Posix;
 import io.kurve.core.failure.KurveException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class FlightTableTest {
-  private final MemorySegment memory = Arena.ofAuto().allocate(FlightTable.BYTES, 8);
-  private final FlightTable table = FlightTable.fresh(memory);
+  @AutoClose private final MemoryFiles files = new MemoryFiles();
+  private final RequestFile requests;
+  private final MemorySegment memory;
+  private final FlightTable table;
+
+  FlightTableTest() throws IOException {
+    requests = files.map(files.create());
+    memory = requests.firstPage();
+    table = FlightTable.fresh(memory);
+  }
 
   @Test
   void rule13AnUnansweredChangeIsFoundWithItsNumberAndKeepsItsPlace() {
@@ -68,15 +75,15 @@ class FlightTableTest {
     table.change(0x1122).takes(5);
     table.change(0x3344).takes(6);
     table.reads().takes(9);
-    table.idle(true);
+    requests.markAllAnswered();
     byte[] golden = golden();
     assertThat(memory.asSlice(0, golden.length).toArray(ValueLayout.JAVA_BYTE)).isEqualTo(golden);
-    MemorySegment left = Arena.ofAuto().allocate(FlightTable.BYTES, 8);
-    left.copyFrom(MemorySegment.ofArray(golden));
-    FlightTable read = FlightTable.left(left);
+    RequestFile left = files.map(files.create());
+    left.firstPage().copyFrom(MemorySegment.ofArray(golden));
+    FlightTable read = FlightTable.left(left.firstPage());
     assertThat(read.unanswered()).containsExactly(5L, 6L);
     assertThat(read.highest()).isEqualTo(9);
-    assertThat(read.wasIdle()).isTrue();
+    assertThat(left.unanswered()).isEqualTo(RequestFile.Unanswered.NONE);
   }
 
   @Test
@@ -85,17 +92,6 @@ class FlightTableTest {
     assertThatThrownBy(() -> FlightTable.left(memory))
         .isInstanceOf(KurveException.class)
         .hasMessageContaining("version 2");
-  }
-
-  @Test
-  void whatIsStoredIsSeenThroughAnotherMappingOfTheSameFile() throws IOException {
-    Posix posix = new Posix();
-    int file = posix.memoryFile("kurve-test", FlightTable.BYTES);
-    FlightTable written = FlightTable.map(posix, file, false);
-    int renumbered = posix.renumber(file, 100);
-    written.change(7).takes(8);
-    assertThat(FlightTable.map(posix, renumbered, true).unanswered()).containsExactly(8L);
-    posix.close(renumbered);
   }
 
   private static byte[] golden() throws IOException {

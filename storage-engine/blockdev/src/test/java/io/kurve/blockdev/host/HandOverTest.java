@@ -3,6 +3,7 @@ package io.kurve.blockdev.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.blockdev.keeper.KeptAttachment;
+import io.kurve.blockdev.keeper.OldKernel;
 import io.kurve.blockdev.posix.DescriptorOwner;
 import io.kurve.blockdev.posix.MountTable;
 import io.kurve.blockdev.posix.Posix;
@@ -21,12 +22,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Hosts in processes of their own go on with each other's device, under a real keeper and fio. */
+/**
+ * Hosts in processes of their own go on with each other's device, under a real keeper and fio. They
+ * are told that the kernel cannot resend requests. KeeperIT runs with the kernel as it is.
+ */
 @Timeout(300)
 @Tag("slow")
 class HandOverTest {
@@ -82,8 +87,7 @@ class HandOverTest {
                   throw new UncheckedIOException(e);
                 }
               });
-      boolean old = List.of(args).contains("old-kernel"); // as a kernel before 6.9 makes it
-      List<KeptAttachment> known = old ? left.stream().map(Host::notResent).toList() : left;
+      List<KeptAttachment> known = left.stream().map(OldKernel::withoutResending).toList();
       kernel.leftovers().keep(inheritance.goOn(known, host));
       kernel.leftovers().clear();
       AttachedDevice device = HostFixture.await(host.attach("demo"));
@@ -107,15 +111,6 @@ class HandOverTest {
       Files.writeString(started, ProcessHandle.current().pid() + " " + device.device());
       Files.move(started, directory.resolve("started"), StandardCopyOption.ATOMIC_MOVE);
       Thread.currentThread().join();
-    }
-
-    private static KeptAttachment notResent(KeptAttachment kept) {
-      KeptAttachment.KernelTerms terms = kept.kernel();
-      return new KeptAttachment(
-          kept.attachment(),
-          kept.volume(),
-          kept.device(),
-          new KeptAttachment.KernelTerms(terms.maxBackground(), terms.maxWriteBytes(), false));
     }
 
     private static FileVolume volume(Path directory, String name) {
@@ -172,19 +167,51 @@ class HandOverTest {
 
   @Test
   @Tag("long")
-  void rule29WhereTheKernelDoesNotSendAgainAKilledHostMeansErrorsAndALine() throws Exception {
-    Process keeper = startKeeper("old-kernel");
+  void rule29ManyKillsUnderRequestsOfAllSizesCauseNoError() throws Exception {
+    Process keeper = startKeeper();
+    try {
+      Serving host = awaitOther(0);
+      // After five short lives in a row, the keeper would delay the next start.
+      for (int kill = 0; kill < 5; kill++) {
+        Process fio =
+            fio(
+                host.device(),
+                "4k",
+                64,
+                "fio.out",
+                "--bssplit=4k/40:16k/20:128k/20:1m/20",
+                "--time_based",
+                "--runtime=3");
+        assertThat(fio.waitFor(1, TimeUnit.SECONDS)).isFalse();
+        HostFixture.run("kill", "-KILL", Long.toString(host.pid()));
+        host = awaitOther(host.pid());
+        requireVerified(fio, "fio.out");
+      }
+    } finally {
+      end(keeper);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void rule29AKilledHostOfAnEarlierReleaseMeansErrorsAndALine() throws Exception {
+    Process keeper = startKeeper();
     try {
       Serving first = awaitOther(0);
       Process fio = fio(first.device());
       assertThat(fio.waitFor(1, TimeUnit.SECONDS)).isFalse();
+      // Such a host leaves a zero in the marker of its memory file.
+      String clearMarker =
+          "dd if=/dev/zero bs=8 seek=3 count=1 conv=notrunc of=$(find /proc/%d/fd -lname '/memfd:kurve*')"
+              .formatted(keeper.pid());
+      HostFixture.run("sh", "-c", clearMarker);
       HostFixture.run("kill", "-KILL", Long.toString(first.pid()));
       assertThat(fio.waitFor(120, TimeUnit.SECONDS)).isTrue();
       assertThat(Files.readString(directory.resolve("fio.out"))).contains("Input/output error");
       Serving second = awaitOther(first.pid());
       assertThat(Files.readString(directory.resolve("keeper.out")))
-          .contains("volume demo: " + first.device() + " returns EIO: the previous volume host was")
-          .contains("this kernel can't resend its unanswered requests");
+          .contains("of volume demo: its device is lost")
+          .contains("which this kernel can't resend");
       HostFixture.run("dd", "if=" + second.device(), "of=/dev/null", "bs=4k", "count=1");
     } finally {
       end(keeper);
@@ -308,8 +335,10 @@ class HandOverTest {
     return fio(device, "4k", 16, "fio.out");
   }
 
-  private Process fio(String device, String size, int depth, String output) throws IOException {
-    return new ProcessBuilder(
+  private Process fio(String device, String size, int depth, String output, String... more)
+      throws IOException {
+    Stream<String> command =
+        Stream.of(
             "fio",
             "--name=verify",
             "--filename=" + device,
@@ -322,7 +351,8 @@ class HandOverTest {
             "--verify=crc32c",
             "--verify_fatal=1",
             "--verify_state_save=0",
-            "--verify_backlog=512")
+            "--verify_backlog=512");
+    return new ProcessBuilder(Stream.concat(command, Stream.of(more)).toList())
         .redirectErrorStream(true)
         .redirectOutput(directory.resolve(output).toFile())
         .start();

@@ -43,7 +43,7 @@ import java.util.function.BooleanSupplier;
  * A volume host on this machine's kernel with volumes in memory. Closing it ends every stall, takes
  * everything down and looks that nothing is left.
  */
-final class HostFixture implements AutoCloseable {
+public final class HostFixture implements AutoCloseable {
   private static final long DEADLINE_SECONDS = 120;
 
   final Posix posix = new Posix();
@@ -180,7 +180,7 @@ final class HostFixture implements AutoCloseable {
 
   record Result(int exitCode, String output) {}
 
-  static void awaitTrue(String what, BooleanSupplier condition) {
+  public static void awaitTrue(String what, BooleanSupplier condition) {
     Conditions.await(what, Duration.ofSeconds(DEADLINE_SECONDS), condition);
   }
 

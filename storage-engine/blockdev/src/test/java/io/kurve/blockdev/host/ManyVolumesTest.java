@@ -40,7 +40,7 @@ class ManyVolumesTest {
       try {
         HostFixture.awaitTrue(
             "the surplus in use",
-            () -> fixture.mounts.bufferBytes() > bound - VOLUMES * bufferBytes);
+            () -> fixture.mounts.buffers().bytes() > bound - VOLUMES * bufferBytes);
         long begin = System.nanoTime();
         Process busy =
             fio(
@@ -56,15 +56,15 @@ class ManyVolumesTest {
             VOLUMES - STALLED,
             STALLED,
             (System.nanoTime() - begin) / 1_000_000,
-            fixture.mounts.bufferBytes() / MIB);
-        assertThat(fixture.mounts.bufferBytes()).isLessThanOrEqualTo(bound);
+            fixture.mounts.buffers().bytes() / MIB);
+        assertThat(fixture.mounts.buffers().bytes()).isLessThanOrEqualTo(bound);
         assertThat(HostFixture.await(fixture.host.list())).hasSize(VOLUMES);
         assertThat(stalled.isAlive()).isTrue();
       } finally {
         volumes.forEach(MemoryVolume::resume);
       }
       assertThat(stalled.waitFor()).as(Files.readString(directory.resolve("stalled"))).isZero();
-      assertThat(fixture.mounts.bufferBytes()).isLessThanOrEqualTo(bound);
+      assertThat(fixture.mounts.buffers().bytes()).isLessThanOrEqualTo(bound);
     }
   }
 

@@ -15,8 +15,10 @@ import io.kurve.metaserver.store.MemoryStore;
 import io.kurve.testkit.object.InMemoryObjectStore;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** One file system in memory, under any name. */
 final class MemoryBackends implements Backends {
@@ -26,7 +28,10 @@ final class MemoryBackends implements Backends {
   private final SliceStore slices = new BucketSlices(new InMemoryObjectStore(), "");
   private final CompletableFuture<Boolean> lockRefused = new CompletableFuture<>();
   private final CompletableFuture<Boolean> committed = new CompletableFuture<>();
+  private final Set<Long> refusedOwners = ConcurrentHashMap.newKeySet();
   private volatile boolean refusesSessions;
+  private volatile CompletableFuture<Boolean> commitsAnswered =
+      CompletableFuture.completedFuture(true);
 
   MemoryBackends(EventLoop loop) {
     namespace =
@@ -57,13 +62,24 @@ final class MemoryBackends implements Backends {
         .call(request)
         .thenApply(reply -> {
           if (request.hasLock() && reply.getErrno() != 0) {
+            refusedOwners.add(request.getLock().getOwner());
             lockRefused.complete(true);
           }
           if (request.hasCommit() && reply.getErrno() == 0) {
             committed.complete(true);
           }
           return reply;
-        });
+        })
+        .thenCompose(reply ->
+            request.hasCommit()
+                ? commitsAnswered.thenApply(_ -> reply)
+                : CompletableFuture.completedStage(reply));
+  }
+
+  /** Commits are applied, but their replies wait until the result is closed. */
+  AutoCloseable stallCommits() {
+    commitsAnswered = new CompletableFuture<>();
+    return () -> commitsAnswered.complete(true);
   }
 
   Publications publications() {
@@ -76,6 +92,10 @@ final class MemoryBackends implements Backends {
 
   void awaitRefusedLock() throws Exception {
     lockRefused.get();
+  }
+
+  int refusedLockOwners() {
+    return refusedOwners.size();
   }
 
   void awaitCommit() throws Exception {

@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kurve.blockdev.fuse.SharedBuffers;
+import io.kurve.blockdev.host.HostFixture;
 import io.kurve.blockdev.keeper.KeptAttachment;
+import io.kurve.blockdev.keeper.OldKernel;
 import io.kurve.blockdev.posix.DescriptorOwner;
 import io.kurve.blockdev.posix.Posix;
 import io.kurve.core.failure.ErrorCode;
@@ -23,6 +26,9 @@ import io.kurve.fsprotocol.Publications;
 import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -37,17 +43,24 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Real kernel mounts of a file system in memory. The test plays the keeper. */
+/**
+ * Real kernel mounts of a file system in memory. The test plays the keeper, and tells each
+ * successor that the kernel cannot resend requests.
+ */
 @Timeout(300)
 class MountHostTest {
   private static final FaultHandler FAULTS = (what, cause) -> new AssertionError(what, cause);
+
+  private static final int SURPLUS = 8;
 
   @TempDir Path folder;
 
@@ -57,6 +70,7 @@ class MountHostTest {
   private final ThreadEventLoop loop = new ThreadEventLoop("test", FAULTS).start();
   private final MemoryBackends backends = new MemoryBackends(loop);
   private final BlockingQueue<Runnable> retries = new LinkedBlockingQueue<>();
+  private SharedBuffers buffers = new SharedBuffers(SURPLUS);
   private MountHost host;
   private Path path;
 
@@ -194,8 +208,7 @@ class MountHostTest {
     try (FileChannel open =
         FileChannel.open(path.resolve("f"), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
       open.write(ByteBuffer.wrap("one ".getBytes(UTF_8)));
-      Process holder = start("flock \"$0/lock\" sh -c 'echo; read line'");
-      assertThat(holder.getInputStream().read()).isNotNegative();
+      Process holder = holdLock();
       Process waiter = start("flock \"$0/lock\" true");
       backends.awaitRefusedLock();
 
@@ -208,6 +221,111 @@ class MountHostTest {
       assertThat(waiter.waitFor()).isZero();
     }
     assertThat(path.resolve("f")).hasContent("one two");
+  }
+
+  @Test
+  void f10AnUnansweredAppendIsInheritedTwiceAndAppliedOnce() throws Exception {
+    shell("head -c 100000 /dev/urandom >\"$0/../data\"");
+    Process writer;
+    try (var _ = backends.stallCommits()) {
+      writer =
+          start(
+              "dd if=\"$0/../data\" of=\"$0/f\" bs=1M oflag=append,sync conv=notrunc status=none");
+      backends.awaitCommit();
+      for (int n = 0; n < 2; n++) {
+        get(host.handOver());
+        host = startHost();
+      }
+    }
+    assertThat(writer.waitFor()).isZero();
+    assertThat(path.resolve("f")).hasSameBinaryContentAs(folder.resolve("data"));
+  }
+
+  @Test
+  void aSuccessorEndsAWaitWhoseInterruptItsPredecessorHadRead() throws Exception {
+    Process holder = holdLock();
+    Process waiter = start("exec flock \"$0/lock\" true");
+    backends.awaitRefusedLock();
+    get(host.handOver());
+    waiter.destroy();
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment request = arena.allocate(2 << 20, 8);
+      int device = descriptors.all().getFirst().number();
+      assertThat(posix.read(device, request, arena.allocate(Posix.CAPTURE_BYTES, 8))).isPositive();
+      assertThat(request.get(ValueLayout.JAVA_INT, 4)).as("FUSE_INTERRUPT").isEqualTo(36);
+    }
+
+    host = startHost();
+
+    assertThat(waiter.waitFor()).isNotZero();
+    holder.getOutputStream().close();
+  }
+
+  @Test
+  @Tag("long")
+  void moreLockWaitsThanBuffersSurviveAHandOver() throws Exception {
+    Process holder = holdLock();
+    Process waiters = start("seq 300 | xargs -P 300 -n 1 flock --shared \"$0/lock\" true");
+    HostFixture.awaitTrue("all wait", () -> backends.refusedLockOwners() == 300);
+
+    get(host.handOver());
+    host = startHost();
+
+    holder.getOutputStream().close();
+    assertThat(waiters.waitFor()).isZero();
+    assertThat(buffers.bytes() >> 20).isOne();
+  }
+
+  @Test
+  @Tag("long")
+  void interruptsAndUnlocksPassWritesThatHoldAllBorrowedBuffers() throws Exception {
+    Process holder = holdLock();
+    Process waiter = start("exec flock \"$0/lock\" true");
+    backends.awaitRefusedLock();
+    Process writers;
+    try (var _ = backends.stallCommits()) {
+      writers =
+          start(
+              "seq 8 | xargs -P 8 -I {} dd if=/dev/zero of=\"$0/{}\" bs=64k count=1 oflag=sync status=none");
+      HostFixture.awaitTrue("all writes are read", () -> buffers.bytes() >> 20 >= 8);
+
+      waiter.destroy();
+      assertThat(waiter.waitFor()).isNotZero();
+      holder.getOutputStream().close();
+      shell("flock \"$0/lock\" true");
+    }
+    assertThat(writers.waitFor()).isZero();
+  }
+
+  @Test
+  @Tag("long")
+  void fiftyBusyMountsShareTheSurplus() throws Exception {
+    int mounts = 50;
+    for (int n = 1; n < mounts; n++) {
+      get(host.mount("files", path + "-" + n, false));
+    }
+    Process busy =
+        start(
+            """
+            cd "$0/.."; head -c 200000 /dev/urandom >data
+            for mount in a\\ mount*; do seq -f "$mount/$mount.%g" 6; done |
+              xargs -d '\\n' -P 300 -n 1 sh -c \\
+                'dd if=data of="$0" bs=1M oflag=sync status=none && dd if="$0" bs=1M iflag=direct status=none | cmp - data'
+            """);
+    long peak = 0;
+    while (!busy.waitFor(5, TimeUnit.MILLISECONDS)) {
+      peak = Math.max(peak, buffers.bytes());
+    }
+
+    assertThat(busy.exitValue()).isZero();
+    assertThat(peak >> 20).isLessThanOrEqualTo(2 * mounts + SURPLUS + SURPLUS / 2);
+  }
+
+  /** The process holds the lock until its input is closed. */
+  private Process holdLock() throws IOException {
+    Process holder = start("flock \"$0/lock\" sh -c 'echo; read line'");
+    assertThat(holder.getInputStream().read()).isNotNegative();
+    return holder;
   }
 
   @Test
@@ -348,7 +466,7 @@ class MountHostTest {
         new MountKeeping() {
           @Override
           public void deposit(KeptAttachment one) {
-            kept.put(one.attachment(), one);
+            kept.put(one.attachment(), OldKernel.withoutResending(one));
           }
 
           @Override
@@ -356,11 +474,13 @@ class MountHostTest {
             kept.remove(id);
           }
         };
+    buffers = new SharedBuffers(SURPLUS);
     Path cache = folder.resolve("cache");
     Mounter mounter =
         new Mounter(
             "node",
-            new Mounter.Kernel(posix, descriptors, keeping, new MountPoints(posix, folder), FAULTS),
+            new Mounter.Kernel(
+                posix, descriptors, keeping, new MountPoints(posix, folder), buffers, FAULTS),
             new CachedMounts(
                 cache,
                 new CacheLimits(64 << 20, 0),
