@@ -267,6 +267,12 @@ spec:
               fileSystems:
                 description: "The metaservers and the disk caches of shared file systems."
                 properties:
+                  cacheFreePercent:
+                    description: "The percentage of its disk that the cache leaves\
+                      \ free. Defaults to 20."
+                    maximum: 90.0
+                    minimum: 0.0
+                    type: "integer"
                   cacheSize:
                     description: "The most that the disk cache takes on each node.\
                       \ Defaults to 10Gi."

@@ -277,6 +277,15 @@ groups:
             One in a hundred requests to volume {{ $labels.volume }}{{ with $labels.claim }} (claim {{ $labels.claim_namespace }}/{{ . }}){{ end }}
             takes more than {{ $value | humanizeDuration }}.
           runbook_url: docs/RUNBOOK.md#kurvevolumeslow
+      - alert: KurveWritesLost
+        # The range bridges a restart of the volume host.
+        expr: max by (kurve_cluster, volume, node) (last_over_time(kurve_fsclient_lost_files[2m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Written data could not be committed.
+          description: >-
+            Data of file system {{ $labels.volume }} is kept only in the folder lost/{{ with $labels.node }} on {{ . }}{{ end }}.
+          runbook_url: docs/RUNBOOK.md#kurvewriteslost
       - alert: KurveUploadsStuck
         expr: |-
           max by (kurve_cluster, volume, node) (kurve_fsclient_oldest_pending_seconds > 300)

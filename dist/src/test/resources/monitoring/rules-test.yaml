@@ -456,6 +456,22 @@ tests:
           - {labels: '{claim="data", kind="block"}', value: 100}
           - {labels: '{claim="files", kind="shared"}', value: 10}
 
+  - name: lost writes fire across a restart, until they are deleted
+    interval: 1m
+    input_series:
+      - {series: 'kurve_fsclient_lost_files{kurve_cluster="a", volume="pvc-2", node="node1"}', values: _ 2 stale 2 stale}
+    alert_rule_test:
+      - {alertname: KurveWritesLost, eval_time: 0m, exp_alerts: []}
+      - alertname: KurveWritesLost
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, kurve_cluster: a, volume: pvc-2, node: node1}
+            exp_annotations:
+              summary: Written data could not be committed.
+              description: Data of file system pvc-2 is kept only in the folder lost/ on node1.
+              runbook_url: docs/RUNBOOK.md#kurvewriteslost
+      - {alertname: KurveWritesLost, eval_time: 6m, exp_alerts: []}
+
   - name: stuck uploads fire, and a busy mount does not
     interval: 1m
     input_series:

@@ -213,6 +213,83 @@ class S3FileSystemIT {
     assertThat(slices(files)).hasSize(1);
   }
 
+  @Test
+  @Tag("long")
+  void theStatusNamesAStalledBucketAndThenTheWritesThatAForcedUnmountLoses() throws Exception {
+    Mounted files = mount("stalled", "--cache-mode", "back");
+    proxy.plan("PUT" + SLICE, Fault.HOLD, ALWAYS);
+    write(files.two().resolve("f"), 1000);
+    String waiting = "s for bucket " + proxy.endpoint() + "/data/stalled";
+    awaitReason(waiting);
+    assertThat(playground.json("fs", "info", "stalled").get("problem").asText())
+        .contains("host host-2 has waited", waiting);
+
+    playground.json("fs", "unmount", files.two().toString(), "--force");
+    awaitReason("FILE_SYSTEM_LOST_WRITES");
+    proxy.heal();
+    playground.kill9("host-2");
+    playground.kill9("mds-1");
+    playground.upAgain();
+    awaitReason("FILE_SYSTEM_LOST_WRITES");
+
+    Shell.run("rm", "-r", cacheOf("host-2").resolve("lost").toString()).ok();
+    playground.awaitHealth("ok");
+    playground.json("fs", "unmount", files.one().toString());
+    playground.json("fs", "delete", files.name(), "--retention", "0", "--force");
+  }
+
+  @Test
+  @Tag("long")
+  void aFullNodeDiskIsReportedAndLosesNothing() throws Exception {
+    Path cache = cacheOf("host-1");
+    Shell.run("mount", "-t", "tmpfs", "-o", "size=24m", "small", cache.toString()).ok();
+    try {
+      for (String name : List.of("read", "mounts", "lost")) {
+        Files.createDirectory(cache.resolve(name));
+      }
+      Mounted files = mount("full", "--cache-mode", "back");
+      byte[] large = write(files.one().resolve("large"), 30_000_000);
+      Deadline.await(
+          "the uploads",
+          () -> playground.metric("host-1", "kurve_fsclient_pending_bytes", "") == 0);
+      Deadline.await(
+          "the notice",
+          () ->
+              playground
+                  .kurve("fs", "info", "full")
+                  .ok()
+                  .out()
+                  .contains("cache is off on host host-1"));
+      assertThat(playground.kurve("cluster", "status").ok().out())
+          .contains("CACHE_OFF", "--cache-free-size");
+
+      proxy.plan("PUT" + SLICE, Fault.HOLD, ALWAYS);
+      byte[] answered = write(files.one().resolve("answered"), 1000);
+      assertThatThrownBy(() -> write(cache.resolve("filler"), 30_000_000))
+          .hasMessageContaining("No space left");
+      playground.kill9("host-1");
+      assertHolds(files.one().resolve("answered"), answered);
+      awaitReason("CACHE_DISK_FULL");
+      proxy.heal();
+      assertThatThrownBy(() -> write(files.one().resolve("refused"), 100_000))
+          .hasMessageContaining("No space left");
+      assertHolds(files.two().resolve("answered"), answered);
+      assertHolds(files.one().resolve("large"), large);
+
+      Files.delete(cache.resolve("filler"));
+      write(files.one().resolve("refused"), 100_000);
+      playground.awaitHealth("ok");
+      checkAndDelete(files);
+    } finally {
+      Shell.run("umount", "--lazy", cache.toString()).ok();
+    }
+  }
+
+  private Path cacheOf(String host) throws Exception {
+    String cluster = playground.json("cluster", "status").get("cluster").asText();
+    return playground.directory().resolve(host + "/run/cache/" + cluster);
+  }
+
   private void giveAway(Mounted files) {
     String owner =
         objects(files).stream().filter(key -> key.endsWith("/owner")).findFirst().orElseThrow();

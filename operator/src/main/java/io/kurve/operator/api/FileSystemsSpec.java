@@ -27,8 +27,16 @@ public record FileSystemsSpec(
         @ValidationRule(
             value = "!quantity(self).isLessThan(quantity('64Mi'))",
             message = "the cache must have at least 64Mi")
-        @Nullable String cacheSize) {
+        @Nullable String cacheSize,
+    @JsonPropertyDescription(
+            "The percentage of its disk that the cache leaves free. Defaults to "
+                + FileSystemsSpec.DEFAULT_CACHE_FREE_PERCENT
+                + ".")
+        @Min(0)
+        @Max(90)
+        @Nullable Integer cacheFreePercent) {
   private static final String DEFAULT_CACHE_SIZE = "10Gi";
+  private static final int DEFAULT_CACHE_FREE_PERCENT = 20;
 
   /** A cluster with one MDS may have one node, whose drain a budget for two would block. */
   public static int metaserversOf(ClusterSpec spec) {
@@ -41,5 +49,11 @@ public record FileSystemsSpec(
     return Optional.ofNullable(spec.fileSystems())
         .map(FileSystemsSpec::cacheSize)
         .orElse(DEFAULT_CACHE_SIZE);
+  }
+
+  public static int cacheFreePercentOf(ClusterSpec spec) {
+    return Optional.ofNullable(spec.fileSystems())
+        .map(FileSystemsSpec::cacheFreePercent)
+        .orElse(DEFAULT_CACHE_FREE_PERCENT);
   }
 }

@@ -110,7 +110,7 @@ record VolumeView(
           new Finding(
               report.serving(),
               report.serving() ? Reason.Degraded : Reason.FileSystemFailed,
-              "the file system's metaserver reports: " + report.problem().get()));
+              "the file system has a problem: " + report.problem().get()));
     }
     if (!report.serving()) {
       return Optional.of(

@@ -67,6 +67,7 @@ public final class Manifests {
     values.put("image", Objects.requireNonNullElse(spec.image(), image));
     values.put("cacheFolder", cacheFolder(id));
     values.put("cacheSize", FileSystemsSpec.cacheSizeOf(spec));
+    values.put("cacheFreePercent", Integer.toString(FileSystemsSpec.cacheFreePercentOf(spec)));
     values.put("objectStores", objectStoresName(cluster));
     values.put("domainLabel", spec.failureDomainLabel());
     values.put(

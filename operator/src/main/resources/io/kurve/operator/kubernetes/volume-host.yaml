@@ -38,6 +38,7 @@ spec:
           env:
             - {name: KURVE_CACHE_DIR, value: "${cacheFolder}"}
             - {name: KURVE_CACHE_SIZE, value: "${cacheSize}"}
+            - {name: KURVE_CACHE_FREE_PERCENT, value: "${cacheFreePercent}"}
           ports: [{name: metrics, containerPort: 7430}]
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}

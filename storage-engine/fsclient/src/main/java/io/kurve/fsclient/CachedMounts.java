@@ -3,6 +3,7 @@ package io.kurve.fsclient;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.HostReport;
 import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.EventLoop;
 import io.kurve.fsclient.v1.LogEntry;
@@ -22,7 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +46,7 @@ public final class CachedMounts implements Mounts {
   private final ClientMetrics metrics;
   private final Tracer tracer;
   private final DiskCache cache;
+  private final HostHealth health;
   private final AtomicLong uploadingBytes = new AtomicLong();
   private final Set<String> inUse = ConcurrentHashMap.newKeySet();
 
@@ -64,7 +66,7 @@ public final class CachedMounts implements Mounts {
     this(
         root,
         limits.bytes(),
-        spareBytes(root, limits.freePercent()),
+        () -> limits.onDisk(root.toFile().getUsableSpace(), root.toFile().getTotalSpace()),
         timers,
         clock,
         registry,
@@ -74,7 +76,7 @@ public final class CachedMounts implements Mounts {
   CachedMounts(
       Path root,
       long limitBytes,
-      LongSupplier spareBytes,
+      Supplier<DiskSpace> disk,
       EventLoop timers,
       InstantSource clock,
       CollectorRegistry registry,
@@ -84,20 +86,20 @@ public final class CachedMounts implements Mounts {
     this.timers = timers;
     this.clock = clock;
     this.metrics = new ClientMetrics(registry);
+    ReadAheadMemory memory =
+        new ReadAheadMemory(Runtime.getRuntime().maxMemory(), timers::nanoTime);
     try {
       Folders.create(MountFolder.mounts(root));
       Folders.create(MountFolder.lost(root));
-      cache = new DiskCache(Folders.create(root.resolve("read")), limitBytes, spareBytes, metrics);
+      cache =
+          new DiskCache(Folders.create(root.resolve("read")), limitBytes, disk, memory, metrics);
     } catch (IOException e) {
       throw Folders.failure(root, e);
     }
+    health = new HostHealth(root, cache, metrics);
     cache.refresh();
     // Listing a large cache must not delay a hand-over.
     Thread.ofPlatform().name("cache-load").daemon().start(cache::load);
-  }
-
-  private static LongSupplier spareBytes(Path root, int freePercent) {
-    return () -> root.toFile().getUsableSpace() - root.toFile().getTotalSpace() / 100 * freePercent;
   }
 
   @Override
@@ -115,7 +117,7 @@ public final class CachedMounts implements Mounts {
       Folders.create(folder.slices());
       Started started = MountState.started(settings);
       LogEntry first = LogEntry.newBuilder().setStarted(started).build();
-      Ledger ledger = new Ledger(folder, new WriteLog.Content(0, List.of(first)), lifetime);
+      Ledger ledger = newLedger(folder, first, lifetime);
       long session = openSession(folder, settings, metadata);
       ledger.record(LogEntry.newBuilder().setStarted(started.toBuilder().setSession(session)));
       ledger.sync();
@@ -125,6 +127,17 @@ public final class CachedMounts implements Mounts {
       return serve(context(folder, lifetime, ledger, session, metadata, slices), metadata);
     } catch (IOException | KurveException e) {
       throw giveUp(folder, lifetime, e);
+    }
+  }
+
+  private static Ledger newLedger(MountFolder folder, LogEntry first, Lifetime lifetime)
+      throws IOException {
+    try {
+      return new Ledger(folder, new WriteLog.Content(0, List.of(first)), lifetime);
+    } catch (IOException e) {
+      // No salvage removes a folder without a log, and each attempt on a full disk would add one.
+      Folders.delete(folder.path());
+      throw e;
     }
   }
 
@@ -243,6 +256,11 @@ public final class CachedMounts implements Mounts {
     return list(MountFolder.lost(root));
   }
 
+  @Override
+  public HostReport inspect(String host) {
+    return health.inspect(host);
+  }
+
   private MountContext context(
       MountFolder folder,
       Lifetime lifetime,
@@ -257,7 +275,7 @@ public final class CachedMounts implements Mounts {
         lifetime,
         ledger,
         session,
-        slices,
+        health.watch(ledger.state().settings().fileSystem(), slices, lifetime),
         cache,
         new UploadMemory(uploadingBytes),
         metrics,

@@ -1,9 +1,11 @@
 package io.kurve.fsclient;
 
+import io.kurve.core.metadata.HostReport;
 import io.prometheus.client.CollectorRegistry;
 import io.prometheus.client.Counter;
 import io.prometheus.client.Gauge;
 import io.prometheus.client.Histogram;
+import java.util.Set;
 
 /** The metrics of all mounts of a host. */
 final class ClientMetrics {
@@ -15,7 +17,10 @@ final class ClientMetrics {
   private final Gauge pendingBytes;
   private final Gauge pendingSlices;
   private final Gauge cachedBytes;
+  private final Gauge cacheOff;
+  private final Gauge lostFiles;
   private final FileSystemMetrics fileSystems;
+  private Set<String> withLostFiles = Set.of();
 
   ClientMetrics(CollectorRegistry registry) {
     fileSystems = new FileSystemMetrics(registry);
@@ -49,6 +54,13 @@ final class ClientMetrics {
             .register(registry);
     cachedBytes =
         Gauge.build("kurve_fsclient_read_cache_bytes", "The size of the read cache.")
+            .register(registry);
+    cacheOff =
+        Gauge.build("kurve_fsclient_cache_off", "1 while the cache is off for lack of space.")
+            .register(registry);
+    lostFiles =
+        Gauge.build("kurve_fsclient_lost_files", "Files with uncommitted data in lost/.")
+            .labelNames("volume")
             .register(registry);
   }
 
@@ -87,5 +99,14 @@ final class ClientMetrics {
 
   void readCacheSize(long bytes) {
     cachedBytes.set((double) bytes);
+  }
+
+  synchronized void health(HostReport report) {
+    cacheOff.set(report.cacheOff().isPresent() ? 1 : 0);
+    report.lost().forEach((name, lost) -> lostFiles.labels(name).set(lost.files()));
+    withLostFiles.stream()
+        .filter(name -> !report.lost().containsKey(name))
+        .forEach(lostFiles::remove);
+    withLostFiles = report.lost().keySet();
   }
 }

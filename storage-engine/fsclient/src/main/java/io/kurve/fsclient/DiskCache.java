@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -19,7 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +34,13 @@ import org.slf4j.LoggerFactory;
 final class DiskCache {
   private static final Logger LOG = LoggerFactory.getLogger(DiskCache.class);
   private static final int MOST_FILES = 200_000;
+  private static final Duration MAX_IDLE_IN_MEMORY = Duration.ofMinutes(2);
+
+  /** In a smaller cache, what is fetched ahead would be trimmed before it is read. */
+  private static final long MIN_USEFUL_BYTES = 8L * BLOCK_BYTES;
+
+  /** What a mount needs to have pending for its uploads to run side by side. */
+  private static final long PARALLEL_UPLOAD_BYTES = 8L * BLOCK_BYTES;
 
   private record Cached(long parts, long bytes) {}
 
@@ -40,22 +48,27 @@ final class DiskCache {
 
   private final Path folder;
   private final long limitBytes;
-  private final LongSupplier spareBytes;
+  private final Supplier<DiskSpace> disk;
+  private final ReadAheadMemory memory;
   private final ClientMetrics metrics;
   // The least recently used comes first.
   private final SequencedMap<String, Cached> files = new LinkedHashMap<>();
   private long cachedBytes;
   private long pendingBytes;
   private long budgetBytes;
+  private long budgetWithMarginBytes;
   private int mounts;
 
-  /**
-   * @param spareBytes the disk's free space beyond what must stay free; may be negative
-   */
-  DiskCache(Path folder, long limitBytes, LongSupplier spareBytes, ClientMetrics metrics) {
+  DiskCache(
+      Path folder,
+      long limitBytes,
+      Supplier<DiskSpace> disk,
+      ReadAheadMemory memory,
+      ClientMetrics metrics) {
     this.folder = folder;
     this.limitBytes = limitBytes;
-    this.spareBytes = spareBytes;
+    this.disk = disk;
+    this.memory = memory;
     this.metrics = metrics;
   }
 
@@ -90,20 +103,57 @@ final class DiskCache {
 
   /** Adapts the cache to the disk's free space. */
   void refresh() {
-    long spare = spareBytes.getAsLong();
+    DiskSpace space = disk.get();
     synchronized (this) {
-      budgetBytes = Math.clamp(cachedBytes + pendingBytes + spare, 0, limitBytes);
+      budgetBytes = budget(space.spareBytes());
+      budgetWithMarginBytes = budget(space.availableBytes());
     }
     trim();
+    memory.dropUnusedFor(MAX_IDLE_IN_MEMORY);
+  }
+
+  private synchronized long budget(long furtherBytes) {
+    return Math.clamp(cachedBytes + pendingBytes + furtherBytes, 0, limitBytes);
+  }
+
+  /** Present if the cache is off for lack of space. */
+  Optional<DiskSpace> shortage() {
+    return Optional.of(disk.get())
+        .filter(space ->
+            budget(space.spareBytes()) < Math.min(limitBytes, MIN_USEFUL_BYTES)
+                || (space.isFull() && isEmpty()));
+  }
+
+  private synchronized boolean isEmpty() {
+    return files.isEmpty();
+  }
+
+  boolean isDiskFull() {
+    return disk.get().isFull();
+  }
+
+  /** Takes the place of the disk unless that {@link #suitsReadAhead}. */
+  ReadAheadMemory memory() {
+    return memory;
   }
 
   synchronized void addMounts(int count) {
     mounts += count;
+    // Only mounts call refresh.
+    if (mounts == 0) {
+      memory.dropUnusedFor(Duration.ZERO);
+    }
   }
 
-  /** How much a mount may have pending. One block is always allowed, so that writing goes on. */
+  /**
+   * How much a mount may have pending. Parallel uploads may use the disk's margin, and one block is
+   * always allowed, so that writing goes on.
+   */
   synchronized long pendingShare() {
-    return Math.max(BLOCK_BYTES, budgetBytes / 2 / Math.max(1, mounts));
+    int shares = 2 * Math.max(1, mounts);
+    return Math.max(
+        budgetBytes / shares,
+        Math.clamp(budgetWithMarginBytes / shares, BLOCK_BYTES, PARALLEL_UPLOAD_BYTES));
   }
 
   synchronized void addPending(int slices, long bytes) {
@@ -111,9 +161,8 @@ final class DiskCache {
     metrics.addPending(slices, bytes);
   }
 
-  /** In a smaller cache, what is fetched ahead would be trimmed before it is read. */
   synchronized boolean suitsReadAhead() {
-    return budgetBytes - pendingBytes >= 8L * BLOCK_BYTES;
+    return budgetBytes - pendingBytes >= MIN_USEFUL_BYTES;
   }
 
   /** Counts as a use. */

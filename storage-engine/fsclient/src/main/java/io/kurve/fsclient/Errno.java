@@ -11,6 +11,7 @@ final class Errno {
   static final int EACCES = 13;
   static final int EEXIST = 17;
   static final int EFBIG = 27;
+  static final int ENOSPC = 28;
   static final int ESTALE = 116;
 
   private Errno() {}

@@ -21,6 +21,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 record MountFolder(Path cache, String mountId) {
+  static final String EXTENTS = "extents.txt";
+
   private static final Logger LOG = LoggerFactory.getLogger(MountFolder.class);
 
   MountFolder {
@@ -65,9 +67,9 @@ record MountFolder(Path cache, String mountId) {
       lines.append(extent.getLength()).append(' ').append(extent.getFileOffset()).append('\n');
     }
     Files.writeString(
-        target.resolve("extents.txt"), lines, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        target.resolve(EXTENTS), lines, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     // The write log, which also has the extents, is deleted next.
-    Folders.sync(target.resolve("extents.txt"));
+    Folders.sync(target.resolve(EXTENTS));
     Files.move(
         slice(slice.number()),
         target.resolve(Long.toString(slice.number())),

@@ -1,5 +1,6 @@
 package io.kurve.fsclient;
 
+import io.kurve.core.failure.ExceptionNames;
 import io.kurve.fsprotocol.v1.Usage;
 import java.util.Optional;
 
@@ -17,6 +18,10 @@ public record MountStatus(
     long pendingBytes,
     int openHandles,
     Optional<String> problem) {
+
+  public MountStatus {
+    problem = problem.map(ExceptionNames::toWords);
+  }
 
   /** Only SERVING is ever left. */
   public enum State {

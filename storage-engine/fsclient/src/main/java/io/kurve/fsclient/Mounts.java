@@ -1,5 +1,6 @@
 package io.kurve.fsclient;
 
+import io.kurve.core.metadata.HostReport;
 import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.fsprotocol.SliceStore;
 import java.nio.file.Path;
@@ -42,4 +43,7 @@ public interface Mounts {
 
   /** The folders in {@code lost/}, one for each file with data that could not be committed. */
   List<Path> lost();
+
+  /** Finds what impairs this host's file systems, and updates the metrics of that. */
+  HostReport inspect(String host);
 }

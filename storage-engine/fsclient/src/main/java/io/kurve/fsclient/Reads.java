@@ -175,9 +175,8 @@ final class Reads {
   private void readAhead(FileState file, long offset, int length) {
     synchronized (ledger) {
       file.reads.note(offset, length);
-      while (file.reads.wantsBlock(file.committedSize())
-          && mount.cache().suitsReadAhead()
-          && ahead.tryAcquire()) {
+      while (file.reads.wantsBlock(file.committedSize()) && ahead.tryAcquire()) {
+
         long block = file.reads.takeBlock();
         mount.lifetime().spawn("read-ahead", () -> prefetch(file.inode, block));
       }

@@ -33,12 +33,13 @@ final class SliceReader {
     if (prefetch != null && !mount.cache().has(parts)) {
       lifetime.await("read-ahead", prefetch);
     }
-    Optional<ByteBuffer> cached = mount.cache().read(parts);
+    Optional<ByteBuffer> cached =
+        mount.cache().memory().read(parts).or(() -> mount.cache().read(parts));
     mount.metrics().dataLookup(cached.isPresent());
     return cached.or(() -> fetch(parts, Backoff.STORE_TIMEOUT));
   }
 
-  /** Tries once to bring a whole slice into the cache. The reader reports what is wrong with it. */
+  /** Tries once to fetch a whole slice ahead. The reader reports what is wrong with it. */
   void prefetch(Slice slice) {
     SliceParts all = SliceParts.all(slice);
     CompletableFuture<Boolean> done = new CompletableFuture<>();
@@ -46,7 +47,11 @@ final class SliceReader {
       return;
     }
     try {
-      var _ = fetch(all, Duration.ZERO);
+      if (mount.cache().suitsReadAhead()) {
+        var _ = fetch(all, Duration.ZERO);
+      } else {
+        mount.cache().memory().load(slice, () -> fetch(all, Duration.ZERO));
+      }
     } finally {
       prefetching.remove(slice.getId(), done);
       done.complete(true);

@@ -132,6 +132,7 @@ final class Writes {
       try {
         append(file, piece);
       } catch (IOException second) {
+        Errno.check(mount.cache().isDiskFull() ? Errno.ENOSPC : 0);
         throw new UncheckedIOException(second);
       }
     }

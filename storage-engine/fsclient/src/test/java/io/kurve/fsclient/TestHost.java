@@ -48,6 +48,7 @@ final class TestHost {
   static final int O_APPEND = 02000;
   static final int O_SYNC = 04010000;
   static final long OWNER = 7;
+  static final long MARGIN_BYTES = 50L << 30;
 
   /** A file descriptor. */
   record Open(long inode, long handle, int flags, boolean keepPages) {}
@@ -89,7 +90,7 @@ final class TestHost {
     return new CachedMounts(
         cache,
         limitBytes,
-        spareBytes::get,
+        () -> new DiskSpace(MARGIN_BYTES + spareBytes.get(), MARGIN_BYTES, 20),
         fileSystem.clock,
         InstantSource.system(),
         metrics,

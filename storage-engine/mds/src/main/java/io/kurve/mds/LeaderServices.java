@@ -16,6 +16,7 @@ import io.kurve.mds.filesystem.FileSystemFaults;
 import io.kurve.mds.filesystem.FileSystemService;
 import io.kurve.mds.filesystem.FileSystemTable;
 import io.kurve.mds.filesystem.FileSystemViews;
+import io.kurve.mds.filesystem.HostReports;
 import io.kurve.mds.filesystem.MetaserverService;
 import io.kurve.mds.health.Inspection;
 import io.kurve.mds.leadership.LeaderContext;
@@ -179,7 +180,8 @@ final class LeaderServices {
     BackingVolumes backing = new BackingVolumes(context, volumes, fencing);
     this.assignments =
         new Assignments(context, backing, purge, () -> isNewest() && recovery.waitsFor().isEmpty());
-    FileSystemViews fileSystems = new FileSystemViews(backing, bin, assignments);
+    HostReports hosts = new HostReports(ports.loop()::nanoTime);
+    FileSystemViews fileSystems = new FileSystemViews(backing, bin, assignments, hosts);
     this.snapshots =
         new SnapshotService(
             context,
@@ -212,7 +214,7 @@ final class LeaderServices {
                     recovery,
                     scrub,
                     erasePermits,
-                    new FileSystemFaults(image.table(FileSystemTable.class), assignments))),
+                    new FileSystemFaults(image.table(FileSystemTable.class), assignments, hosts))),
             new RecoveryService(recovery, lostMajorities),
             new MaintenanceService(permits, drains, new RebuildLimitsService(context)),
             new Publications(context, volumes),

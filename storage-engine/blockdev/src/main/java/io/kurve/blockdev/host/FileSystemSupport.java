@@ -16,10 +16,15 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /** The parts of a volume host that serve shared file systems. None is shared with block devices. */
-record FileSystemSupport(MountHost mounts, MetaserverClient metaservers, ThreadEventLoop timers)
+record FileSystemSupport(
+    MountHost mounts,
+    MetaserverClient metaservers,
+    ThreadEventLoop timers,
+    ScheduledExecutorService reporter)
     implements AutoCloseable {
   private static final int SALVAGE_RETRY_SECONDS = 30;
 
@@ -38,26 +43,28 @@ record FileSystemSupport(MountHost mounts, MetaserverClient metaservers, ThreadE
             .toRealPath();
     ThreadEventLoop timers = new ThreadEventLoop("mounts", kernel.faults()).start();
     MetaserverClient metaservers = new MetaserverClient(identity, mds::locate);
+    CachedMounts clients =
+        new CachedMounts(
+            cache, arguments.cache().limits(), timers, InstantSource.system(), registry, tracer);
     Mounter mounter =
         new Mounter(
             arguments.host(),
             kernel,
-            new CachedMounts(
-                cache,
-                arguments.cache().limits(),
-                timers,
-                InstantSource.system(),
-                registry,
-                tracer),
+            clients,
             new ClusterBackends(arguments.clusterId(), mds, metaservers));
     Executor retries =
         CompletableFuture.delayedExecutor(
             SALVAGE_RETRY_SECONDS, TimeUnit.SECONDS, Thread::startVirtualThread);
-    return new FileSystemSupport(new MountHost(mounter, cache, retries), metaservers, timers);
+    return new FileSystemSupport(
+        new MountHost(mounter, cache, retries),
+        metaservers,
+        timers,
+        new HostReporter(() -> clients.inspect(arguments.host()), mds::reportHost).start());
   }
 
   @Override
   public void close() {
+    reporter.shutdown();
     metaservers.close();
     timers.close();
   }

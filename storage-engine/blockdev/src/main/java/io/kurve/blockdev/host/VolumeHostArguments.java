@@ -80,8 +80,19 @@ public record VolumeHostArguments(
               VolumeHostArguments::cacheSize)
           .withDefault(new ByteSize(CacheLimits.DEFAULT.bytes()).toArgument());
   private static final Option<Integer> CACHE_FREE =
-      Option.number("--cache-free-percent", 0, 90, "how much of its disk the cache leaves free")
-          .withDefault(Integer.toString(CacheLimits.DEFAULT.freePercent()));
+      Option.number(
+          "--cache-free-percent",
+          0,
+          90,
+          "how much of its disk the cache leaves free; by default "
+              + CacheLimits.DEFAULT.freePercent()
+              + ", or 0 with --cache-free-size");
+  private static final Option<ByteSize> CACHE_FREE_SIZE =
+      Option.of(
+          "--cache-free-size",
+          "SIZE",
+          "a fixed size that the cache leaves free; the larger of the two margins applies",
+          ByteSize::parse);
 
   private static final int MOST_DEFAULT_THREADS = 8;
   private static final Option<Integer> CLIENT_THREADS =
@@ -114,6 +125,7 @@ public record VolumeHostArguments(
               CACHE_DIR,
               CACHE_SIZE,
               CACHE_FREE,
+              CACHE_FREE_SIZE,
               CLIENT_THREADS),
           Set.of(Leniency.LAST_VALUE_WINS, Leniency.DASHES_OPTIONAL));
 
@@ -127,6 +139,14 @@ public record VolumeHostArguments(
 
   /** The disk cache of shared file systems. */
   public record Cache(Path folder, CacheLimits limits) {}
+
+  private static CacheLimits cacheLimits(CommandLine line) {
+    Optional<Long> fixed = line.find(CACHE_FREE_SIZE).map(ByteSize::bytes);
+    return new CacheLimits(
+        line.get(CACHE_SIZE).bytes(),
+        line.find(CACHE_FREE).orElse(fixed.isPresent() ? 0 : CacheLimits.DEFAULT.freePercent()),
+        fixed.orElse(0L));
+  }
 
   private static ByteSize cacheSize(String text) {
     ByteSize size = ByteSize.parse(text);
@@ -152,7 +172,7 @@ public record VolumeHostArguments(
         line.get(RESTARTED_BY),
         new Cache(
             line.find(CACHE_DIR).orElseGet(() -> line.get(RUN_DIR).resolve("cache")),
-            new CacheLimits(line.get(CACHE_SIZE).bytes(), line.get(CACHE_FREE))),
+            cacheLimits(line)),
         line.find(CLIENT_THREADS)
             .orElse(Math.min(Runtime.getRuntime().availableProcessors(), MOST_DEFAULT_THREADS)));
   }

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.fsclient.CacheLimits;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class VolumeHostArgumentsTest {
@@ -73,5 +75,21 @@ class VolumeHostArgumentsTest {
     bad[1] = "nowhere";
     assertThatThrownBy(() -> VolumeHostArguments.parse(bad))
         .hasMessageContaining("'nowhere' is not host:port");
+  }
+
+  @Test
+  void aFixedMarginReplacesOnlyTheDefaultPercentage() {
+    assertThat(cacheLimits()).isEqualTo(CacheLimits.DEFAULT);
+    assertThat(cacheLimits("--cache-free-size", "1KiB"))
+        .isEqualTo(new CacheLimits(10L << 30, 0, 1024));
+    assertThat(cacheLimits("--cache-free-size", "1KiB", "--cache-free-percent", "5"))
+        .isEqualTo(new CacheLimits(10L << 30, 5, 1024));
+  }
+
+  private static CacheLimits cacheLimits(String... options) {
+    return VolumeHostArguments.parse(
+            Stream.concat(Stream.of(GOOD), Stream.of(options)).toArray(String[]::new))
+        .cache()
+        .limits();
   }
 }

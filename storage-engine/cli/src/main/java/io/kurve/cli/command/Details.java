@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Facts that add to a command's result and must never fail the command. A failure is reported on
@@ -81,9 +82,19 @@ final class Details {
 
   /** Findings that leave the cluster healthy. */
   List<Reason> notices() {
+    List<Reason> ofScrub =
+        ask(
+                "the scrub's status",
+                () -> servers.scrubbing().scrubStatus().thenApply(ScrubStatus::notices),
+                List.<Reason>of())
+            .orElse(List.of());
+    return Stream.concat(ofScrub.stream(), cacheNotices(Optional.empty()).stream()).toList();
+  }
+
+  List<Reason> cacheNotices(Optional<String> fileSystem) {
     return ask(
-            "the scrub's status",
-            () -> servers.scrubbing().scrubStatus().thenApply(ScrubStatus::notices),
+            "the state of the disk caches",
+            () -> servers.fileSystems().cacheNotices(fileSystem),
             List.<Reason>of())
         .orElse(List.of());
   }

@@ -1,6 +1,7 @@
 package io.kurve.cli.command;
 
 import io.kurve.cli.output.Table;
+import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.object.Bucket;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,10 +32,15 @@ record FileSystemView(
     List<SessionView> sessions,
     @Nullable String problem,
     @Nullable Long leftS,
-    String pool) {
+    String pool,
+    List<Reason> notices) {
   record SessionView(long id, String host, long unresponsiveSeconds) {}
 
   static FileSystemView of(SharedFileSystem fileSystem) {
+    return of(fileSystem, List.of());
+  }
+
+  static FileSystemView of(SharedFileSystem fileSystem, List<Reason> notices) {
     Optional<Report> served = fileSystem.report().filter(Report::serving);
     return new FileSystemView(
         fileSystem.id(),
@@ -52,7 +59,8 @@ record FileSystemView(
             .toList(),
         fileSystem.report().flatMap(Report::problem).orElse(null),
         fileSystem.bin().map(bin -> bin.left().toSeconds()).orElse(null),
-        fileSystem.pool());
+        fileSystem.pool(),
+        notices);
   }
 
   static String table(List<FileSystemView> all) {
@@ -82,17 +90,20 @@ record FileSystemView(
     mounted on  %s
     problem     %s\
     """
-        .formatted(
-            name,
-            state,
-            human(sizeBytes),
-            human(usedBytes),
-            data(),
-            pool,
-            cacheMode,
-            Objects.requireNonNullElse(metaserver, "-"),
-            orDash(sessions.stream().map(one -> one.host + " (session " + one.id + ")")),
-            Objects.requireNonNullElse(problem, "-"));
+            .formatted(
+                name,
+                state,
+                human(sizeBytes),
+                human(usedBytes),
+                data(),
+                pool,
+                cacheMode,
+                Objects.requireNonNullElse(metaserver, "-"),
+                orDash(sessions.stream().map(one -> one.host + " (session " + one.id + ")")),
+                Objects.requireNonNullElse(problem, "-"))
+        + notices.stream()
+            .map(notice -> "\nnotice      " + notice.text() + " — " + notice.cure())
+            .collect(Collectors.joining());
   }
 
   private String data() {

@@ -160,7 +160,10 @@ public final class FsCommand {
       @Parameters(paramLabel = "NAME") String name,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
-    FileSystemView view = FileSystemView.of(named(cluster, name));
+    SharedFileSystem found = named(cluster, name);
+    Details details =
+        new Details(session.connections().cluster(cluster.cluster()), session.console());
+    FileSystemView view = FileSystemView.of(found, details.cacheNotices(Optional.of(found.name())));
     session.console().result(output.json(), view, view::details);
     return 0;
   }

@@ -83,13 +83,23 @@ final class ServerArguments {
     List<String> arguments = common(name);
     arguments.addAll(
         List.of(
-            "--mds", list(mds),
-            "--host", name,
-            "--run-dir", layout.run(name).toString(),
-            "--socket", layout.socket(name).toString(),
-            "--link-dir", Machine.LINKS.toString(),
-            "--keeper", layout.keeperSocket(name).toString(),
-            "--metrics", metrics.toString()));
+            "--mds",
+            list(mds),
+            "--host",
+            name,
+            "--run-dir",
+            layout.run(name).toString(),
+            "--socket",
+            layout.socket(name).toString(),
+            "--link-dir",
+            Machine.LINKS.toString(),
+            "--keeper",
+            layout.keeperSocket(name).toString(),
+            // No kubelet evicts here, and the disks of workstations are often nearly full.
+            "--cache-free-size",
+            "1GiB",
+            "--metrics",
+            metrics.toString()));
     return arguments;
   }
 

@@ -1,9 +1,13 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.object.Bucket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -74,6 +78,26 @@ public interface FileSystems {
    * NOT_FOUND when it is deleted.
    */
   CompletionStage<HostAndPort> locate(long id);
+
+  /** A volume host repeats its report while anything is wrong, since the MDS does not store it. */
+  default CompletionStage<Void> reportHost(HostReport report) {
+    return withoutHostReports();
+  }
+
+  /**
+   * One notice for each host whose disk cache is off.
+   *
+   * @param fileSystem selects the hosts that mount it
+   */
+  default CompletionStage<List<Reason>> cacheNotices(Optional<String> fileSystem) {
+    return withoutHostReports();
+  }
+
+  private static <T> CompletionStage<T> withoutHostReports() {
+    return CompletableFuture.failedStage(
+        new KurveException(
+            ErrorCode.UNSUPPORTED, "this service keeps no reports of hosts", "upgrade the MDS"));
+  }
 
   /**
    * @param bucket empty: the data is kept on a volume

@@ -8,26 +8,39 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** What is wrong with file systems, for the cluster's status. */
-public record FileSystemFaults(FileSystemTable table, Assignments assignments) {
+public record FileSystemFaults(FileSystemTable table, Assignments assignments, HostReports hosts) {
   public enum Kind {
     UNSERVED,
     PROBLEM,
     BUCKET_UNAVAILABLE,
     BUCKET_DENIED,
+    CACHE_DISK_FULL,
+    LOST_WRITES,
     MOUNT_UNRESPONSIVE
   }
 
-  public record Fault(Kind kind, String fileSystem, String text, String remedy) {}
+  public record Fault(Kind kind, String object, String text, String remedy) {}
 
   public List<Fault> find() {
-    return table.all().stream()
-        .filter(record -> record.phase().needsMetaserver())
-        .flatMap(record ->
-            unserved(record)
-                .map(Stream::of)
-                .orElseGet(() ->
-                    assignments.report(record).stream().flatMap(one -> reported(record, one))))
+    return Stream.concat(
+            table.all().stream()
+                .filter(record -> record.phase().needsMetaserver())
+                .flatMap(this::of),
+            new HostFaults(hosts).disks(Optional.empty()))
         .toList();
+  }
+
+  private Stream<Fault> of(FileSystemRecord record) {
+    Optional<Fault> ofHosts = new HostFaults(hosts).bucket(record);
+    Stream<Fault> ofMetaserver =
+        unserved(record)
+            .map(Stream::of)
+            .orElseGet(
+                () -> assignments.report(record).stream().flatMap(one -> reported(record, one)));
+    // One outage of a bucket is one reason.
+    Optional<Kind> outage = ofHosts.map(Fault::kind).filter(kind -> kind != Kind.PROBLEM);
+    return Stream.concat(
+        ofHosts.stream(), ofMetaserver.filter(fault -> !outage.equals(Optional.of(fault.kind()))));
   }
 
   private Optional<Fault> unserved(FileSystemRecord record) {
@@ -69,22 +82,24 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments) {
   private static Fault problem(FileSystemRecord record, String line) {
     String[] parts = line.split(" — ", 2);
     String remedy = parts.length == 2 ? parts[1] : "see the metaserver's log";
-    Kind kind =
-        BucketFault.in(line)
-            .map(fault ->
-                switch (fault.kind()) {
-                  case UNAVAILABLE -> Kind.BUCKET_UNAVAILABLE;
-                  case DENIED -> Kind.BUCKET_DENIED;
-                })
-            .orElse(Kind.PROBLEM);
     return new Fault(
-        kind,
+        kindOf(line),
         record.name(),
         subject(record) + ": " + parts[0],
         record.phase() instanceof Phase.Emptying
             ? "%s; or leave its objects behind with `kurve fs purge %s --keep-objects`"
                 .formatted(remedy, record.name())
             : remedy);
+  }
+
+  static Kind kindOf(String failure) {
+    return BucketFault.in(failure)
+        .map(fault ->
+            switch (fault.kind()) {
+              case UNAVAILABLE -> Kind.BUCKET_UNAVAILABLE;
+              case DENIED -> Kind.BUCKET_DENIED;
+            })
+        .orElse(Kind.PROBLEM);
   }
 
   private static String subject(FileSystemRecord record) {

@@ -3,8 +3,10 @@ package io.kurve.mds.filesystem;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.metadata.HostReport;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.BackingVolume;
 import io.kurve.core.metadata.SharedFileSystem.Report;
@@ -159,6 +161,17 @@ public final class FileSystemService implements FileSystems {
                       "no metaserver serves file system " + record.name() + " yet",
                       CHECK_METASERVERS));
         });
+  }
+
+  @Override
+  public CompletionStage<Void> reportHost(HostReport report) {
+    views.hosts().note(report);
+    return CompletableFuture.allOf();
+  }
+
+  @Override
+  public CompletionStage<List<Reason>> cacheNotices(Optional<String> fileSystem) {
+    return context.gate().read(() -> new HostFaults(views.hosts()).cacheNotices(fileSystem));
   }
 
   private Decision<Boolean> decideCreate(String requestId, NewFileSystem wanted) {

@@ -1,5 +1,6 @@
 package io.kurve.mds.filesystem;
 
+import io.kurve.core.failure.ExceptionNames;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.mds.volume.BackingVolumes;
@@ -7,8 +8,9 @@ import io.kurve.mds.volume.Binned;
 import io.kurve.mds.volume.RecycleBin;
 import java.util.Optional;
 
-/** File systems as callers see them: the record, its volumes, and what its metaserver reports. */
-public record FileSystemViews(BackingVolumes volumes, RecycleBin bin, Assignments assignments) {
+/** File systems as callers see them: the record, its volumes, and what servers report. */
+public record FileSystemViews(
+    BackingVolumes volumes, RecycleBin bin, Assignments assignments, HostReports hosts) {
   SharedFileSystem describe(FileSystemRecord record) {
     FileSystemRecord.Origin origin = record.origin();
     return new SharedFileSystem(
@@ -26,21 +28,40 @@ public record FileSystemViews(BackingVolumes volumes, RecycleBin bin, Assignment
             ? Optional.of(bin.describe(stay))
             : Optional.empty(),
         assignments.heard(record).map(known -> known.last().metaserver()),
-        assignments
-            .report(record)
-            .map(last -> assignments.isUnserved(record) ? outdated(last) : last),
+        assignments.report(record).map(last -> shown(record, last)),
         volumes.poolOf(origin.metadataVolume()));
   }
 
   /**
    * The sessions stay, because a metaserver that is only cut off from the MDS still serves them.
    */
-  private static Report outdated(Report last) {
+  private Report shown(FileSystemRecord record, Report last) {
     return new Report(
         last.serving(),
         last.usedBytes(),
         last.inodes(),
         last.sessions(),
-        last.problem().or(() -> Optional.of("the metaserver does not respond")));
+        problem(record, last).map(ExceptionNames::toWords));
+  }
+
+  /** The most urgent one; the cluster's status has all. */
+  private Optional<String> problem(FileSystemRecord record, Report last) {
+    if (assignments.isUnserved(record)) {
+      return last.problem().or(() -> Optional.of("the metaserver does not respond"));
+    }
+    if (!last.serving()) {
+      return last.problem();
+    }
+    HostFaults faults = new HostFaults(hosts);
+    return faults
+        .bucket(record)
+        .map(FileSystemViews::oneLine)
+        .or(last::problem)
+        .or(() ->
+            faults.disks(Optional.of(record.name())).findFirst().map(FileSystemViews::oneLine));
+  }
+
+  private static String oneLine(FileSystemFaults.Fault fault) {
+    return fault.text() + " — " + fault.remedy();
   }
 }

@@ -135,9 +135,11 @@ final class Diagnosis {
           case PROBLEM -> ReasonCode.FILE_SYSTEM_PROBLEM;
           case BUCKET_UNAVAILABLE -> ReasonCode.OBJECT_STORE_UNAVAILABLE;
           case BUCKET_DENIED -> ReasonCode.OBJECT_STORE_DENIED;
+          case CACHE_DISK_FULL -> ReasonCode.CACHE_DISK_FULL;
+          case LOST_WRITES -> ReasonCode.FILE_SYSTEM_LOST_WRITES;
           case MOUNT_UNRESPONSIVE -> ReasonCode.MOUNT_UNRESPONSIVE;
         };
-    add(code, fault.fileSystem(), fault.text(), fault.remedy());
+    add(code, fault.object(), fault.text(), fault.remedy());
   }
 
   private void metastore(Warning warning) {

@@ -1,9 +1,11 @@
 package io.kurve.mds.health;
 
+import io.kurve.core.failure.ExceptionNames;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.ClusterInspection;
+import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.unit.Geometry;
@@ -146,9 +148,14 @@ public final class Inspection implements ClusterInspection {
     return new ClusterStatus(
         cluster,
         health,
-        reasons,
+        reasons.stream().map(Inspection::inPlainWords).toList(),
         pools.stream().mapToLong(VolumeSpace::capacityBytes).sum(),
         pools.stream().mapToLong(pool -> detector.usedBytes(pool.pool().layout())).sum());
+  }
+
+  private static Reason inPlainWords(Reason reason) {
+    return new Reason(
+        reason.code(), reason.object(), ExceptionNames.toWords(reason.text()), reason.cure());
   }
 
   private List<Reason> damage() {

@@ -78,10 +78,14 @@ public enum ReasonCode {
   FILE_SYSTEM_UNSERVED(Health.DEGRADED),
   /** A file system whose metaserver reports a problem. */
   FILE_SYSTEM_PROBLEM(Health.DEGRADED),
-  /** A file system whose S3 server does not answer its metaserver, or fails. */
+  /** A file system whose S3 server does not answer its metaserver or a host, or fails. */
   OBJECT_STORE_UNAVAILABLE(Health.DEGRADED),
-  /** A file system whose S3 server does not accept its metaserver's keys. */
+  /** A file system whose S3 server does not accept the keys of its metaserver or of a host. */
   OBJECT_STORE_DENIED(Health.DEGRADED),
+  /** A host keeps written data in lost/, because the data could not be committed. */
+  FILE_SYSTEM_LOST_WRITES(Health.DEGRADED),
+  /** A host with mounts has no disk space for their pending writes. */
+  CACHE_DISK_FULL(Health.DEGRADED),
   /** A mount of a file system that has not renewed its session for a minute. */
   MOUNT_UNRESPONSIVE(Health.DEGRADED),
   /** The metadata store refuses to drop its history, and grows. */

@@ -1,10 +1,14 @@
 package io.kurve.protocol.control;
 
+import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.metadata.HostReport;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.protocol.convert.FileSystemMessages;
+import io.kurve.protocol.convert.HostReportMessages;
 import io.kurve.protocol.convert.PlaceMessages;
+import io.kurve.protocol.v1.CacheNoticesRequest;
 import io.kurve.protocol.v1.CreateFileSystemRequest;
 import io.kurve.protocol.v1.DeleteFileSystemRequest;
 import io.kurve.protocol.v1.FileSystemName;
@@ -13,6 +17,7 @@ import io.kurve.protocol.v1.FileSystemsGrpc;
 import io.kurve.protocol.v1.Nothing;
 import io.kurve.protocol.v1.PurgeFileSystemRequest;
 import io.kurve.protocol.v1.RecoverFileSystemRequest;
+import io.kurve.protocol.v1.ReportHostRequest;
 import io.kurve.protocol.v1.ResizeFileSystemRequest;
 import io.kurve.protocol.v1.RestoreFileSystemRequest;
 import java.time.Duration;
@@ -159,6 +164,31 @@ record FileSystemMethods(Caller mds) implements FileSystems {
             .build());
   }
 
+  private static final Rpc<FileSystems, ReportHostRequest, Void> REPORT_HOST =
+      Rpc.withoutResult(
+          FileSystemsGrpc.getReportHostMethod(),
+          (service, request) -> service.reportHost(HostReportMessages.report(request)));
+
+  @Override
+  public CompletionStage<Void> reportHost(HostReport report) {
+    return REPORT_HOST.call(mds, HostReportMessages.report(report));
+  }
+
+  private static final Rpc<FileSystems, CacheNoticesRequest, List<Reason>> CACHE_NOTICES =
+      Rpc.of(
+          FileSystemsGrpc.getCacheNoticesMethod(),
+          (service, request) ->
+              service.cacheNotices(
+                  Optional.of(request.getFileSystem()).filter(name -> !name.isEmpty())),
+          HostReportMessages::notices,
+          HostReportMessages::notices);
+
+  @Override
+  public CompletionStage<List<Reason>> cacheNotices(Optional<String> fileSystem) {
+    return CACHE_NOTICES.call(
+        mds, CacheNoticesRequest.newBuilder().setFileSystem(fileSystem.orElse("")).build());
+  }
+
   static final MdsMethods.Service<FileSystems> TABLE =
       new MdsMethods.Service<>(
           FileSystems.class,
@@ -174,5 +204,7 @@ record FileSystemMethods(Caller mds) implements FileSystems {
               RESTORE_FILE_SYSTEM.requires(Precondition.READY),
               PURGE_FILE_SYSTEM.requires(Precondition.READY),
               LOCATE.requires(Precondition.READY),
+              REPORT_HOST.requires(Precondition.LEADER),
+              CACHE_NOTICES.requires(Precondition.LEADER),
               RECOVER_FILE_SYSTEM.requires(Precondition.READY)));
 }

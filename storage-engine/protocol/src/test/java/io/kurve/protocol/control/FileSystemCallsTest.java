@@ -4,9 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.FileSystems.NewFileSystem;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.metadata.HostReport;
+import io.kurve.core.metadata.HostReport.CacheOff;
+import io.kurve.core.metadata.HostReport.LostWrites;
+import io.kurve.core.metadata.HostReport.StoreWait;
 import io.kurve.core.metadata.MetaserverRegistry;
 import io.kurve.core.metadata.MetaserverRegistry.Assignment;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
@@ -21,6 +26,7 @@ import io.kurve.core.metadata.SharedFileSystem.State;
 import io.kurve.core.metadata.VolumeAdmin.InBin;
 import io.kurve.core.object.Bucket;
 import io.kurve.protocol.convert.FileSystemMessages;
+import io.kurve.protocol.convert.HostReportMessages;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.testkit.golden.GoldenFile;
 import java.time.Duration;
@@ -46,6 +52,17 @@ class FileSystemCallsTest extends ControlFixture {
   private static final Report REPORT =
       new Report(
           true, 8192, 2, List.of(new Session(5, "h", Duration.ofSeconds(2))), Optional.of("slow"));
+  private static final HostReport HOST_REPORT =
+      new HostReport(
+          "h",
+          "/c",
+          Optional.of(new CacheOff(1, 2, 3, true, List.of("home"))),
+          Map.of(
+              "home",
+              new StoreWait(
+                  Duration.ofSeconds(25),
+                  Optional.of(new HostReport.Failure(true, "down", "start")))),
+          Map.of("old", new LostWrites(4, 5)));
   private static final Heartbeat HEARTBEAT =
       new Heartbeat(SERVER, Map.of(ASSIGNMENT, REPORT), true);
   private static final SharedFileSystem SERVED =
@@ -124,12 +141,38 @@ class FileSystemCallsTest extends ControlFixture {
             List.of("prefixEmptied", ASSIGNMENT));
   }
 
+  @Test
+  void aHostsReportAndItsNoticesCrossTheWireUnchanged() throws Exception {
+    FileSystems files = client(identity(Role.VOLUME_HOST), mds()).fileSystems();
+    HostReport unanswered =
+        new HostReport(
+            "h",
+            "/c",
+            Optional.empty(),
+            Map.of("home", new StoreWait(Duration.ofSeconds(20), Optional.empty())),
+            Map.of());
+    get(files.reportHost(HOST_REPORT));
+    get(files.reportHost(unanswered));
+    assertAnswers(
+        List.of(new Reason("CACHE_OFF", "h", "off", "free")),
+        () -> files.cacheNotices(Optional.of("home")));
+    assertAnswers(List.of(), () -> files.cacheNotices(Optional.empty()));
+
+    assertThat(fake.fileSystems.calls)
+        .containsExactly(
+            List.of("reportHost", HOST_REPORT),
+            List.of("reportHost", unanswered),
+            List.of("cacheNotices", Optional.of("home")),
+            List.of("cacheNotices", Optional.empty()));
+  }
+
   @TestFactory
   List<DynamicTest> messagesAreAsInVersion1() {
     return List.of(
         golden("create-file-system", FileSystemMessages.create("r", WANTED)),
         golden("delete-file-system", FileSystemMessages.delete(40, NO_RETENTION, true)),
         golden("file-system-list", FileSystemMessages.fileSystems(List.of(SERVED, DELETED))),
+        golden("host-report", HostReportMessages.report(HOST_REPORT)),
         golden("metaserver-heartbeat", FileSystemMessages.heartbeat(HEARTBEAT)),
         golden("assignments", FileSystemMessages.assignments(List.of(new Assignment(3, SERVED)))));
   }
