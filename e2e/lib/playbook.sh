@@ -18,7 +18,6 @@ all:
     kurve_values: "{{ installed | combine({'networkPolicy': policy}) }}"
     # The nodes share this machine's /etc, and its kernel.
     kurve_modules_dir: /run/modules-load.d
-    kurve_allow_old_kernel: true
   children:
     kurve_nodes:
       vars: {ansible_connection: local, ansible_become: false}

@@ -6,13 +6,10 @@
 
 - name: Check the kernel
   ansible.builtin.assert:
-    that: kernel.stdout | regex_search('^[0-9]+[.][0-9]+') is version(oldest, '>=')
+    that: kernel.stdout | regex_search('^[0-9]+[.][0-9]+') is version('5.8', '>=')
     fail_msg: >-
-      {{ inventory_hostname }} has Linux {{ kernel.stdout }}, and before 6.9 a crash of the volume host gives EIO to pods
-      — upgrade the kernel, or accept that with kurve_allow_old_kernel: true, which needs 5.8
+      {{ inventory_hostname }} has Linux {{ kernel.stdout }}, and attaching a volume needs 5.8 — upgrade the kernel
     quiet: true
-  vars:
-    oldest: "{{ '5.8' if kurve_allow_old_kernel | default(false) | bool else '6.9' }}"
 
 - name: Check the kubelet's directory
   ansible.builtin.command:

@@ -61,12 +61,8 @@ final class Kernels {
                 "the write-back limit needs Linux 6.2, or a volume may stall while its node has a"
                     + " chunkserver and is short of memory: "
                     + nodes));
-    older(versions, 6, 9)
-        .ifPresent(nodes ->
-            lacks.add(
-                "before Linux 6.9, a crash of the volume host gives EIO to its pods: " + nodes));
     return lacks.isEmpty()
-        ? Finding.good("no node with a volume host reports a kernel before Linux 6.9")
+        ? Finding.good("no node with a volume host reports a kernel before Linux 6.2")
         : new Finding(
             unable.isEmpty(),
             Reason.OldKernel,

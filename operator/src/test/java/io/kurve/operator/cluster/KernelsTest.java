@@ -14,7 +14,7 @@ class KernelsTest {
   @CsvSource({
     "5.4.0-200-generic, false, OldKernel, attaching a volume needs Linux 5.8: a has 5.4.0-200-generic",
     "5.14.0-503.el9.x86_64, true, OldKernel, the write-back limit needs Linux 6.2",
-    "6.2.0, true, OldKernel, before Linux 6.9",
+    "6.2.0, true, AsWanted, no node",
     "6.12.1+, true, AsWanted, no node",
     "'', true, AsWanted, no node"
   })
