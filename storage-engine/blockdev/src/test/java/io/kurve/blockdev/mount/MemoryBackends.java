@@ -40,7 +40,7 @@ final class MemoryBackends implements Backends {
             loop,
             InstantSource.system(),
             new SystemRandom(),
-            1L << 30,
+            16L << 30,
             SharedFileSystem.CacheMode.THROUGH);
   }
 
