@@ -126,7 +126,7 @@ final class SafetyTableTest {
   private static List<MatchResult> rules() throws IOException {
     List<MatchResult> rules =
         RULE.matcher(Files.readString(ROOT.resolve("docs/SAFETY.md"))).results().toList();
-    assertThat(rules).hasSize(55 + 20);
+    assertThat(rules).hasSize(55 + 24);
     return rules;
   }
 

@@ -709,11 +709,47 @@ enum RuleBug {
   SALVAGE_WRITES_OVER_NEWER_DATA(
       "fsclient",
       "Salvage",
-      "!ours && file.getDataVersion() != slice.origin().getDataVersion()",
+      "Writers.isChangedByOthers(file, oldSession, slice.origin().getDataVersion())",
       "false",
       "RecoveryTest",
       "f19ARebootSkipsWhatIsAppliedAndNeverWritesOverNewerData",
       "but was: [57, 114, 44"),
+
+  FEATURE_USED_WITHOUT_AGREEMENT(
+      "fsclient",
+      "Session",
+      "return features.contains(feature);",
+      "return true;",
+      "AppendTest",
+      "f21AppendsContinueAfterAFailoverToAnOlderMetaserver",
+      "requests that need a feature"),
+
+  PAGES_KEPT_AFTER_A_REWRITE(
+      "fsclient",
+      "FileState",
+      "pages.invalidate();",
+      "",
+      "CoherenceTest",
+      "f22ALockRevealsARewriteOfAnotherFileThatKeptSizeAndTime",
+      "the kernel asks before it reads"),
+
+  APPEND_PLACED_BY_THE_MOUNT(
+      "fsclient",
+      "Writes",
+      "mount.session().supports(Feature.APPENDS)",
+      "false",
+      "AppendTest",
+      "f31PendingAppendsOfTwoHostsAreBothKept",
+      "could not find the following elements"),
+
+  LATE_DATA_COMMITTED(
+      "metaserver",
+      "namespace/Commits",
+      "basis.getPosition() < session.getReturnedAt()",
+      "false",
+      "maintenance/LateDataTest",
+      "f32LateDataNeverReplacesAnotherHostsChange",
+      "expected: 116 but was: 0"),
 
   CREDIT_NOT_COUNTED_AGAINST_THE_QUOTA(
       "metaserver",

@@ -43,6 +43,7 @@ final class CachedMount implements Mount {
   private final Uploads uploads;
   private final Reads reads;
   private final Writes writes;
+  private final AccessTimes accessTimes;
   private final FileSystemMetrics.OfMount meter;
   private final MountedFiles files;
   private volatile Usage usage = Usage.getDefaultInstance();
@@ -67,10 +68,11 @@ final class CachedMount implements Mount {
     credit = new Credit(mount.session(), mount.ledger());
     ids = new SliceIds(mount.session(), mount.ledger());
     uploads = new Uploads(mount, inodes, credit, ids);
-    reads = new Reads(mount, inodes);
+    reads = new Reads(mount, inodes, uploads);
     writes = new Writes(mount, inodes, credit, uploads, clock);
     meter = mount.metrics().mount(mount.settings().fileSystem());
-    files = new MountedFiles(mount, inodes, handles, reads, writes, uploads, meter);
+    accessTimes = new AccessTimes(mount, inodes, clock);
+    files = new MountedFiles(mount, inodes, handles, reads, writes, uploads, accessTimes, meter);
   }
 
   CachedMount start() throws IOException {
@@ -82,6 +84,7 @@ final class CachedMount implements Mount {
       throw e;
     }
     lifetime.spawn("renewal", () -> repeat(RENEWAL, this::renew));
+    lifetime.spawn("access times", () -> repeat(TICK, accessTimes::send));
     lifetime.spawn("cache upkeep", () -> repeat(TICK, this::tick));
     return this;
   }
@@ -155,6 +158,7 @@ final class CachedMount implements Mount {
     try {
       uploads.sealOlderThan(Duration.ZERO);
       mount.ledger().await(uploads::isIdle);
+      accessTimes.send();
       // A renewal that is refused after the close must not count as a fence.
       lifetime.expectFence();
       lifetime.await(Session.close(metadata, mount.session().id()));

@@ -10,8 +10,11 @@ final class Errno {
   static final int EAGAIN = 11;
   static final int EACCES = 13;
   static final int EEXIST = 17;
+  static final int EXDEV = 18;
   static final int EFBIG = 27;
   static final int ENOSPC = 28;
+  static final int EROFS = 30;
+  static final int ENOSYS = 38;
   static final int ESTALE = 116;
 
   private Errno() {}

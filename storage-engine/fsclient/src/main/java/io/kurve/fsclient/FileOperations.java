@@ -15,6 +15,7 @@ import io.kurve.fsprotocol.v1.SetXattr;
 import io.kurve.fsprotocol.v1.Usage;
 import io.kurve.fsprotocol.v1.XattrRef;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -42,8 +43,31 @@ public interface FileOperations {
   /** Size and times include the writes that are not committed yet. */
   Attributes getAttributes(long inode);
 
+  /** The root and the files that are open. */
+  List<Long> inodesInUse();
+
+  /**
+   * Whether the file's next read must call {@link #beforeCachedRead}. If so, the kernel must not
+   * cache the attributes.
+   */
+  boolean awaitsRead(Attributes file);
+
+  /**
+   * The kernel is about to read from its pages. If those may be stale, this returns attributes with
+   * a false mtime, which make the kernel drop them. The kernel must not cache these attributes.
+   */
+  Optional<Attributes> beforeCachedRead(long inode, long handle);
+
+  /**
+   * Updates the access time of a file or directory that has been read.
+   *
+   * @param flags those of open(2)
+   */
+  void accessed(long inode, int flags);
+
   ByteString readLink(long inode);
 
+  /** The entries' attributes lack the writes that are not committed yet. */
   DirectoryPage readDirectory(ReadDirectory page);
 
   ByteString getXattr(XattrRef xattr);

@@ -1,12 +1,13 @@
 package io.kurve.fsclient;
 
+import static io.kurve.fsclient.Times.later;
 import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.CHUNK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.PAGE_BYTES;
 
+import io.kurve.fsprotocol.Writers;
 import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.ChunkMap;
-import io.kurve.fsprotocol.v1.Time;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
@@ -32,16 +33,22 @@ final class FileState {
 
   final ReadPattern reads = new ReadPattern();
 
+  final KernelPages pages = new KernelPages();
+
   /** Handles, pending slices and running calls. */
   int users;
 
   int handles;
 
+  /** The handles whose reads update the access time. */
+  int readers;
+
   private final SequencedMap<Long, ChunkMap> maps = new LinkedHashMap<>();
   private Attributes committed = Attributes.newBuilder().setDataVersion(NO_VERSION).build();
-  private long versionOfKernelPages = NO_VERSION;
+  private final long session;
 
-  FileState(long inode) {
+  FileState(long inode, long session) {
+    this.session = session;
     this.inode = inode;
   }
 
@@ -57,11 +64,37 @@ final class FileState {
     return committed.getSize();
   }
 
+  /** Counts pending appends as if no other mount's came first. */
   long size() {
+    return size(true);
+  }
+
+  /** Whether the bytes up to this offset depend on where pending appends will be placed. */
+  boolean hasAppendsBelow(long end) {
+    return hasPendingAppends() && end > placedSize();
+  }
+
+  /** The size without pending appends. */
+  long placedSize() {
+    return size(false);
+  }
+
+  /** Appends are last in the queue, since a positioned write first commits them. */
+  boolean hasPendingAppends() {
+    return !pending.isEmpty() && pending.getLast().logged.isAppend();
+  }
+
+  private long size(boolean withAppends) {
     long size = committed.getSize();
     for (PendingSlice slice : pending) {
-      if (!slice.logged.isTentative()) {
-        size = Math.max(size, slice.logged.end());
+      LoggedSlice logged = slice.logged;
+      if (logged.isTentative()) {
+        continue;
+      }
+      if (!logged.isAppend()) {
+        size = Math.max(size, logged.end());
+      } else if (withAppends && !Writers.isApplied(committed, logged.writer(session))) {
+        size += logged.length();
       }
     }
     return size;
@@ -72,27 +105,21 @@ final class FileState {
     if (attributes.getDataVersion() > dataVersion()) {
       committed = attributes;
       maps.clear();
+      pages.invalidate();
     }
   }
 
-  /** After this mount's own commit, what it and the kernel have cached stays valid. */
-  void observeCommit(Attributes attributes, long block) {
-    if (attributes.getDataVersion() == versionOfKernelPages + 1) {
-      versionOfKernelPages++;
-    }
-    if (attributes.getDataVersion() == dataVersion() + 1) {
+  /**
+   * After this mount's own positioned write, what it and the kernel have cached stays valid. The
+   * kernel has only guessed the place of an append.
+   */
+  void observeCommit(Attributes attributes, LoggedSlice slice) {
+    if (!slice.isAppend() && attributes.getDataVersion() == dataVersion() + 1) {
       committed = attributes;
-      maps.remove(block * BLOCK_BYTES / CHUNK_BYTES);
+      maps.remove(slice.block() * BLOCK_BYTES / CHUNK_BYTES);
     } else {
       observe(attributes);
     }
-  }
-
-  /** For an open: returns whether the kernel's pages are still valid. If not, it drops them. */
-  boolean revalidateKernelPages() {
-    boolean valid = versionOfKernelPages == dataVersion();
-    versionOfKernelPages = dataVersion();
-    return valid;
   }
 
   /** Adds to a reply what is newer: later commits, and pending slices. */
@@ -132,12 +159,5 @@ final class FileState {
 
   void forgetMaps() {
     maps.clear();
-  }
-
-  private static Time later(Time a, Time b) {
-    return a.getSeconds() > b.getSeconds()
-            || (a.getSeconds() == b.getSeconds() && a.getNanos() > b.getNanos())
-        ? a
-        : b;
   }
 }

@@ -27,7 +27,7 @@ final class Handles {
     this.session = session;
     this.ledger = ledger;
     this.inodes = inodes;
-    ledger.state().handles().forEach(handle -> hold(handle.getInode()));
+    ledger.state().handles().forEach(this::hold);
   }
 
   int count() {
@@ -86,9 +86,11 @@ final class Handles {
 
   void release(long handle, FileState file) {
     synchronized (ledger) {
-      if (find(handle).isPresent()) {
+      Optional<Handle> open = find(handle);
+      if (open.isPresent()) {
         ledger.record(LogEntry.newBuilder().setReleased(handle));
         file.handles--;
+        file.readers -= open.get().getUpdatesAccessTime() ? 1 : 0;
         count.decrementAndGet();
         inodes.unpin(file);
       }
@@ -102,18 +104,21 @@ final class Handles {
             Handle.newBuilder()
                 .setHandle(request)
                 .setInode(reply.getInode())
-                .setWritable(Posix.writes(flags));
+                .setWritable(Posix.writes(flags))
+                .setUpdatesAccessTime(Posix.updatesAccessTime(flags));
         ledger.record(LogEntry.newBuilder().setOpened(handle));
-        hold(reply.getInode());
+        hold(handle.build());
       }
       Attributes attributes = inodes.complete(reply);
-      boolean keepPages = inodes.with(reply.getInode(), FileState::revalidateKernelPages);
+      boolean keepPages = inodes.with(reply.getInode(), file -> file.pages.revalidate());
       return new FileOperations.Opened(request, attributes, keepPages, Posix.appends(flags));
     }
   }
 
-  private void hold(long inode) {
-    inodes.pin(inode).handles++;
+  private void hold(Handle handle) {
+    FileState file = inodes.pin(handle.getInode());
+    file.handles++;
+    file.readers += handle.getUpdatesAccessTime() ? 1 : 0;
     count.incrementAndGet();
   }
 }

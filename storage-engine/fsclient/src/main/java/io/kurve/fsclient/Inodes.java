@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** The inodes that a mount knows: the files in use, those used lately, and cached attributes. */
@@ -40,7 +41,9 @@ final class Inodes {
       FileState file =
           used.computeIfAbsent(
               inode,
-              _ -> Objects.requireNonNullElseGet(idle.remove(inode), () -> new FileState(inode)));
+              _ ->
+                  Objects.requireNonNullElseGet(
+                      idle.remove(inode), () -> new FileState(inode, session.id())));
       file.users++;
       return file;
     }
@@ -65,6 +68,14 @@ final class Inodes {
       return work.apply(file);
     } finally {
       unpin(file);
+    }
+  }
+
+  /** False for a file that is not in use. */
+  boolean test(long inode, Predicate<FileState> condition) {
+    synchronized (ledger) {
+      FileState file = used.get(inode);
+      return file != null && condition.test(file);
     }
   }
 
@@ -100,18 +111,16 @@ final class Inodes {
     FileReply reply = call.get();
     if (reply.hasAttributes()) {
       cache.put(reply.getAttributes(), ticket);
+      removed.seen(reply.getAttributes());
     }
     if (reply.hasMap()) {
       cache.put(reply.getMap().getAttributes(), ticket);
     }
     for (Attributes changed : reply.getChangedList()) {
       cache.put(changed, ticket);
-      removed.changed(changed);
+      removed.seen(changed);
     }
-    reply
-        .getDirectory()
-        .getEntriesList()
-        .forEach(entry -> cache.put(entry.getAttributes(), ticket));
+
     return reply;
   }
 

@@ -70,6 +70,8 @@ final class Locks {
       return false;
     }
     inodes.complete(Errno.check(reply).getAttributes());
+    // The previous holder may have changed any file (F22).
+    inodes.forgetAllAttributes();
     return true;
   }
 

@@ -5,6 +5,7 @@ import static io.kurve.fsprotocol.FileLimits.CHECKSUM_BYTES;
 
 import io.kurve.fsclient.v1.Origin;
 import io.kurve.fsclient.v1.Written;
+import io.kurve.fsprotocol.v1.Append;
 import io.kurve.fsprotocol.v1.Commit;
 import io.kurve.fsprotocol.v1.Extent;
 import io.kurve.fsprotocol.v1.Slice;
@@ -18,7 +19,7 @@ import java.util.Optional;
 /** What the write log says about a slice that is not settled yet. */
 final class LoggedSlice {
   private final long number;
-  private final Origin origin;
+  private Origin origin;
   private final List<Extent> extents = new ArrayList<>();
   private final List<Integer> checksums = new ArrayList<>();
   private int length;
@@ -53,6 +54,15 @@ final class LoggedSlice {
     id = Optional.of(given);
   }
 
+  /** Makes this slice as late as an earlier one that it builds on. */
+  void takeBasisOf(LoggedSlice late) {
+    origin =
+        origin.toBuilder()
+            .setPosition(late.origin.getPosition())
+            .setDataVersion(late.origin.getDataVersion())
+            .build();
+  }
+
   boolean continuesAt(long fileOffset) {
     return !extents.isEmpty()
         && extents.getLast().getFileOffset() + extents.getLast().getLength() == fileOffset;
@@ -71,8 +81,24 @@ final class LoggedSlice {
     return origin.getWaitingRequest() != 0;
   }
 
+  /** If so, the metaserver places the slice, and the offset of its one extent is a guess. */
+  boolean isAppend() {
+    return origin.getAppend();
+  }
+
+  /**
+   * @param session the session that the log belongs to
+   */
+  Writer writer(long session) {
+    return Writer.newBuilder().setSession(session).setEntry(number).build();
+  }
+
   long block() {
     return extents.getFirst().getFileOffset() / BLOCK_BYTES;
+  }
+
+  long blockEnd() {
+    return (block() + 1) * BLOCK_BYTES;
   }
 
   /** In the order of writing. */
@@ -115,9 +141,16 @@ final class LoggedSlice {
         Commit.newBuilder()
             .setInode(origin.getInode())
             .setSlice(describe().toBuilder().setId(as))
-            .setWriter(Writer.newBuilder().setSession(session).setEntry(number));
+            .setWriter(writer(session));
     extents.forEach(extent -> commit.addExtents(extent.toBuilder().setSlice(as.getId())));
     return commit;
+  }
+
+  Append.Builder append(SliceId as, long session) {
+    return Append.newBuilder()
+        .setInode(origin.getInode())
+        .setSlice(describe().toBuilder().setId(as))
+        .setWriter(writer(session));
   }
 
   Written snapshot() {

@@ -64,7 +64,11 @@ record MountFolder(Path cache, String mountId) {
     StringBuilder lines = new StringBuilder("# " + fileSystem + ": " + why + "\n");
     for (Extent extent : slice.extents()) {
       lines.append(slice.number()).append(' ').append(extent.getSliceOffset()).append(' ');
-      lines.append(extent.getLength()).append(' ').append(extent.getFileOffset()).append('\n');
+      lines
+          .append(extent.getLength())
+          .append(' ')
+          .append(slice.isAppend() ? "end" : Long.toString(extent.getFileOffset()))
+          .append('\n');
     }
     Files.writeString(
         target.resolve(EXTENTS), lines, StandardOpenOption.CREATE, StandardOpenOption.APPEND);

@@ -19,4 +19,11 @@ public record MountSettings(
   public MountSettings {
     notes = Map.copyOf(notes);
   }
+
+  /** The note that is "true" for a read-only mount. */
+  public static final String READ_ONLY = "readOnly";
+
+  public boolean readOnly() {
+    return Boolean.parseBoolean(notes.get(READ_ONLY));
+  }
 }

@@ -108,6 +108,11 @@ final class MountState {
     if (settled.getErrno() == 0) {
       return;
     }
+    if (settled.getErrno() == Errno.ESTALE) {
+      slices.values().stream()
+          .filter(later -> later.origin().getInode() == slice.origin().getInode())
+          .forEach(later -> later.takeBasisOf(slice));
+    }
     if (!slice.isTentative()) {
       handles.replaceAll((_, handle) ->
           handle.getInode() == slice.origin().getInode()

@@ -3,8 +3,8 @@ package io.kurve.fsclient;
 import com.google.protobuf.ByteString;
 import io.kurve.core.telemetry.Span;
 import io.kurve.fsclient.v1.Handle;
+import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.Attributes;
-import io.kurve.fsprotocol.v1.DirectoryEntry;
 import io.kurve.fsprotocol.v1.DirectoryPage;
 import io.kurve.fsprotocol.v1.Empty;
 import io.kurve.fsprotocol.v1.Fallocate;
@@ -24,11 +24,13 @@ import io.kurve.fsprotocol.v1.Usage;
 import io.kurve.fsprotocol.v1.XattrRef;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +46,7 @@ final class MountedFiles implements FileOperations {
   private final Writes writes;
   private final Uploads uploads;
   private final Locks locks;
+  private final AccessTimes accessTimes;
   private final FileSystemMetrics.OfMount meter;
 
   MountedFiles(
@@ -53,6 +56,7 @@ final class MountedFiles implements FileOperations {
       Reads reads,
       Writes writes,
       Uploads uploads,
+      AccessTimes accessTimes,
       FileSystemMetrics.OfMount meter) {
     this.mount = mount;
     this.meter = meter;
@@ -61,17 +65,55 @@ final class MountedFiles implements FileOperations {
     this.reads = reads;
     this.writes = writes;
     this.uploads = uploads;
+    this.accessTimes = accessTimes;
     this.locks = new Locks(mount, inodes, uploads);
   }
 
   @Override
   public Attributes lookup(long parent, ByteString name) {
-    return call("lookup", () -> attributesOf(inodes.ask(lookupOf(parent, name))));
+    return call("lookup", () -> attributesOf(askDirectory(lookupOf(parent, name))));
   }
 
   @Override
   public Attributes getAttributes(long inode) {
-    return call("getattr", () -> inodes.attributes(inode));
+    return call("getattr", () -> accessTimes.complete(inodes.attributes(inode)));
+  }
+
+  @Override
+  public List<Long> inodesInUse() {
+    return Stream.concat(Stream.of(FileLimits.ROOT_INODE), inodes.pinned().stream()).toList();
+  }
+
+  @Override
+  public boolean awaitsRead(Attributes attributes) {
+    return inodes.test(
+        attributes.getInode(),
+        file ->
+            (file.handles > 0 && file.pages.mayBeStale())
+                || (file.readers > 0 && accessTimes.isDue(attributes)));
+  }
+
+  @Override
+  public Optional<Attributes> beforeCachedRead(long inode, long handle) {
+    return onFile(
+        "revalidate",
+        inode,
+        file -> {
+          Attributes attributes = inodes.attributes(inode);
+          if (handles.find(handle).filter(Handle::getUpdatesAccessTime).isPresent()) {
+            accessTimes.note(attributes);
+          }
+          synchronized (mount.ledger()) {
+            return file.pages.attributesForRead(attributes);
+          }
+        });
+  }
+
+  @Override
+  public void accessed(long inode, int flags) {
+    if (Posix.updatesAccessTime(flags)) {
+      accessTimes.note(inodes.attributes(inode));
+    }
   }
 
   @Override
@@ -82,16 +124,7 @@ final class MountedFiles implements FileOperations {
 
   @Override
   public DirectoryPage readDirectory(ReadDirectory page) {
-    return call(
-        "readdir",
-        () -> {
-          DirectoryPage.Builder read =
-              inodes.ask(request().setReadDirectory(page)).getDirectory().toBuilder();
-          for (DirectoryEntry.Builder entry : read.getEntriesBuilderList()) {
-            entry.setAttributes(inodes.complete(entry.getAttributes()));
-          }
-          return read.build();
-        });
+    return call("readdir", () -> askDirectory(request().setReadDirectory(page)).getDirectory());
   }
 
   @Override
@@ -146,6 +179,9 @@ final class MountedFiles implements FileOperations {
 
   @Override
   public Attributes setAttributes(long request, SetAttributes change) {
+    if (change.hasAtime() || change.getAtimeNow()) {
+      accessTimes.cancel(change.getInode());
+    }
     return onFile(
         "setattr",
         change.getInode(),
@@ -199,7 +235,7 @@ final class MountedFiles implements FileOperations {
         "write",
         inode,
         file -> {
-          int written = writes.write(request, file, offset, data, Posix.appends(flags));
+          int written = writes.write(request, file, handle, offset, data, Posix.appends(flags));
           meter.written(written);
           if (Posix.syncs(flags)) {
             sync(file, handle);
@@ -325,8 +361,19 @@ final class MountedFiles implements FileOperations {
       if (reply.getErrno() == 0 && reply.getChangedCount() == 0) {
         inodes.forgetAllAttributes();
       }
-      return reply;
+      return ofDirectory(reply);
     });
+  }
+
+  private FileReply askDirectory(FileRequest.Builder request) {
+    return Errno.check(ofDirectory(inodes.learnFrom(() -> mount.session().call(request))));
+  }
+
+  /** A removed directory has no names, whether or not the metaserver has deleted its inode yet. */
+  private static FileReply ofDirectory(FileReply reply) {
+    return reply.getErrno() == Errno.ESTALE
+        ? reply.toBuilder().setErrno(Errno.ENOENT).build()
+        : reply;
   }
 
   private void changeXattr(long request, long inode, FileRequest.Builder change) {
@@ -335,7 +382,7 @@ final class MountedFiles implements FileOperations {
   }
 
   private Attributes attributesOf(FileReply reply) {
-    return inodes.complete(Errno.check(reply).getAttributes());
+    return accessTimes.complete(inodes.complete(Errno.check(reply).getAttributes()));
   }
 
   private static FileRequest.Builder lookupOf(long parent, ByteString name) {

@@ -12,6 +12,7 @@ final class Posix {
   private static final int O_APPEND = 02000;
   // O_SYNC includes this bit.
   private static final int O_DSYNC = 010000;
+  private static final int O_NOATIME = 01000000;
   private static final int S_IFMT = 0170000;
   private static final int S_IFREG = 0100000;
   private static final int S_IFDIR = 0040000;
@@ -24,6 +25,10 @@ final class Posix {
 
   static boolean appends(int flags) {
     return (flags & O_APPEND) != 0;
+  }
+
+  static boolean updatesAccessTime(int flags) {
+    return (flags & O_ACCMODE) != O_WRONLY && (flags & O_NOATIME) == 0;
   }
 
   static boolean syncs(int flags) {

@@ -56,7 +56,10 @@ final class ReadPlan {
 
   void offer(PendingSlice pending) {
     LoggedSlice logged = pending.logged;
-    if (logged.isTentative() || logged.end() <= from || logged.block() * BLOCK_BYTES >= to) {
+    if (logged.isTentative()
+        || logged.isAppend()
+        || logged.end() <= from
+        || logged.block() * BLOCK_BYTES >= to) {
       return;
     }
     Source source = new Source(logged.describe(), Optional.of(pending.content));

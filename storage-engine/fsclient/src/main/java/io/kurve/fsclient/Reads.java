@@ -32,18 +32,25 @@ final class Reads {
   private final MountContext mount;
   private final Ledger ledger;
   private final Inodes inodes;
+  private final Uploads uploads;
   private final SliceReader slices;
   private final Semaphore ahead = new Semaphore(BLOCKS_AHEAD_AT_ONCE);
   private final ByteBuffer zeros = ByteBuffer.allocate(CHECKSUM_BYTES);
 
-  Reads(MountContext mount, Inodes inodes) {
+  Reads(MountContext mount, Inodes inodes, Uploads uploads) {
     this.mount = mount;
     this.ledger = mount.ledger();
     this.inodes = inodes;
+    this.uploads = uploads;
     this.slices = new SliceReader(mount);
   }
 
   void read(FileState file, long offset, ByteBuffer into) {
+    synchronized (ledger) {
+      if (file.hasAppendsBelow(offset + into.remaining())) {
+        uploads.drain(file);
+      }
+    }
     // A handle that bypasses the kernel's pages would otherwise never see other mounts' writes.
     inodes.attributes(file.inode);
     readAhead(file, offset, into.remaining());
@@ -95,7 +102,7 @@ final class Reads {
     while (true) {
       synchronized (ledger) {
         fetched.ifPresent(map -> file.offerMap(chunk, map));
-        ReadPlan plan = new ReadPlan(from, Math.min(to, file.size()));
+        ReadPlan plan = new ReadPlan(from, Math.min(to, file.placedSize()));
         file.pending.reversed().forEach(plan::offer);
         if (!plan.hasGapBelow(file.committedSize())) {
           return plan;

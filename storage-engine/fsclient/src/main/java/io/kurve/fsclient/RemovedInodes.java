@@ -6,17 +6,17 @@ import java.util.Optional;
 import java.util.SequencedMap;
 
 /**
- * The last attributes of the directories and special files that this mount has removed. The kernel
- * does not say when it opens those, so no renewal keeps them on the metaserver, yet a program that
- * has one open may still call fstat.
+ * The last attributes of the directories and special files that this mount has seen. The kernel
+ * does not say when it opens those, so no renewal keeps them on the metaserver. Yet a program that
+ * has one open may still call fstat after any mount has removed it.
  */
 final class RemovedInodes {
   private static final int MOST_ENTRIES = 4096;
 
   private final SequencedMap<Long, Attributes> entries = new LinkedHashMap<>();
 
-  synchronized void changed(Attributes inode) {
-    if (inode.getLinks() == 0 && !Posix.isRegular(inode)) {
+  synchronized void seen(Attributes inode) {
+    if (!Posix.isRegular(inode)) {
       entries.putLast(inode.getInode(), inode);
       if (entries.size() > MOST_ENTRIES) {
         entries.pollFirstEntry();
@@ -25,6 +25,7 @@ final class RemovedInodes {
   }
 
   synchronized Optional<Attributes> find(long inode) {
-    return Optional.ofNullable(entries.get(inode));
+    return Optional.ofNullable(entries.get(inode))
+        .map(last -> last.toBuilder().setLinks(0).build());
   }
 }

@@ -3,6 +3,7 @@ package io.kurve.fsclient;
 import io.kurve.core.failure.KurveException;
 import io.kurve.fsclient.v1.LogEntry;
 import io.kurve.fsclient.v1.Settled;
+import io.kurve.fsprotocol.Writers;
 import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
@@ -18,9 +19,9 @@ import java.util.Optional;
  * Commits what a mount has left in its folder, as after a reboot. The old session is closed first,
  * so none of its commits can arrive later; a new session uploads the slices with new ids.
  *
- * <p>The log may lack its last entries, so the file's attributes decide. A slice is skipped if the
- * file's last writer is that entry of this log or a later one. It is committed if the file is as
- * this mount left it. Otherwise it goes to {@code lost/}, never over newer data (F19).
+ * <p>The log may lack its last entries, so the file's attributes decide. A slice that they show as
+ * applied is skipped. An append goes to the file's end. Any other slice is committed if the file is
+ * as this mount left it, and otherwise goes to {@code lost/}, never over newer data (F19).
  */
 final class Salvage {
   private final MountContext mount;
@@ -59,11 +60,15 @@ final class Salvage {
       return Optional.of("the file's attributes are unreadable, with errno " + found.getErrno());
     }
     Attributes file = found.getAttributes();
-    boolean ours = file.getLastWriter().getSession() == oldSession;
-    if (ours && file.getLastWriter().getEntry() >= slice.number()) {
+    if (Writers.isApplied(file, slice.writer(oldSession))) {
       return Optional.empty();
     }
-    if (!ours && file.getDataVersion() != slice.origin().getDataVersion()) {
+    if (slice.isAppend()) {
+      if (Writers.mayBeForgotten(file, oldSession)) {
+        return Optional.of(
+            "so many mounts have appended since that it is unknown whether the file has this data");
+      }
+    } else if (Writers.isChangedByOthers(file, oldSession, slice.origin().getDataVersion())) {
       return Optional.of("the file has been changed since");
     }
     ByteBuffer content;
@@ -74,16 +79,48 @@ final class Salvage {
     }
     SliceId id = ids.name(slice.number());
     upload(id, content);
-    FileRequest.Builder commit =
-        FileRequest.newBuilder()
-            .setCommit(slice.commit(id, oldSession).setExpectedDataVersion(file.getDataVersion()));
+    FileReply reply =
+        slice.isAppend()
+            ? append(slice, id, content)
+            : change(
+                FileRequest.newBuilder()
+                    .setCommit(
+                        slice
+                            .commit(id, oldSession)
+                            .setExpectedDataVersion(file.getDataVersion())));
+    return reply.getErrno() == 0
+        ? Optional.empty()
+        : Optional.of("the metaserver refused the commit with errno " + reply.getErrno());
+  }
+
+  private FileReply append(LoggedSlice slice, SliceId id, ByteBuffer content) {
+    AppendCommit.Steps steps =
+        new AppendCommit.Steps() {
+          @Override
+          public FileReply send(FileRequest.Builder commit) {
+            return change(commit);
+          }
+
+          @Override
+          public void refused() {
+            // Each change takes a slot of its own.
+          }
+
+          @Override
+          public Optional<SliceId> storeCopy() {
+            SliceId copy = ids.nameCopy();
+            upload(copy, content);
+            return Optional.of(copy);
+          }
+        };
+    return new AppendCommit(mount.session(), slice.append(id, oldSession), steps).run();
+  }
+
+  private FileReply change(FileRequest.Builder commit) {
     for (Backoff backoff = Backoff.whileBusy(); ; mount.lifetime().pause(backoff.next())) {
-      int errno = mount.session().changeRepeatably(commit).getErrno();
-      if (errno == 0) {
-        return Optional.empty();
-      }
-      if (errno != Errno.EAGAIN) {
-        return Optional.of("the metaserver refused the commit with errno " + errno);
+      FileReply reply = mount.session().changeRepeatably(commit);
+      if (reply.getErrno() != Errno.EAGAIN) {
+        return reply;
       }
     }
   }

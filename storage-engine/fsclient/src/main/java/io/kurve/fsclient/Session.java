@@ -7,8 +7,8 @@ import io.kurve.fsclient.v1.LogEntry;
 import io.kurve.fsclient.v1.SlotTaken;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.FileMetadata;
-import io.kurve.fsprotocol.v1.Commit;
 import io.kurve.fsprotocol.v1.Empty;
+import io.kurve.fsprotocol.v1.Feature;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.OpenSession;
@@ -36,6 +36,7 @@ final class Session {
   // Guarded by the ledger. Slots that carry a change whose result no successor needs.
   private final boolean[] borrowed = new boolean[FileLimits.SLOTS];
   private final Set<Long> inherited;
+  private volatile List<Feature> features = List.of();
 
   Session(long id, FileMetadata metadata, Ledger ledger, Lifetime lifetime) {
     this.id = id;
@@ -87,6 +88,16 @@ final class Session {
     return id;
   }
 
+  /** By the latest reply. After a failover, the operation can still get ENOSYS (F21). */
+  boolean supports(Feature feature) {
+    return features.contains(feature);
+  }
+
+  /** The highest journal position in any reply. */
+  long position() {
+    return seenPosition.get();
+  }
+
   /** Is 0 while a CREATE may be resent, since its file cannot be listed as open yet. */
   long seenPosition() {
     synchronized (ledger) {
@@ -103,6 +114,7 @@ final class Session {
     try {
       FileReply reply = lifetime.await("metaserver", metadata.call(request.setSession(id).build()));
       seenPosition.accumulateAndGet(reply.getPosition(), Math::max);
+      features = reply.getFeaturesList();
       return reply;
     } catch (KurveException e) {
       if (FINAL.contains(e.code())) {
@@ -148,17 +160,24 @@ final class Session {
   /**
    * Returns a final reply, and may be repeated. The slot stays taken until the slice is settled.
    */
-  FileReply commit(long slice, Commit.Builder commit) {
+  FileReply commit(long slice, FileRequest.Builder commit) {
     SlotTaken slot;
     synchronized (ledger) {
       slot = ledger.state().slotOfSlice(slice).orElseGet(() -> take(freeSlot(), 0, slice));
     }
     for (Backoff backoff = Backoff.whileBusy(); ; lifetime.pause(backoff.next())) {
-      FileReply reply = send(slot, FileRequest.newBuilder().setCommit(commit));
+      FileReply reply = send(slot, commit);
       if (reply.getErrno() != Errno.EAGAIN) {
         return reply;
       }
       slot = take(slot, 0, slice);
+    }
+  }
+
+  /** After a refusal: the slice's next commit is a new change, not a repetition. */
+  void renewSlot(long slice) {
+    synchronized (ledger) {
+      take(ledger.state().slotOfSlice(slice).orElseThrow(), 0, slice);
     }
   }
 

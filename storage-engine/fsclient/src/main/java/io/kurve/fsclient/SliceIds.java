@@ -7,6 +7,7 @@ import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.fsprotocol.v1.SliceIdRange;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 
 /** Gives sealed slices their ids, from ranges that the metaserver allocates. */
 final class SliceIds {
@@ -24,6 +25,17 @@ final class SliceIds {
 
   /** Logs a new id for the slice. */
   SliceId name(long slice) {
+    return take(id ->
+        ledger.record(
+            LogEntry.newBuilder().setNamed(Named.newBuilder().setSlice(slice).setId(id))));
+  }
+
+  /** Needs no log entry: the original's lower id holds {@link #settledBelow} back. */
+  SliceId nameCopy() {
+    return take(_ -> {});
+  }
+
+  private SliceId take(Consumer<SliceId> underLedger) {
     naming.lock();
     try {
       if (next == range.getFirst() + range.getCount()) {
@@ -37,7 +49,7 @@ final class SliceIds {
       }
       synchronized (ledger) {
         SliceId id = SliceId.newBuilder().setId(next++).setToken(range.getToken()).build();
-        ledger.record(LogEntry.newBuilder().setNamed(Named.newBuilder().setSlice(slice).setId(id)));
+        underLedger.accept(id);
         return id;
       }
     } finally {

@@ -8,6 +8,7 @@ import io.kurve.fsclient.v1.LogEntry;
 import io.kurve.fsclient.v1.Settled;
 import io.kurve.fsprotocol.v1.Commit;
 import io.kurve.fsprotocol.v1.FileReply;
+import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.fsprotocol.v1.SliceId;
 import java.io.IOException;
@@ -218,7 +219,7 @@ final class Uploads {
     Optional<String> damage = Optional.empty();
     if (!isCommitSent(slice)) {
       try {
-        upload(slice, SliceParts.all(logged.describe()).read(slice.content));
+        upload(slice, id);
       } catch (IOException e) {
         lifetime.check();
         damage = Optional.of("the cache file is damaged: " + e);
@@ -230,16 +231,61 @@ final class Uploads {
       settle(file, slice, FileReply.newBuilder().setErrno(Errno.EIO).build());
       return;
     }
-    Commit.Builder commit = logged.commit(id, mount.session().id()).setCredit(logged.credit());
-    FileReply reply =
-        persist(
-            slice,
-            "a commit",
-            () -> inodes.learnFrom(() -> mount.session().commit(logged.number(), commit)));
+    Supplier<FileReply> commit =
+        logged.isAppend() ? append(slice, id)::run : () -> commit(logged, id);
+    FileReply reply = persist(slice, "a commit", () -> inodes.learnFrom(commit));
     if (reply.getErrno() != 0) {
-      keepAsLost(slice, "the metaserver refused the commit with errno " + reply.getErrno());
+      keepAsLost(
+          slice,
+          reply.getErrno() == Errno.ESTALE
+              ? "another host changed the file while this host was unresponsive"
+              : "the metaserver refused the commit with errno " + reply.getErrno());
     }
     settle(file, slice, reply);
+  }
+
+  private FileReply commit(LoggedSlice logged, SliceId id) {
+    Commit.Builder commit = logged.commit(id, mount.session().id()).setCredit(logged.credit());
+    // The log of an earlier release has no position.
+    if (logged.origin().getPosition() != 0) {
+      commit
+          .getBasisBuilder()
+          .setPosition(logged.origin().getPosition())
+          .setDataVersion(logged.origin().getDataVersion());
+    }
+    return mount.session().commit(logged.number(), FileRequest.newBuilder().setCommit(commit));
+  }
+
+  private AppendCommit append(PendingSlice slice, SliceId id) {
+    LoggedSlice logged = slice.logged;
+    Session session = mount.session();
+    return new AppendCommit(
+        session,
+        logged.append(id, session.id()).setCredit(logged.credit()),
+        new AppendCommit.Steps() {
+          @Override
+          public FileReply send(FileRequest.Builder change) {
+            return session.commit(logged.number(), change);
+          }
+
+          @Override
+          public void refused() {
+            session.renewSlot(logged.number());
+          }
+
+          @Override
+          public Optional<SliceId> storeCopy() {
+            SliceId copy = ids.nameCopy();
+            try {
+              upload(slice, copy);
+              return Optional.of(copy);
+            } catch (IOException e) {
+              lifetime.check();
+              LOG.warn("{}", Folders.failure(mount.folder().path(), e).oneLine());
+              return Optional.empty();
+            }
+          }
+        });
   }
 
   /** Repeats a call to the metaserver until it works. Meanwhile the slice counts as failing. */
@@ -251,7 +297,11 @@ final class Uploads {
         return result;
       } catch (ErrnoException e) {
         lifetime.check();
-        noteOutcome(slice, Optional.of(what + " fails at the metaserver with errno " + e.errno()));
+        String why =
+            e.errno() == Errno.ENOSYS
+                ? " needs a newer metaserver; upgrade the metaservers"
+                : " fails at the metaserver with errno " + e.errno();
+        noteOutcome(slice, Optional.of(what + why));
       }
     }
   }
@@ -263,8 +313,9 @@ final class Uploads {
     }
   }
 
-  private void upload(PendingSlice slice, ByteBuffer content) {
-    Slice described = slice.logged.describe();
+  private void upload(PendingSlice slice, SliceId id) throws IOException {
+    Slice described = slice.logged.describe().toBuilder().setId(id).build();
+    ByteBuffer content = SliceParts.all(described).read(slice.content);
     lifetime.check();
     CompletionStage<Void> put = mount.store().put(described.getId(), content);
     lifetime.inCache(
@@ -319,7 +370,10 @@ final class Uploads {
       ledger.record(LogEntry.newBuilder().setSettled(settled));
       slice.stage = PendingSlice.Stage.SETTLED;
       if (reply.getErrno() == 0) {
-        file.observeCommit(reply.getAttributes(), logged.block());
+        file.observeCommit(reply.getAttributes(), logged);
+      } else {
+        file.pages.invalidate();
+        inodes.forgetAttributes(file.inode);
       }
       file.pending.removeFirst();
       if (file.pending.isEmpty()) {

@@ -10,7 +10,7 @@ import io.kurve.fsclient.v1.Progress;
 import io.kurve.fsclient.v1.Written;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.Extent;
-import io.kurve.fsprotocol.v1.Time;
+import io.kurve.fsprotocol.v1.Feature;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -19,7 +19,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
@@ -44,8 +43,15 @@ final class Writes {
   /** Bounds the size of the log's snapshot. */
   private static final int MOST_EXTENTS = 16_384;
 
-  /** The part of a write that lies in one block. */
-  private record Piece(long request, long offset, ByteBuffer data) {
+  /** A longer append is split at the end of a block, so another mount's may come between. */
+  private static final int MAX_ATOMIC_APPEND_BYTES = 128 << 10;
+
+  /**
+   * The part of a write that goes into one slice.
+   *
+   * @param append whether the metaserver places the piece, so that the offset is a guess
+   */
+  private record Piece(long request, long handle, long offset, ByteBuffer data, boolean append) {
     int length() {
       return data.remaining();
     }
@@ -90,20 +96,28 @@ final class Writes {
     }
   }
 
-  int write(long request, FileState file, long offset, ByteBuffer data, boolean append) {
+  int write(
+      long request, FileState file, long handle, long offset, ByteBuffer data, boolean append) {
     file.writer.lock();
     try {
-      if (!isKnown(file)) {
+      if (needsAttributes(file)) {
         inodes.attributes(file.inode);
       }
+      boolean placed = append && mount.session().supports(Feature.APPENDS);
       while (true) {
         Progress done;
         long at;
         synchronized (ledger) {
           uploads.await(
               () -> file.pending.isEmpty() || !file.pending.getLast().logged.isTentative());
+          if (!placed && file.hasPendingAppends()) {
+            uploads.drain(file);
+          }
           done = ledger.state().progress(request);
-          at = append ? file.size() : offset + done.getBytes();
+          at =
+              append
+                  ? openAppend(file).map(slice -> slice.logged.end()).orElseGet(file::size)
+                  : offset + done.getBytes();
         }
         int rest = data.remaining() - done.getBytes();
         int errno = at < 0 || at >= FileLimits.FILE_BYTES ? Errno.EFBIG : done.getErrno();
@@ -111,8 +125,17 @@ final class Writes {
           return done.getBytes();
         }
         Errno.check(errno);
-        int length = (int) Math.min(rest, BLOCK_BYTES - at % BLOCK_BYTES);
-        write(file, new Piece(request, at, data.slice(data.position() + done.getBytes(), length)));
+        int length =
+            placed && data.remaining() <= MAX_ATOMIC_APPEND_BYTES
+                ? rest
+                : (int) Math.min(rest, BLOCK_BYTES - at % BLOCK_BYTES);
+        ByteBuffer bytes = data.slice(data.position() + done.getBytes(), length);
+        write(file, new Piece(request, handle, at, bytes, placed));
+        if (append) {
+          synchronized (ledger) {
+            file.pages.invalidate();
+          }
+        }
       }
     } finally {
       file.writer.unlock();
@@ -178,10 +201,17 @@ final class Writes {
     return true;
   }
 
-  private boolean isKnown(FileState file) {
+  /** A slice notes the data version that it builds on. An outdated one could send it to lost/. */
+  private boolean needsAttributes(FileState file) {
     synchronized (ledger) {
-      return file.isKnown();
+      return !file.isKnown() || file.pending.isEmpty();
     }
+  }
+
+  /** The caller holds the ledger. */
+  private static Optional<PendingSlice> openAppend(FileState file) {
+    return Optional.ofNullable(file.pending.peekLast())
+        .filter(last -> last.logged.isAppend() && last.stage == PendingSlice.Stage.OPEN);
   }
 
   private void awaitSpace() {
@@ -211,8 +241,10 @@ final class Writes {
     long taken = covered ? cost : credit.takeRest();
     boolean tentative = !covered;
     try {
-      lifetime.inFolder(() -> appendToSlice(file, piece, taken, tentative));
-    } catch (IOException e) {
+      if (!lifetime.inFolder(() -> appendToSlice(file, piece, taken, tentative))) {
+        credit.settle(taken);
+      }
+    } catch (IOException | ErrnoException e) {
       credit.settle(taken);
       throw e;
     }
@@ -220,6 +252,12 @@ final class Writes {
 
   /** The pages that the piece touches, except one that a pending slice has paid for. */
   private long cost(FileState file, Piece piece) {
+    if (piece.append()) {
+      synchronized (ledger) {
+        int paid = openSlice(file, piece).map(slice -> slice.logged.length()).orElse(0);
+        return costOfAppend(paid + piece.length()) - costOfAppend(paid);
+      }
+    }
     boolean continues;
     synchronized (ledger) {
       continues =
@@ -229,11 +267,21 @@ final class Writes {
     return (Math.ceilDiv(piece.offset() + piece.length(), PAGE_BYTES) - first) * PAGE_BYTES;
   }
 
-  private PendingSlice appendToSlice(FileState file, Piece piece, long taken, boolean tentative)
+  /** The most pages that so many bytes can touch, wherever they are placed. */
+  private static long costOfAppend(long bytes) {
+    return bytes == 0 ? 0 : (Math.ceilDiv(bytes - 1, PAGE_BYTES) + 1) * PAGE_BYTES;
+  }
+
+  /** Returns false if the credit was meant for a slice that has been sealed since. */
+  private boolean appendToSlice(FileState file, Piece piece, long taken, boolean tentative)
       throws IOException {
     Optional<PendingSlice> open = claimOpenSlice(file, piece);
     if (open.isEmpty()) {
-      return begin(file, piece, taken, tentative);
+      if (piece.append() && !tentative && taken < costOfAppend(piece.length())) {
+        return false;
+      }
+      begin(file, piece, taken, tentative);
+      return true;
     }
     PendingSlice slice = open.get();
     try {
@@ -246,7 +294,7 @@ final class Writes {
         uploads.count(0, piece.length());
         sealIfComplete(slice);
       }
-      return slice;
+      return true;
     } finally {
       synchronized (ledger) {
         slice.appending = false;
@@ -257,21 +305,39 @@ final class Writes {
 
   private Optional<PendingSlice> claimOpenSlice(FileState file, Piece piece) {
     synchronized (ledger) {
-      for (PendingSlice slice : file.pending.reversed()) {
-        if (slice.stage == PendingSlice.Stage.OPEN
-            && slice.logged.block() == piece.offset() / BLOCK_BYTES) {
-          if (slice.logged.length() + piece.length() <= BLOCK_BYTES) {
-            slice.appending = true;
-            return Optional.of(slice);
-          }
-          slice.seal();
-        }
-      }
-      return Optional.empty();
+      Optional<PendingSlice> open = openSlice(file, piece);
+      open.ifPresent(slice -> slice.appending = true);
+      return open;
     }
   }
 
-  private PendingSlice begin(FileState file, Piece piece, long taken, boolean tentative)
+  /**
+   * Finds the slice that takes the piece, and seals one that cannot. The caller holds the ledger.
+   */
+  private static Optional<PendingSlice> openSlice(FileState file, Piece piece) {
+    if (piece.append()) {
+      // An append across a block's end is stored twice, so it gets a small slice of its own.
+      Optional<PendingSlice> open =
+          openAppend(file)
+              .filter(last -> piece.offset() + piece.length() <= last.logged.blockEnd());
+      if (open.isEmpty()) {
+        file.pending.forEach(PendingSlice::seal);
+      }
+      return open;
+    }
+    for (PendingSlice slice : file.pending.reversed()) {
+      if (slice.stage == PendingSlice.Stage.OPEN
+          && slice.logged.block() == piece.offset() / BLOCK_BYTES) {
+        if (slice.logged.length() + piece.length() <= BLOCK_BYTES) {
+          return Optional.of(slice);
+        }
+        slice.seal();
+      }
+    }
+    return Optional.empty();
+  }
+
+  private void begin(FileState file, Piece piece, long taken, boolean tentative)
       throws IOException {
     long number = lastSlice.incrementAndGet();
     Path path = mount.folder().slice(number);
@@ -281,10 +347,21 @@ final class Writes {
       CRC32C checksum = new CRC32C();
       Written.Builder written = describe(piece, number, 0, checksum).setCredit(taken);
       synchronized (ledger) {
+        // A writer whose data came too late must not continue over the newer data (F32).
+        if (!piece.append()
+            && ledger
+                .state()
+                .handle(piece.handle())
+                .filter(open -> open.getErrno() == Errno.ESTALE)
+                .isPresent()) {
+          throw new ErrnoException(Errno.ESTALE);
+        }
         written.setOrigin(
             Origin.newBuilder()
                 .setInode(file.inode)
                 .setDataVersion(file.dataVersion())
+                .setPosition(mount.session().position())
+                .setAppend(piece.append())
                 .setWaitingRequest(tentative ? piece.request() : 0));
         ledger.record(LogEntry.newBuilder().setWritten(written));
         PendingSlice slice =
@@ -292,7 +369,6 @@ final class Writes {
         uploads.add(slice);
         sealIfComplete(slice);
         uploads.start(file);
-        return slice;
       }
     } catch (IOException | ErrnoException | SuspendedException e) {
       content.close();
@@ -307,19 +383,20 @@ final class Writes {
     if (logged.isTentative()
         || logged.length() == BLOCK_BYTES
         || logged.extents().size() == FileLimits.EXTENTS_PER_COMMIT
-        || logged.continuesAt((logged.block() + 1) * BLOCK_BYTES)) {
+        || logged.continuesAt(logged.blockEnd())
+        || logged.end() > logged.blockEnd()) {
       slice.seal();
     }
   }
 
   /** The checksums come from the kernel's bytes, so they also reveal a damaged cache file. */
   private Written.Builder describe(Piece piece, long slice, int sliceOffset, CRC32C checksum) {
-    Instant now = clock.instant();
+
     Written.Builder written =
         Written.newBuilder()
             .setSlice(slice)
             .setRequest(piece.request())
-            .setTime(Time.newBuilder().setSeconds(now.getEpochSecond()).setNanos(now.getNano()))
+            .setTime(Times.of(clock.instant()))
             .addExtents(
                 Extent.newBuilder()
                     .setFileOffset(piece.offset())

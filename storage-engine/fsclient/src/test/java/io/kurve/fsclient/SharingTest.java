@@ -12,6 +12,7 @@ import static io.kurve.fsprotocol.FileLimits.ROOT_INODE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.fsclient.TestHost.Open;
+import io.kurve.fsprotocol.v1.Empty;
 import io.kurve.fsprotocol.v1.Evict;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Make;
@@ -94,16 +95,20 @@ final class SharingTest {
   }
 
   @Test
-  void aRemovedPipeKeepsItsAttributesOnTheMountThatRemovedIt() {
+  void aRemovedPipeKeepsItsAttributesOnAMountThatHasSeenIt() {
     try (TestFileSystem fs = new TestFileSystem(root)) {
       TestHost host = fs.mount("a");
-      FileOperations other = fs.mount("b").mount().files();
+      TestHost other = fs.mount("b");
       Make pipe = TestHost.file("pipe").setMode(010600).build();
       long inode = host.call((files, request) -> files.make(request, pipe)).getInode();
-      host.remove("pipe");
+      other.remove("pipe");
       fs.skipUntil(
           "the metaserver has deleted the pipe",
-          () -> errno(() -> other.getAttributes(inode)) == Errno.ESTALE);
+          () ->
+              fs.administer(FileRequest.newBuilder().setGetUsage(Empty.getDefaultInstance()))
+                      .getUsage()
+                      .getInodes()
+                  == 1);
 
       assertThat(host.mount().files().getAttributes(inode).getLinks()).isZero();
     }

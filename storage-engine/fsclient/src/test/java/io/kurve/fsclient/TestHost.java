@@ -46,6 +46,7 @@ final class TestHost {
   static final int O_EXCL = 0200;
   static final int O_TRUNC = 01000;
   static final int O_APPEND = 02000;
+  static final int O_NOATIME = 01000000;
   static final int O_SYNC = 04010000;
   static final long OWNER = 7;
   static final long MARGIN_BYTES = 50L << 30;

@@ -90,6 +90,14 @@ final class WriteLogTest {
   }
 
   @Test
+  void theFieldsForAppendsAndAccessTimesAreStable() {
+    Origin origin = Origin.newBuilder().setAppend(true).setPosition(300).build();
+    Handle handle = Handle.newBuilder().setUpdatesAccessTime(true).build();
+    new GoldenFile(WriteLogTest.class, "write-log-appends-v1.hex")
+        .assertWrites(origin.toByteString().concat(handle.toByteString()).toByteArray());
+  }
+
+  @Test
   void aSnapshotLeadsToTheSameState() {
     MountState state = new MountState(new MountState(everyKind()).snapshot());
     assertThat(state.snapshot()).isEqualTo(new MountState(everyKind()).snapshot());

@@ -22,6 +22,7 @@ public final class FileLimits {
   public static final int XATTR_VALUE_BYTES = 64 << 10;
   public static final int LINKS = 65_000;
   public static final int EXTENTS_PER_COMMIT = 512;
+  public static final int ACCESSES_PER_REQUEST = 256;
   public static final int SLOTS = 64;
 
   private FileLimits() {}

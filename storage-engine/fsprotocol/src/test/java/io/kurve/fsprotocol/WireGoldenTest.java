@@ -14,25 +14,26 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Mounts and metaservers of different releases talk to each other, so no field may change. */
 final class WireGoldenTest {
-  private static final GoldenFile GOLDEN =
-      new GoldenFile(WireGoldenTest.class, "wire-messages-v1.hex");
+
   private static final List<FileDescriptor> FILES =
       List.of(FileRequest.getDescriptor().getFile(), MetaserverRequest.getDescriptor().getFile());
 
-  @Test
-  void eachFieldIsEncodedAsInVersion1() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"wire-messages-v1", "wire-appends-v1"})
+  void eachFieldIsEncodedAsInVersion1(String name) throws IOException {
     ByteArrayOutputStream encoded = new ByteArrayOutputStream();
-    for (String line : samples()) {
+    for (String line : samples(name)) {
       String[] typeAndField = line.split(" ", 2);
       DynamicMessage.Builder message = DynamicMessage.newBuilder(type(typeAndField[0]));
       TextFormat.merge(typeAndField[1], message);
       message.build().writeDelimitedTo(encoded);
     }
-    GOLDEN.assertWrites(encoded.toByteArray());
+    new GoldenFile(WireGoldenTest.class, name + ".hex").assertWrites(encoded.toByteArray());
   }
 
   private static Descriptor type(String name) {
@@ -43,9 +44,9 @@ final class WireGoldenTest {
         .orElseThrow(() -> new AssertionError("the message " + name + " is gone"));
   }
 
-  private static List<String> samples() throws IOException {
+  private static List<String> samples(String name) throws IOException {
     try (InputStream in =
-        Objects.requireNonNull(WireGoldenTest.class.getResourceAsStream("/wire-messages-v1.txt"))) {
+        Objects.requireNonNull(WireGoldenTest.class.getResourceAsStream("/" + name + ".txt"))) {
       return new String(in.readAllBytes(), UTF_8)
           .lines()
           .filter(line -> !line.startsWith("#"))

@@ -5,6 +5,7 @@ import io.kurve.blockdev.posix.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.FileOperations.Opened;
+import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.Fallocate;
 import io.kurve.fsprotocol.v1.Link;
 import io.kurve.fsprotocol.v1.Lock;
@@ -17,8 +18,10 @@ import io.kurve.fsprotocol.v1.SetXattr;
 import io.kurve.fsprotocol.v1.Time;
 import io.kurve.fsprotocol.v1.XattrRef;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 
 /**
  * Turns the kernel's requests into calls of {@link FileOperations}. The request bodies, with u32
@@ -32,6 +35,7 @@ import java.util.function.LongConsumer;
  *   SETXATTR     size, flags, name, value         GETXATTR   size, -, name
  *   FLUSH        u64 fh, -, -, u64 lock owner     RELEASE    u64 fh
  *   FALLOCATE    u64 fh, offset, length; mode     FSYNC      u64 fh
+ *   GETATTR      flags, -; u64 fh
  *   READ, WRITE, READDIRPLUS  u64 fh, offset; size, request flags; u64 lock owner; file flags
  *   GETLK, SETLK, SETLKW      u64 fh, owner, first, last; type, pid, flags
  *   SETATTR      valid, -; u64 fh, size, lock owner, atime, mtime, ctime; their nanoseconds,
@@ -54,6 +58,7 @@ final class FileCalls {
   private static final int FATTR_ATIME_NOW = 1 << 7;
   private static final int FATTR_MTIME_NOW = 1 << 8;
 
+  private static final int GETATTR_FH = 1;
   private static final int WRITE_CACHE = 1;
   private static final int WRITE_KILL_SUIDGID = 1 << 2;
   private static final int LK_FLOCK = 1;
@@ -63,6 +68,7 @@ final class FileCalls {
 
   private final FileOperations files;
   private final LongConsumer invalidateAttributes;
+  private final KernelAttributes cached;
   private final OpenFlags openFlags = OpenFlags.ofKernel(System.getProperty("os.version"));
 
   /**
@@ -72,6 +78,7 @@ final class FileCalls {
   FileCalls(FileOperations files, LongConsumer invalidateAttributes) {
     this.files = files;
     this.invalidateAttributes = invalidateAttributes;
+    this.cached = new KernelAttributes(files.inodesInUse(), invalidateAttributes);
   }
 
   /** Whether {@link #answer} is known not to wait, so that the request needs no thread. */
@@ -94,9 +101,9 @@ final class FileCalls {
     long inode = request.inode();
     long number = request.number();
     return switch (request.opcode()) {
-      case FuseWire.LOOKUP -> FileReplies.entry(files.lookup(inode, request.name(0)));
-      case FuseWire.GETATTR -> FileReplies.attributes(files.getAttributes(inode));
-      case FuseWire.SETATTR -> FileReplies.attributes(files.setAttributes(number, change(request)));
+      case FuseWire.LOOKUP -> entry(() -> files.lookup(inode, request.name(0)));
+      case FuseWire.GETATTR -> getAttributes(request);
+      case FuseWire.SETATTR -> attributes(() -> files.setAttributes(number, change(request)));
       case FuseWire.READLINK -> files.readLink(inode).toByteArray();
       case FuseWire.SYMLINK -> symlink(request);
       case FuseWire.MKNOD ->
@@ -107,12 +114,7 @@ final class FileCalls {
       case FuseWire.UNLINK, FuseWire.RMDIR -> done(() -> remove(request));
       case FuseWire.RENAME -> done(() -> rename(request, 8, 0));
       case FuseWire.RENAME2 -> done(() -> rename(request, 16, request.u32(8)));
-      case FuseWire.CREATE ->
-          FileReplies.created(
-              files.create(
-                  number,
-                  newFile(request, 16, request.u32(4)).build(),
-                  openFlags.effective(request.u32(0))));
+      case FuseWire.CREATE -> create(request);
       case FuseWire.OPEN -> open(request);
       case FuseWire.FLUSH -> done(() -> files.flush(inode, request.u64(0), request.u64(16)));
       case FuseWire.FSYNC -> done(() -> files.fsync(inode, request.u64(0)));
@@ -140,6 +142,7 @@ final class FileCalls {
    */
   int read(KernelRequest request, ByteBuffer into) {
     files.read(request.inode(), request.u64(8), into);
+    files.accessed(request.inode(), request.u32(32));
     return into.position();
   }
 
@@ -174,6 +177,33 @@ final class FileCalls {
     }
   }
 
+  private byte[] entry(Supplier<Attributes> call) {
+    long ticket = cached.ticket();
+    Attributes file = call.get();
+    return FileReplies.entry(file, isCacheable(file, ticket));
+  }
+
+  private byte[] attributes(Supplier<Attributes> call) {
+    long ticket = cached.ticket();
+    Attributes file = call.get();
+    return FileReplies.attributes(file, isCacheable(file, ticket));
+  }
+
+  private boolean isCacheable(Attributes file, long ticket) {
+    return !files.awaitsRead(file) && cached.admit(file.getInode(), ticket);
+  }
+
+  /** The kernel names a handle when it asks on behalf of read(2) or lseek(2), never of stat(2). */
+  private byte[] getAttributes(KernelRequest request) {
+    if ((request.u32(0) & GETATTR_FH) != 0) {
+      Optional<Attributes> altered = files.beforeCachedRead(request.inode(), request.u64(8));
+      if (altered.isPresent()) {
+        return FileReplies.attributes(altered.get(), false);
+      }
+    }
+    return attributes(() -> files.getAttributes(request.inode()));
+  }
+
   private static byte[] done(Runnable call) {
     call.run();
     return FileReplies.empty();
@@ -189,7 +219,7 @@ final class FileCalls {
   }
 
   private byte[] make(KernelRequest request, Make.Builder file) {
-    return FileReplies.entry(files.make(request.number(), file.build()));
+    return entry(() -> files.make(request.number(), file.build()));
   }
 
   private byte[] symlink(KernelRequest request) {
@@ -203,7 +233,7 @@ final class FileCalls {
             .setInode(request.u64(0))
             .setParent(request.inode())
             .setName(request.name(8));
-    return FileReplies.entry(files.link(request.number(), link.build()));
+    return entry(() -> files.link(request.number(), link.build()));
   }
 
   private void remove(KernelRequest request) {
@@ -229,11 +259,21 @@ final class FileCalls {
             .build());
   }
 
+  private byte[] create(KernelRequest request) {
+    long ticket = cached.ticket();
+    Opened file =
+        files.create(
+            request.number(),
+            newFile(request, 16, request.u32(4)).build(),
+            openFlags.effective(request.u32(0)));
+    return FileReplies.created(file, isCacheable(file.attributes(), ticket));
+  }
+
   /** The kernel drops the pages of a file that has changed, but would keep its size (rule F12). */
   private byte[] open(KernelRequest request) {
     Opened file =
         files.open(request.number(), request.inode(), openFlags.effective(request.u32(0)));
-    if (!file.keepPages()) {
+    if (!file.keepPages() || files.awaitsRead(file.attributes())) {
       invalidateAttributes.accept(request.inode());
     }
     return FileReplies.opened(file);
@@ -258,6 +298,9 @@ final class FileCalls {
             .setAfterCookie(request.u64(8))
             .setLimit(space / FileReplies.LEAST_ENTRY_BYTES)
             .build();
+    if (page.getAfterCookie() == 0) {
+      files.accessed(request.inode(), request.u32(32));
+    }
     return FileReplies.directory(files.readDirectory(page).getEntriesList(), space);
   }
 
@@ -341,6 +384,6 @@ final class FileCalls {
     } else {
       files.lock(request.u64(0), lock(request));
     }
-    invalidateAttributes.accept(request.inode());
+    cached.lockGranted();
   }
 }

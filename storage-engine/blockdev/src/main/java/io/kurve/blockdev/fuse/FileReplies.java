@@ -25,7 +25,7 @@ final class FileReplies {
   /** An entry of READDIRPLUS whose name has up to 8 bytes. */
   static final int LEAST_ENTRY_BYTES = FuseWire.ENTRY_OUT_BYTES + DIRENT_BYTES + 8;
 
-  /** How long the kernel may keep entries and attributes. */
+  /** How long the kernel may keep attributes. Names get no lifetime at all (rule F22). */
   private static final long VALID_SECONDS = 1;
 
   /** Programs size their buffers by this, and each of their writes is a round trip to the host. */
@@ -41,13 +41,14 @@ final class FileReplies {
   }
 
   /** fuse_entry_out */
-  static byte[] entry(Attributes file) {
-    return putEntry(body(FuseWire.ENTRY_OUT_BYTES), file).array();
+  static byte[] entry(Attributes file, boolean cacheable) {
+    return putEntry(body(FuseWire.ENTRY_OUT_BYTES), file, cacheable).array();
   }
 
   /** fuse_attr_out */
-  static byte[] attributes(Attributes file) {
-    return putAttributes(body(FuseWire.ATTR_OUT_BYTES).putLong(VALID_SECONDS).putLong(0), file)
+  static byte[] attributes(Attributes file, boolean cacheable) {
+    return putAttributes(
+            body(FuseWire.ATTR_OUT_BYTES).putLong(cacheable ? VALID_SECONDS : 0).putLong(0), file)
         .array();
   }
 
@@ -62,9 +63,9 @@ final class FileReplies {
   }
 
   /** fuse_entry_out and fuse_open_out */
-  static byte[] created(Opened file) {
+  static byte[] created(Opened file, boolean cacheable) {
     ByteBuffer body = body(FuseWire.ENTRY_OUT_BYTES + FuseWire.OPEN_OUT_BYTES);
-    return putOpened(putEntry(body, file.attributes()), file).array();
+    return putOpened(putEntry(body, file.attributes(), cacheable), file).array();
   }
 
   /**
@@ -82,7 +83,10 @@ final class FileReplies {
     return value.toByteArray();
   }
 
-  /** As many fuse_direntplus as fit. */
+  /**
+   * As many fuse_direntplus as fit. Their fuse_entry_out stay empty, since the kernel must look
+   * each name up anyway.
+   */
   static byte[] directory(List<DirectoryEntry> entries, int space) {
     ByteBuffer body = body(space);
     for (DirectoryEntry entry : entries) {
@@ -92,7 +96,7 @@ final class FileReplies {
         break;
       }
       Attributes file = entry.getAttributes();
-      putEntry(body, file)
+      body.position(body.position() + FuseWire.ENTRY_OUT_BYTES)
           .putLong(file.getInode())
           .putLong(entry.getCookie())
           .putInt(nameBytes)
@@ -145,11 +149,11 @@ final class FileReplies {
     return ByteBuffer.allocate(bytes).order(ByteOrder.nativeOrder());
   }
 
-  private static ByteBuffer putEntry(ByteBuffer body, Attributes file) {
+  private static ByteBuffer putEntry(ByteBuffer body, Attributes file, boolean cacheable) {
     body.putLong(file.getInode())
         .putLong(0) // the generation: inode numbers are never reused
-        .putLong(VALID_SECONDS)
-        .putLong(VALID_SECONDS)
+        .putLong(0) // the name's lifetime
+        .putLong(cacheable ? VALID_SECONDS : 0)
         .putLong(0);
     return putAttributes(body, file);
   }

@@ -181,7 +181,7 @@ final class Attempt {
     if (holders.reclaimMetadataSpace()) {
       return Unanswered.AWAITS_DELETIONS;
     }
-    if (request.hasCommit()) {
+    if (request.hasCommit() || request.hasAppend()) {
       // A mount repeats a commit that fails, but gives up the data of one that gets ENOSPC.
       throw new KurveException(
           ErrorCode.NO_SPACE,
@@ -229,6 +229,8 @@ final class Attempt {
           REMOVE_XATTR,
           FALLOCATE,
           COMMIT,
+          APPEND,
+          NOTE_ACCESSES,
           ALLOCATE_SLICE_IDS ->
           Kind.FILE_CHANGE;
     };
@@ -269,7 +271,9 @@ final class Attempt {
       case SET_XATTR -> Optional.of(xattrs.set(request.getSetXattr()));
       case REMOVE_XATTR -> Optional.of(xattrs.remove(request.getRemoveXattr()));
       case FALLOCATE -> contents.fallocate(request.getFallocate());
-      case COMMIT -> Optional.of(contents.commit(request.getCommit(), session));
+      case COMMIT -> Optional.of(new Commits(records, quota, session).commit(request.getCommit()));
+      case APPEND -> Optional.of(new Commits(records, quota, session).append(request.getAppend()));
+      case NOTE_ACCESSES -> Optional.of(inodes.noteAccesses(request.getNoteAccesses()));
       case ALLOCATE_SLICE_IDS -> {
         // Answered writes need the ids.
         records.transaction().useReserve();

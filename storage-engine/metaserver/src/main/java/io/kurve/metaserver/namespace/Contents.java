@@ -4,22 +4,14 @@ import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.CHUNK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.FILE_BYTES;
 
-import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.ChunkMap;
-import io.kurve.fsprotocol.v1.Commit;
-import io.kurve.fsprotocol.v1.Extent;
 import io.kurve.fsprotocol.v1.Fallocate;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.ReadMap;
-import io.kurve.fsprotocol.v1.Slice;
-import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.metaserver.records.Block;
 import io.kurve.metaserver.records.Blocks;
 import io.kurve.metaserver.records.Inode;
 import io.kurve.metaserver.records.Records;
-import io.kurve.metaserver.records.SliceIds;
-import io.kurve.metaserver.records.v1.SessionRecord;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -58,72 +50,14 @@ final class Contents {
     return FileReply.newBuilder().setMap(map);
   }
 
-  FileReply.Builder commit(Commit commit, SessionRecord session) {
-    Inode inode = Inodes.require(records, commit.getInode());
-    requireRegular(inode, Errno.EINVAL);
-    long index = blockOf(commit);
-    SliceId id = commit.getSlice().getId();
-    Errno.EINVAL.unless(
-        SliceIds.holder(records, id).equals(Optional.of(session.getId()))
-            && id.getId() >= session.getSettledBelow()
-            && !SliceIds.isRecorded(records, id));
-    Errno.ESTALE.when(
-        commit.hasExpectedDataVersion()
-            && commit.getExpectedDataVersion() != inode.attributes().getDataVersion());
-    Block before = blocks.get(inode.id(), index);
-    Block after = before.overlaid(List.of(commit.getSlice()), commit.getExtentsList());
-    if (before.extents().isEmpty()) {
-      after = after.withGeneration(records.nextPosition());
-    }
-    long credit = Math.min(commit.getCredit(), session.getCreditBytes());
-    quota.require(after.allocated() - before.allocated() - credit);
-    requireUncrowded(before, after);
-
-    // A full metadata volume refuses credit, and so new writes. These may have been answered.
-    records.transaction().useReserveForWrites();
-    blocks.replace(inode, before, after);
-    quota.changeCredit(session, -credit);
-    grow(inode, Block.end(after.extents().getLast()));
-    inode.contentChanged(records.now());
-    if (commit.hasWriter()) {
-      inode.attributes().setLastWriter(commit.getWriter());
-    }
-    records.save(inode);
-    return Inodes.reply(inode);
-  }
-
-  /** Validates the commit's slice and extents. */
-  private static long blockOf(Commit commit) {
-    Slice slice = commit.getSlice();
-    Errno.EINVAL.unless(
-        commit.getCredit() >= 0
-            && slice.getLength() > 0
-            && slice.getLength() <= BLOCK_BYTES
-            && slice.getChecksumsCount()
-                == Math.ceilDiv(slice.getLength(), FileLimits.CHECKSUM_BYTES)
-            && commit.getExtentsCount() > 0
-            && commit.getExtentsCount() <= FileLimits.EXTENTS_PER_COMMIT);
-    long index = commit.getExtents(0).getFileOffset() / BLOCK_BYTES;
-    for (Extent extent : commit.getExtentsList()) {
-      Errno.EFBIG.when(Long.compareUnsigned(extent.getFileOffset(), FILE_BYTES) >= 0);
-      Errno.EINVAL.unless(
-          extent.getSlice() == slice.getId().getId()
-              && extent.getLength() > 0
-              && extent.getSliceOffset() >= 0
-              && extent.getLength() <= slice.getLength() - extent.getSliceOffset()
-              && extent.getFileOffset() / BLOCK_BYTES == index
-              && (Block.end(extent) - 1) / BLOCK_BYTES == index);
-    }
-    return index;
-  }
-
   /** False if another transaction must follow. The caller saves the inode. */
   boolean truncate(Inode inode, long size) {
     requireRegular(inode, Errno.EINVAL);
     Errno.EINVAL.when(size < 0);
     Errno.EFBIG.when(size > FILE_BYTES);
     if (size == inode.attributes().getSize()) {
-      inode.modified(records.now());
+      // A change all the same: the size does not include other mounts' pending data (F32).
+      inode.contentChanged(records.now());
       return true;
     }
     records.transaction().useReserve();
@@ -195,17 +129,17 @@ final class Contents {
     return from;
   }
 
-  private static void requireUncrowded(Block before, Block after) {
+  static void requireUncrowded(Block before, Block after) {
     if (before.isCrowded() && after.isCrowded()) {
       throw new Interruption(new Interruption.Crowded(before));
     }
   }
 
-  private static void grow(Inode inode, long size) {
+  static void grow(Inode inode, long size) {
     inode.attributes().setSize(Math.max(inode.attributes().getSize(), size));
   }
 
-  private static void requireRegular(Inode inode, Errno otherwise) {
+  static void requireRegular(Inode inode, Errno otherwise) {
     Errno.EISDIR.when(inode.isDirectory());
     otherwise.unless(inode.type() == Inode.REGULAR);
   }

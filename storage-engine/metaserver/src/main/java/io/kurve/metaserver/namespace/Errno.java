@@ -11,6 +11,7 @@ public enum Errno {
   EAGAIN(11),
   EACCES(13),
   EEXIST(17),
+  EXDEV(18),
   ENODEV(19),
   ENOTDIR(20),
   EISDIR(21),

@@ -1,5 +1,8 @@
 package io.kurve.metaserver.namespace;
 
+import io.kurve.fsprotocol.FileLimits;
+import io.kurve.fsprotocol.v1.Access;
+import io.kurve.fsprotocol.v1.Accesses;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.SetAttributes;
 import io.kurve.fsprotocol.v1.Time;
@@ -65,6 +68,22 @@ record Inodes(Records records) {
     }
     records.save(inode);
     return Optional.of(reply(inode));
+  }
+
+  FileReply.Builder noteAccesses(Accesses accesses) {
+    Errno.EINVAL.unless(
+        accesses.getAccessesCount() <= FileLimits.ACCESSES_PER_REQUEST
+            && accesses.getAccessesList().stream().allMatch(access -> isValid(access.getTime())));
+    for (Access access : accesses.getAccessesList()) {
+      records
+          .inode(access.getInode())
+          .filter(inode -> inode.attributes().getAtime().equals(access.getReplaces()))
+          .ifPresent(inode -> {
+            inode.attributes().setAtime(access.getTime());
+            records.save(inode);
+          });
+    }
+    return FileReply.newBuilder();
   }
 
   private static boolean isValid(Time time) {

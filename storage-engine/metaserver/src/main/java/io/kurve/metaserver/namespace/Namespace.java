@@ -8,6 +8,7 @@ import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.RandomSource;
 import io.kurve.fsprotocol.FileMetadata;
+import io.kurve.fsprotocol.v1.Feature;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.metaserver.records.Block;
@@ -17,6 +18,7 @@ import io.kurve.metaserver.records.Table;
 import io.kurve.metaserver.store.KeyValueStore;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -28,6 +30,7 @@ import java.util.function.Function;
  * be called from any thread, the other methods only on the store's event loop.
  */
 public final class Namespace implements FileMetadata, AutoCloseable {
+  private static final List<Feature> FEATURES = List.of(Feature.APPENDS, Feature.ACCESS_TIMES);
   private static final Duration RETRY = Duration.ofMillis(25);
   private static final long LONGEST_WAIT_NANOS = Duration.ofSeconds(10).toNanos();
 
@@ -50,6 +53,7 @@ public final class Namespace implements FileMetadata, AutoCloseable {
   private final InstantSource clock;
   private final RandomSource random;
   private final Liveness liveness;
+  private final Absences absences;
   private final CacheMode mode;
   private volatile long quotaBytes;
   private volatile boolean closed;
@@ -70,6 +74,7 @@ public final class Namespace implements FileMetadata, AutoCloseable {
     this.clock = clock;
     this.random = random;
     this.liveness = new Liveness(loop);
+    this.absences = new Absences(loop);
     this.quotaBytes = quotaBytes;
     this.mode = mode;
   }
@@ -108,8 +113,10 @@ public final class Namespace implements FileMetadata, AutoCloseable {
               "ask the MDS for its metaserver",
               Optional.empty()));
     }
-    return store.run(
-        transaction -> Records.within(transaction, clock.instant(), listener, operation));
+    CompletionStage<T> result =
+        store.run(transaction -> Records.within(transaction, clock.instant(), listener, operation));
+    var _ = result.thenRun(absences::served);
+    return result;
   }
 
   @Override
@@ -130,15 +137,17 @@ public final class Namespace implements FileMetadata, AutoCloseable {
       FileRequest request, long since, Attempt.Space space, CompletableFuture<FileReply> answer) {
     var _ =
         transact(records ->
-                new Attempt(
-                        request,
-                        space,
-                        new Quota(records, quotaBytes),
-                        new Admission(records, liveness, this::orphansMayGo),
-                        mode,
-                        random,
-                        listener::cannotBeCompacted)
-                    .run())
+                absences.update(records, request)
+                    ? Attempt.Unanswered.PARTLY_DONE
+                    : new Attempt(
+                            request,
+                            space,
+                            new Quota(records, quotaBytes),
+                            new Admission(records, liveness, this::orphansMayGo),
+                            mode,
+                            random,
+                            listener::cannotBeCompacted)
+                        .run())
             .whenComplete((outcome, failure) -> {
               if (failure == null) {
                 proceed(request, since, outcome, answer);
@@ -160,7 +169,8 @@ public final class Namespace implements FileMetadata, AutoCloseable {
     Attempt.Space space = waitedEnough ? Attempt.Space.WAITED_ENOUGH : Attempt.Space.MAY_WAIT;
     Runnable again = () -> attempt(request, since, space, answer);
     switch (outcome) {
-      case Attempt.Answered(FileReply reply) -> answer.complete(reply);
+      case Attempt.Answered(FileReply reply) ->
+          answer.complete(reply.toBuilder().addAllFeatures(FEATURES).build());
       case Attempt.Unanswered.PARTLY_DONE -> loop.execute(again);
       case Attempt.Unanswered.AWAITS_DELETIONS -> loop.schedule(RETRY, again);
       case Attempt.Unanswered.AWAITS_COMPACTION -> {

@@ -9,6 +9,7 @@ import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.v1.OwnerRecord;
+import io.kurve.metaserver.records.v1.SessionRecord;
 import io.kurve.metaserver.records.v1.SweepRecord;
 import io.kurve.metaserver.store.MemoryStore;
 import io.kurve.testkit.golden.GoldenFile;
@@ -97,6 +98,13 @@ final class RecordsGoldenTest {
           image.writeBytes(value);
         });
     GOLDEN.assertWrites(image.toByteArray());
+  }
+
+  @Test
+  void theFieldsOfAnAbsenceAreStable() {
+    new GoldenFile(RecordsGoldenTest.class, "session-absence-v1.hex")
+        .assertWrites(
+            SessionRecord.newBuilder().setAbsent(true).setReturnedAt(300).build().toByteArray());
   }
 
   @Test
