@@ -4,6 +4,7 @@ import io.grpc.Status;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.ClaimSizes;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.unit.ByteSize;
@@ -22,9 +23,6 @@ final class Sizes {
   private static final long UNSAID_BYTES = 1L << 30;
   private static final long LARGEST_BYTES = 256L << 40;
 
-  /** mkfs.xfs refuses less than 300 MB. */
-  private static final long SMALLEST_XFS_BYTES = 304L << 20;
-
   private Sizes() {}
 
   /**
@@ -40,7 +38,8 @@ final class Sizes {
             ? Math.min(UNSAID_BYTES, most - most % granule)
             : range.getLeastBytes();
     boolean xfs = uses.stream().anyMatch(use -> use.fileSystem().equals(Use.XFS));
-    long granules = Math.ceilDiv(Math.max(asked, xfs ? SMALLEST_XFS_BYTES : granule), granule);
+    long granules =
+        Math.ceilDiv(Math.max(asked, xfs ? ClaimSizes.SMALLEST_XFS_BYTES : granule), granule);
     if (granules > most / granule) {
       throw noSize(
           volume,

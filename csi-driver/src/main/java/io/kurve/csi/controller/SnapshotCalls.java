@@ -3,6 +3,7 @@ package io.kurve.csi.controller;
 import io.grpc.Status;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.ClaimSizes;
 import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.SnapshotHandle;
@@ -99,7 +100,7 @@ final class SnapshotCalls {
     return SnapshotFacts.newBuilder()
         .setHandle(Kind.SNAPSHOT.of(volume.cluster(), snapshot.id()).toString())
         .setVolumeHandle(volume.toString())
-        .setSizeBytes(snapshot.sizeBytes())
+        .setSizeBytes(ClaimSizes.smallestRequestFor(snapshot.sizeBytes()))
         .setCreated(
             Time.newBuilder().setSeconds(created.getEpochSecond()).setNanos(created.getNano()))
         .setReady(true)

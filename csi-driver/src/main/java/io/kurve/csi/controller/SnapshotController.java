@@ -1,6 +1,5 @@
 package io.kurve.csi.controller;
 
-import io.grpc.Status;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.SnapshotHandle;
@@ -62,12 +61,6 @@ final class SnapshotController {
   }
 
   private static void delete(Cluster cluster, Snapshot snapshot) {
-    if (snapshot.group().isPresent()) {
-      throw new CsiException(
-          Status.Code.INVALID_ARGUMENT,
-          "snapshot " + snapshot.fullName() + " is part of a group snapshot",
-          "delete the VolumeGroupSnapshot instead");
-    }
     Stages.await(cluster.snapshots().deleteSnapshot(snapshot.id()));
     LOG.info("snapshot {} is deleted", snapshot.fullName());
   }
@@ -136,7 +129,11 @@ final class SnapshotController {
         .toList();
   }
 
+  /**
+   * Omits the group, because the snapshotter never deletes a snapshot that is listed with one.
+   * Velero discards a group's objects, and later imports and deletes each member separately.
+   */
   private static SnapshotEntry entry(SnapshotFacts snapshot) {
-    return SnapshotEntry.newBuilder().setSnapshot(snapshot).build();
+    return SnapshotEntry.newBuilder().setSnapshot(snapshot.toBuilder().clearGroupHandle()).build();
   }
 }

@@ -10,14 +10,18 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Snapshots.Source;
 import io.kurve.csi.call.Answer;
+import io.kurve.csi.call.Use;
 import io.kurve.csi.v1.Capability;
 import io.kurve.csi.v1.ContentSource;
 import io.kurve.csi.v1.Creation;
 import io.kurve.csi.v1.Empty;
 import io.kurve.csi.v1.Mode;
+import io.kurve.csi.v1.SizeRange;
 import io.kurve.csi.v1.SnapshotCreation;
+import io.kurve.csi.v1.SnapshotFacts;
 import io.kurve.csi.v1.VolumeEntry;
 import io.kurve.csi.v1.VolumeFacts;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -61,6 +65,53 @@ class CloneCreationTest {
 
   private Answer<VolumeEntry> restoreFrom(String handle) {
     return restore(request -> request.getSourceBuilder().getSnapshotBuilder().setHandle(handle));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      longs = {
+        1,
+        1_000_000,
+        1 << 20,
+        16 << 20,
+        (16 << 20) + 1,
+        100 << 20,
+        107_374_183,
+        300 << 20,
+        305 << 20,
+        500_000_000,
+        1_000_000_000,
+        GIB,
+        3 * GIB / 2,
+        73_000_000_000L,
+        256L << 40
+      })
+  void theRequestOfTheSourceRestoresItsSnapshotAndClonesIt(long requestBytes) {
+    SizeRange range = SizeRange.newBuilder().setLeastBytes(requestBytes).build();
+    for (String type : List.of(Use.EXT4, Use.XFS)) {
+      Use use = new Use(false, type, List.of(), Mode.SINGLE_NODE_WRITER);
+      long deviceBytes = Sizes.within("source", range, List.of(use));
+      String source = mds.volume(deviceBytes, type);
+      SnapshotFacts taken =
+          Answer.of(
+                  controller::createSnapshot,
+                  SnapshotCreation.newBuilder().setName(type).setVolumeHandle(source).build())
+              .ok()
+              .getSnapshot();
+      Creation.Builder restored = request().setName("restored-" + type).setSize(range);
+      restored.getSourceBuilder().getSnapshotBuilder().setHandle(taken.getHandle());
+      Creation.Builder cloned = request().setName("cloned-" + type).setSize(range);
+      cloned.getSourceBuilder().getVolumeBuilder().setHandle(source);
+      Creation.Builder smallest = restored.clone().setName("smallest-" + type);
+      smallest.getSizeBuilder().setLeastBytes(taken.getSizeBytes());
+
+      // The provisioner makes this comparison before it calls the driver.
+      assertThat(taken.getSizeBytes()).isBetween(1L, requestBytes);
+      assertThat(List.of(restored, cloned, smallest))
+          .map(one ->
+              Answer.of(controller::createVolume, one.build()).ok().getVolume().getSizeBytes())
+          .containsOnly(deviceBytes);
+    }
   }
 
   @Test

@@ -63,13 +63,17 @@ final class FakeSnapshots {
 
   /** Adds a volume of 1 GiB with xfs, and returns its handle. */
   String volume() {
+    return volume(1L << 30, "xfs");
+  }
+
+  String volume(long sizeBytes, String fileSystem) {
     volumes.add(
         VolumeFixture.builder()
             .id(new VolumeId(++lastId))
             .name("v" + lastId)
-            .sizeBytes(1L << 30)
+            .sizeBytes(sizeBytes)
             .logicalBlockBytes(512)
-            .formatted(Optional.of(new Volume.Formatted("xfs", "uuid")))
+            .formatted(Optional.of(new Volume.Formatted(fileSystem, "uuid")))
             .build());
     return CLUSTER + ":" + lastId;
   }

@@ -11,7 +11,9 @@ import io.kurve.csi.v1.GroupCreation;
 import io.kurve.csi.v1.GroupEntry;
 import io.kurve.csi.v1.OneGroup;
 import io.kurve.csi.v1.OneSnapshot;
+import io.kurve.csi.v1.SnapshotEntry;
 import io.kurve.csi.v1.SnapshotFacts;
+import io.kurve.csi.v1.SnapshotQuery;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -79,7 +81,32 @@ class GroupControllerTest {
   }
 
   @Test
-  void onlyTheCompleteGroupCanBeDeleted() {
+  void membersAreListedWithoutTheirGroupAndCanBeDeletedOneByOne() {
+    ControllerDispatch single = new ControllerDispatch(mds::clusters, 10);
+    OneGroup group = named(create("g", first, second).ok());
+
+    for (String member : group.getSnapshotHandlesList()) {
+      OneSnapshot one = OneSnapshot.newBuilder().setHandle(member).build();
+      SnapshotQuery query = SnapshotQuery.newBuilder().setHandle(member).build();
+      SnapshotEntry listed = Answer.of(single::listSnapshots, query).ok().getEntries(0);
+      assertThat(listed.getSnapshot().getGroupHandle()).isEmpty();
+      assertThat(Answer.of(single::getSnapshot, one).ok()).isEqualTo(listed);
+      Answer.of(single::deleteSnapshot, one).ok();
+    }
+
+    assertThat(mds.snapshots).isEmpty();
+    Answer.of(controller::deleteVolumeGroupSnapshot, group).ok();
+  }
+
+  @Test
+  void aMemberFitsTheClaimThatItWasTakenOf() {
+    GroupEntry entry = create("g", mds.volume(112L << 20, "ext4")).ok();
+
+    assertThat(entry.getGroup().getSnapshots(0).getSizeBytes()).isBetween(1L, 100L << 20);
+  }
+
+  @Test
+  void aGroupIsDeletedOnlyWithTheListOfItsMembers() {
     OneGroup group = named(create("g", first, second).ok());
     String member = group.getSnapshotHandles(0);
     String stranger = named(create("other", first).ok()).getSnapshotHandles(0);
@@ -92,10 +119,6 @@ class GroupControllerTest {
             controller::deleteVolumeGroupSnapshot,
             group.toBuilder().addSnapshotHandles(stranger).build())
         .is(Code.INVALID_ARGUMENT, "does not have " + stranger);
-    Answer.of(
-            new ControllerDispatch(mds::clusters, 10)::deleteSnapshot,
-            OneSnapshot.newBuilder().setHandle(member).build())
-        .is(Code.INVALID_ARGUMENT, "part of a group snapshot");
 
     assertThat(mds.snapshots).hasSize(3);
   }

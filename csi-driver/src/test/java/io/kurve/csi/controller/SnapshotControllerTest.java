@@ -58,7 +58,7 @@ class SnapshotControllerTest {
     assertThat(mds.snapshots).hasSize(1);
     assertThat(snapshot.getHandle()).isEqualTo(CLUSTER + ":snapshot:2");
     assertThat(snapshot.getVolumeHandle()).isEqualTo(volume);
-    assertThat(snapshot.getSizeBytes()).isEqualTo(1L << 30);
+    assertThat(snapshot.getSizeBytes()).isEqualTo((1008L << 20) + 1);
     assertThat(snapshot.getCreated().getSeconds()).isEqualTo(FakeSnapshots.NOW.getEpochSecond());
     assertThat(snapshot.getReady()).isTrue();
     assertThat(snapshot.getGroupHandle()).isEmpty();
