@@ -16,6 +16,7 @@ import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Driver;
 import io.kurve.csi.call.InFlight;
+import io.kurve.csi.call.SharedAttachment;
 import io.kurve.csi.call.SharedParameters;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.v1.Capability;
@@ -100,17 +101,33 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
           String host =
               Driver.hostOf(request.getNode())
                   .orElseThrow(() -> ControllerService.noNode(request.getNode()));
-          Access access = new Access(request.getReadOnly() || use.readsOnly(), use.manyNodes());
+          SharedAttachment attachment =
+              SharedAttachment.of(use, request.getReadOnly(), request.getVolumeContextMap());
           Cluster.Shared cluster = clusters.of(handle).shared();
           return inFlight.alone(
               handle + " on " + host,
               () -> {
+                // If several pods may come, a later one may have a writable PersistentVolume.
+                boolean readOnly =
+                    attachment.access() != SharedAttachment.Access.WRITABLE
+                        && (!use.manyPods() || isPublishedReadOnly(cluster, handle, host));
                 Calls.requireAwaited(handle.toString());
-                Stages.await(cluster.access().publish(handle.id(), host, access));
+                Stages.await(
+                    cluster
+                        .access()
+                        .publish(handle.id(), host, new Access(readOnly, use.manyNodes())));
                 LOG.info("file system {} is published to {}", handle, host);
-                return Published.getDefaultInstance();
+                return Published.newBuilder().putAllContext(attachment.publishContext()).build();
               });
         });
+  }
+
+  /** The attacher repeats calls, including those that an earlier release has answered. */
+  private static boolean isPublishedReadOnly(
+      Cluster.Shared cluster, FileSystemHandle handle, String host) {
+    return Stages.await(cluster.access().admitted(handle.id()))
+        .readOnlyByHost()
+        .getOrDefault(host, false);
   }
 
   @Override

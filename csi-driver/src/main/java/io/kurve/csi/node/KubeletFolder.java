@@ -7,6 +7,7 @@ import io.kurve.csi.call.CsiException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -19,6 +20,14 @@ record KubeletFolder(String host, Path folder) {
   /** How the kubelet lays out staging and target paths below its root. */
   private static final Pattern LAYOUT =
       Pattern.compile("(.+?)/(plugins/kubernetes\\.io/csi|pods/[^/]+/volumes)/.*");
+
+  private static final Pattern TARGET =
+      Pattern.compile(".*/volumes/kubernetes\\.io~csi/([^/]+)/mount");
+
+  /** The name of the PersistentVolume, which the kubelet passes only as part of the target path. */
+  static Optional<String> volumeAt(String target) {
+    return Optional.of(TARGET.matcher(target)).filter(Matcher::matches).map(path -> path.group(1));
+  }
 
   /**
    * Creates nothing, and does not touch what is mounted at the path.

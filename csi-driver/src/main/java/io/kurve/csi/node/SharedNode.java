@@ -13,6 +13,7 @@ import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.InFlight;
+import io.kurve.csi.call.SharedAttachment;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.tool.MountOptions;
 import io.kurve.csi.tool.Programs;
@@ -138,20 +139,24 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
           kubelet.requireSeen(target);
           FileSystemHandle handle = handle(request.getHandle());
           return aloneAt(
-              handle,
-              target,
-              () -> alone(handle, () -> publish(handle, target, use, request.getReadOnly())));
+              handle, target, () -> alone(handle, () -> publish(handle, target, use, request)));
         });
   }
 
   /** Stages too: the mount may have died, or have been swept, since the kubelet staged it. */
-  private void publish(FileSystemHandle handle, Path target, Use use, boolean readOnly)
+  private void publish(FileSystemHandle handle, Path target, Use use, PodMount request)
       throws IOException, InterruptedException {
     Mount staged = staging.stage(handle);
-    // The publication decides, not the access mode: the kubelet passes only a volume's first mode,
-    // which may be ReadOnlyMany although the volume is ReadWriteMany too.
-    MountOptions options = MountOptions.ofBind(use.mountOptions(), readOnly || staged.readOnly());
     Optional<Mount> there = boundAt(target, staged);
+    List<Mount> others = staging.podMounts(handle);
+    // A repeated call keeps its first result, whichever pods have come or gone since.
+    boolean besideWriter = there.map(Mount::readOnly).orElse(otherVolumeWrites(target, others));
+    boolean readOnly =
+        request.getReadOnly()
+            || staged.readOnly()
+            || SharedAttachment.read(request.getPublishContextMap())
+                .isReadOnlyFor(use, isOriginalVolume(handle, request), besideWriter);
+    MountOptions options = MountOptions.ofBind(use.mountOptions(), readOnly);
     if (there.isPresent()) {
       if (there.get().readOnly() != options.readOnly()) {
         throw NodeService.publishedOtherwise(handle.toString(), target, options.readOnly());
@@ -159,9 +164,8 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
       return;
     }
     mounts.unmount(target);
-    List<String> others = staging.podMounts(handle);
     if (!use.manyPods() && !others.isEmpty()) {
-      throw NodeService.limitedToOnePod(handle.toString(), others.getFirst());
+      throw NodeService.limitedToOnePod(handle.toString(), others.getFirst().point());
     }
     mounts.bindFolder(Path.of(staged.point()), target, options);
     // A bind of the bare folder would succeed too, and the pod would write to the node's disk.
@@ -172,6 +176,21 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
           "volume %s was unmounted from node %s meanwhile".formatted(handle, host),
           "retry the call");
     }
+  }
+
+  /** A copy of the provisioned PersistentVolume has its attributes, but not its name. */
+  private boolean isOriginalVolume(FileSystemHandle handle, PodMount request) throws IOException {
+    return SharedAttachment.isProvisioned(request.getVolumeContextMap())
+        && KubeletFolder.volumeAt(request.getTargetPath())
+            .equals(Optional.of(clusters.of(handle).shared().ready(handle).name()));
+  }
+
+  private static boolean otherVolumeWrites(Path target, List<Mount> podMounts) {
+    Optional<String> own = KubeletFolder.volumeAt(target.toString());
+    return podMounts.stream()
+        .filter(mount -> !mount.readOnly())
+        .map(mount -> KubeletFolder.volumeAt(mount.point()))
+        .anyMatch(volume -> volume.isPresent() && !volume.equals(own));
   }
 
   /** The kernel does not reuse a device number while any mount has it, even a dead one. */

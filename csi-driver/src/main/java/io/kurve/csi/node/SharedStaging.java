@@ -71,11 +71,11 @@ record SharedStaging(String host, Clusters clusters, Path state, Path kubelet) {
 
   /** Ends when all pending data is committed. Without effect when nothing is staged. */
   void unstage(FileSystemHandle handle) throws IOException {
-    List<String> pods = podMounts(handle);
+    List<Mount> pods = podMounts(handle);
     if (!pods.isEmpty()) {
       throw new CsiException(
           Status.Code.FAILED_PRECONDITION,
-          "volume %s is still published at %s".formatted(handle, pods.getFirst()),
+          "volume %s is still published at %s".formatted(handle, pods.getFirst().point()),
           "unpublish it first");
     }
     MountService mounts = clusters.of(handle).shared().host().get();
@@ -152,15 +152,14 @@ record SharedStaging(String host, Clusters clusters, Path state, Path kubelet) {
   }
 
   /** Where pods have the present mount, also through a subPath. */
-  List<String> podMounts(FileSystemHandle handle) throws IOException {
+  List<Mount> podMounts(FileSystemHandle handle) throws IOException {
     MountTable table = MountTable.own();
     Optional<Mount> staged = Mounts.at(table, place(handle));
     Path pods = kubelet.toRealPath();
     return table.mounts().stream()
         .filter(one ->
             staged.filter(own -> own.device().equals(one.device()) && !own.equals(one)).isPresent())
-        .map(Mount::point)
-        .filter(point -> (point + "/").startsWith(pods + "/"))
+        .filter(one -> (one.point() + "/").startsWith(pods + "/"))
         .toList();
   }
 

@@ -199,13 +199,23 @@ class SharedControllerTest {
     publish("node/a", Mode.MULTI_NODE_MULTI_WRITER).ok();
     publish("node/b", Mode.MULTI_NODE_READER_ONLY).ok();
     publish("stranger", Mode.MULTI_NODE_MULTI_WRITER).is(Code.NOT_FOUND, "stranger");
-    assertThat(cluster.readOnlyByHost).isEqualTo(Map.of("a", false, "b", true));
+    assertThat(cluster.readOnlyByHost).isEqualTo(Map.of("a", false, "b", false));
 
     Page first = list(1, "");
     assertThat(first.getEntries(0).getState().getPublishedNodesList())
         .containsExactly("node/a", "node/b");
     assertThat(list(1, first.getNextToken()).getEntries(0).getVolume().getHandle())
         .endsWith(":fs:2");
+  }
+
+  @Test
+  void aReadOnlyPublicationOfAnEarlierReleaseIsRepeatedUnchanged() {
+    create();
+    cluster.readOnlyByHost.put("a", true);
+
+    publish("node/a", Mode.MULTI_NODE_READER_ONLY).ok();
+
+    assertThat(cluster.readOnlyByHost).isEqualTo(Map.of("a", true));
   }
 
   @Test

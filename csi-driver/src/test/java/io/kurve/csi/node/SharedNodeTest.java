@@ -16,10 +16,13 @@ import io.kurve.core.metadata.SharedFileSystem.State;
 import io.kurve.csi.call.Answer;
 import io.kurve.csi.call.ClusterFolder;
 import io.kurve.csi.call.FakeFileSystems;
+import io.kurve.csi.controller.ControllerDispatch;
 import io.kurve.csi.v1.Capability;
 import io.kurve.csi.v1.Empty;
 import io.kurve.csi.v1.Mode;
 import io.kurve.csi.v1.PodMount;
+import io.kurve.csi.v1.Published;
+import io.kurve.csi.v1.Publishing;
 import io.kurve.csi.v1.Stage;
 import io.kurve.csi.v1.Statistics;
 import io.kurve.csi.v1.VolumeAtPath;
@@ -29,6 +32,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -37,6 +41,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** With real bind mounts, as root. The volume host mounts a new tmpfs for each session. */
 @Tag("slow")
@@ -235,6 +241,104 @@ class SharedNodeTest {
     capability.getSharingBuilder().setMode(Mode.MULTI_NODE_READER_ONLY);
     publish("pod", false).ok();
     assertThat(Files.createFile(kubelet.resolve("pod/file"))).exists();
+  }
+
+  /** The attacher passes a summary of the access modes, and the kubelet only the first one. */
+  enum PersistentVolume {
+    OWNER("pvc-1", true, "RWX", false),
+    OWNER_WITH_BOTH_MODES("pvc-1", true, "ROX RWX", false),
+    READ_ONLY_OWNER("pvc-1", true, "ROX", false),
+    STATIC_WRITER("writer", false, "RWX", false),
+    STATIC_WITH_BOTH_MODES("writer", false, "ROX RWX", false),
+    READER("reader", false, "ROX", true),
+    READER_COPIED_FROM_OWNER("copy", true, "ROX", false),
+    READER_BY_FLAG("flagged", false, "RWX", true);
+
+    final String objectName;
+    final boolean provisioned;
+    final String modes;
+    final boolean readOnly;
+
+    PersistentVolume(String objectName, boolean provisioned, String modes, boolean readOnly) {
+      this.objectName = objectName;
+      this.provisioned = provisioned;
+      this.modes = modes;
+      this.readOnly = readOnly;
+    }
+
+    Map<String, String> attributes() {
+      return provisioned ? Map.of("storage.kubernetes.io/csiProvisionerIdentity", "1") : Map.of();
+    }
+
+    boolean isWritable() {
+      return modes.contains("RWX") && !readOnly;
+    }
+
+    String target(String pod) {
+      return "pods/" + pod + "/volumes/kubernetes.io~csi/" + objectName + "/mount";
+    }
+  }
+
+  private Capability onManyNodes(boolean writes) {
+    capability
+        .getSharingBuilder()
+        .setMode(writes ? Mode.MULTI_NODE_MULTI_WRITER : Mode.MULTI_NODE_READER_ONLY);
+    return capability.build();
+  }
+
+  private Published attach(PersistentVolume volume) {
+    cluster.readOnlyByHost.clear();
+    return Answer.of(
+            new ControllerDispatch(cluster.clusters(), 1)::controllerPublishVolume,
+            Publishing.newBuilder()
+                .setHandle(HANDLE)
+                .setNode("node/node1")
+                .setCapability(onManyNodes(volume.modes.contains("RWX")))
+                .setReadOnly(volume.readOnly)
+                .putAllVolumeContext(volume.attributes())
+                .build())
+        .ok();
+  }
+
+  private void assertOwnAccess(String pod, PersistentVolume volume, Published attachment)
+      throws IOException {
+    Path target = Files.createDirectories(kubelet.resolve(volume.target(pod)));
+    Answer.of(
+            node::nodePublishVolume,
+            PodMount.newBuilder()
+                .setHandle(HANDLE)
+                .setStagingPath(kubelet + "/staging")
+                .setTargetPath(target.toString())
+                .setCapability(onManyNodes(volume.modes.startsWith("RWX")))
+                .putAllVolumeContext(volume.attributes())
+                .putAllPublishContext(attachment.getContextMap())
+                .build())
+        .ok();
+    assertThat(Files.isWritable(target)).as(volume + " is writable").isEqualTo(volume.isWritable());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "READER, OWNER", "OWNER, READER",
+    "READER, OWNER_WITH_BOTH_MODES", "OWNER_WITH_BOTH_MODES, READER",
+    "READER, STATIC_WRITER", "STATIC_WRITER, READER",
+    "READER_COPIED_FROM_OWNER, OWNER", "OWNER, READER_COPIED_FROM_OWNER",
+    "READ_ONLY_OWNER, STATIC_WRITER", "STATIC_WRITER, READ_ONLY_OWNER",
+    "READER_BY_FLAG, OWNER", "READER_BY_FLAG, READER_BY_FLAG",
+    "STATIC_WITH_BOTH_MODES, STATIC_WITH_BOTH_MODES"
+  })
+  void eachPersistentVolumeHasItsOwnAccessAndOutlastsTheOther(
+      PersistentVolume first, PersistentVolume second) throws IOException {
+    Published attachment = attach(first);
+    assertOwnAccess("a", first, attachment);
+    assertOwnAccess("b", second, attachment);
+    assertOwnAccess("a", first, attachment);
+    Files.writeString(place.resolve("file"), "shared");
+
+    Answer.of(node::nodeUnpublishVolume, at(first.target("a"))).ok();
+
+    assertThat(kubelet.resolve(second.target("b")).resolve("file")).hasContent("shared");
+    assertOwnAccess("b", second, attachment);
   }
 
   @Test
