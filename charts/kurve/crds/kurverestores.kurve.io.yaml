@@ -87,6 +87,12 @@ spec:
                       \ namespace may name another."
                     pattern: "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"
                     type: "string"
+                  size:
+                    description: "The size that the new claim requests, for a backup\
+                      \ that has not recorded it. It must round up to the size of\
+                      \ the backup's volume."
+                    pattern: "^[0-9]{1,15}([.][0-9]{1,9})?([KMGT]i|[kMGT])?$"
+                    type: "string"
                   storageClassName:
                     description: "A class of Kurve's block volumes. Defaults to the\
                       \ class of the old claim."

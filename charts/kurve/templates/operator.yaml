@@ -24,8 +24,10 @@ rules:
   # Only the snapshotter removes a content's finalizer. Without it, a snapshot that has a content would never expire.
   - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots, volumesnapshotcontents], verbs: [create]}
   {{- end }}
-  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [create, delete]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [create, patch, delete]}
   - {apiGroups: [""], resources: [namespaces], verbs: [get]}
+  # Corrects the restoreSize of snapshots that an earlier release took.
+  - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots/status, volumesnapshotcontents/status], verbs: [patch]}
 ---
 # Whoever may create claims in a namespace may restore that namespace's backups.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -56,7 +58,6 @@ rules:
   - {apiGroups: [""], resources: [secrets], verbs: [get, create, update, patch, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [watch]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
-  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [patch]}
   - {apiGroups: [""], resources: [services, configmaps], verbs: [list, create, patch, delete]}
   - {apiGroups: [apps], resources: [statefulsets, daemonsets, deployments], verbs: [list, create, patch, delete]}
   - {apiGroups: [batch], resources: [jobs, cronjobs], verbs: [get, list, create, patch, delete]}

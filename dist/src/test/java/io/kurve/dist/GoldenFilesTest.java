@@ -50,7 +50,7 @@ final class GoldenFilesTest {
   private static Map<String, String> found() throws IOException, NoSuchAlgorithmException {
     Map<String, String> found = new TreeMap<>();
     try (Stream<Path> modules = Files.list(MODULES)) {
-      for (Path module : modules.toList()) {
+      for (Path module : Stream.concat(modules, Stream.of(Path.of("..", "operator"))).toList()) {
         Path golden = module.resolve("src/test/resources/golden");
         if (Files.isDirectory(golden)) {
           found.putAll(in(module.getFileName().toString(), golden));

@@ -20,6 +20,7 @@ import io.kurve.operator.failover.Failover;
 import io.kurve.operator.failover.KubeletLeases;
 import io.kurve.operator.failover.Repeater;
 import io.kurve.operator.kubernetes.Statuses;
+import io.kurve.operator.kubernetes.VolumeSnapshots;
 import io.kurve.operator.metrics.ClaimAnnouncements;
 import io.kurve.operator.metrics.OperatorMetrics;
 import io.kurve.protocol.observability.ObservabilityServer;
@@ -60,6 +61,7 @@ public final class OperatorMain {
   private static final Duration BACKUP_PAUSE = Duration.ofSeconds(5);
 
   private static final Duration INVENTORY_PAUSE = Duration.ofSeconds(30);
+  private static final Duration SNAPSHOT_SIZES_PAUSE = Duration.ofMinutes(5);
 
   private OperatorMain() {}
 
@@ -97,6 +99,10 @@ public final class OperatorMain {
               Repeater.start(
                   "schedules", BACKUP_PAUSE, new Schedules(context, clusters)::reconcile);
               Repeater.start("restores", BACKUP_PAUSE, new Restores(context, clusters)::reconcile);
+              Repeater.start(
+                  "correcting snapshot sizes",
+                  SNAPSHOT_SIZES_PAUSE,
+                  new VolumeSnapshots(client)::correctRestoreSizes);
               Repeater.start(
                   "inventory",
                   INVENTORY_PAUSE,

@@ -83,7 +83,11 @@ public final class KurveRestore extends CustomResource<KurveRestore.Spec, KurveR
       @JsonPropertyDescription(
               "A class of Kurve's block volumes. Defaults to the class of the old claim.")
           @Pattern(Forms.OBJECT_NAME)
-          @Nullable String storageClassName) {}
+          @Nullable String storageClassName,
+      @JsonPropertyDescription(
+              "The size that the new claim requests, for a backup that has not recorded it. It must round up to the size of the backup's volume.")
+          @Pattern("^[0-9]{1,15}([.][0-9]{1,9})?([KMGT]i|[kMGT])?$")
+          @Nullable String size) {}
 
   /** Completed and Failed are final. */
   public enum Phase {

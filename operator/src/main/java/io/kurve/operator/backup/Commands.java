@@ -40,21 +40,24 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
   }
 
   Command create(String snapshot, String schedule, PersistentVolumeClaim claim) {
-    return new Command(
-        List.of(
-            "backup",
-            "create",
-            snapshot,
-            s3(),
-            label(SCHEDULE, schedule),
-            label(NAMESPACE, claim.getMetadata().getNamespace()),
-            label(CLAIM, Owned.name(claim)),
-            label(
-                STORAGE_CLASS,
-                Objects.requireNonNullElse(claim.getSpec().getStorageClassName(), "")),
-            label(VOLUME_MODE, claim.getSpec().getVolumeMode()),
-            label(ACCESS_MODES, String.join(MODE_SEPARATOR, claim.getSpec().getAccessModes()))),
-        keySecret);
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "backup",
+                "create",
+                snapshot,
+                s3(),
+                label(SCHEDULE, schedule),
+                label(NAMESPACE, claim.getMetadata().getNamespace()),
+                label(CLAIM, Owned.name(claim)),
+                label(
+                    STORAGE_CLASS,
+                    Objects.requireNonNullElse(claim.getSpec().getStorageClassName(), "")),
+                label(VOLUME_MODE, claim.getSpec().getVolumeMode()),
+                label(
+                    ACCESS_MODES, String.join(MODE_SEPARATOR, claim.getSpec().getAccessModes()))));
+    ClaimManifest.backupLabels(claim).forEach((key, value) -> arguments.add(label(key, value)));
+    return new Command(arguments, keySecret);
   }
 
   /**

@@ -2,6 +2,8 @@ package io.kurve.operator.backup;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.kurve.core.metadata.ClaimSizes;
+import io.kurve.operator.cluster.Quantities;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +44,16 @@ record FoundBackup(
               .formatted(name));
     }
     return Optional.empty();
+  }
+
+  /** Why the claim can't request this size. A smaller request would evade the namespace's quota. */
+  Optional<String> sizeObstacle(String request) {
+    long bytes = Quantities.bytes(request);
+    return bytes >= ClaimSizes.smallestRequestFor(sizeBytes) && bytes <= sizeBytes
+        ? Optional.empty()
+        : Optional.of(
+            "target.size %s does not round up to the %s of backup %s — create a new restore with the old claim's size, or without target.size"
+                .formatted(request, Quantities.of(sizeBytes), name));
   }
 
   /** Empty also for a claim that had no class. */

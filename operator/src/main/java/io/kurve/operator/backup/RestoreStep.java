@@ -133,7 +133,10 @@ final class RestoreStep {
 
   private Outcome startCopy(FoundBackup backup) {
     // First, because the user may be told below to delete the live claim.
-    Optional<String> obstacle = backup.obstacle(restore.getSpec().encryptionKeySecret());
+    Optional<String> obstacle =
+        backup
+            .obstacle(restore.getSpec().encryptionKeySecret())
+            .or(() -> RestoredClaim.givenSize(restore).flatMap(backup::sizeObstacle));
     if (obstacle.isPresent()) {
       return Outcome.failed(obstacle.get());
     }
@@ -181,6 +184,7 @@ final class RestoreStep {
     if (!wanted.isMetBy(claim.get())) {
       return claimLost();
     }
+    wanted.releaseFields(claim.get());
     if (!Jobs.hasEnded(job)) {
       return unfinished(job, copying(backup));
     }
@@ -209,7 +213,11 @@ final class RestoreStep {
             "Bound".equals(claim.getStatus().getPhase())
                 ? new Outcome(
                     Phase.Completed,
-                    Finding.good("claim " + target.title() + " is restored and bound"))
+                    Finding.good(
+                        "claim "
+                            + target.title()
+                            + " is restored and bound"
+                            + ClaimManifest.remarkOn(claim)))
                 : Outcome.restoring("waiting for Kubernetes to bind claim " + target.title()))
         .orElseGet(this::claimLost);
   }

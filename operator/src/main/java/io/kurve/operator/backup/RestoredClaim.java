@@ -1,5 +1,6 @@
 package io.kurve.operator.backup;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
@@ -7,6 +8,8 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.storage.StorageClass;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Pool;
@@ -31,6 +34,9 @@ final class RestoredClaim {
   private final RestoreTarget target;
   private final FoundBackup backup;
   private final StorageClass storageClass;
+  private final ClaimManifest original;
+  private final boolean keepsName;
+  private final String requestedSize;
 
   /**
    * @throws KurveException if the class is missing or does not fit
@@ -39,6 +45,15 @@ final class RestoredClaim {
     this.client = client;
     this.target = RestoreTarget.of(restore);
     this.backup = backup;
+    this.original = ClaimManifest.of(backup);
+    this.keepsName = target.claim().equals(restore.getSpec().source().claim());
+    this.requestedSize =
+        givenSize(restore)
+            .or(original::requestedSize)
+            // The request of an expansion that the snapshot missed would keep the claim from
+            // binding.
+            .filter(size -> Quantities.bytes(size) <= backup.sizeBytes())
+            .orElse(Quantities.of(backup.sizeBytes()));
     String name =
         Optional.ofNullable(restore.getSpec().target())
             .map(KurveRestore.Target::storageClassName)
@@ -54,6 +69,10 @@ final class RestoredClaim {
       throw unusable(
           "StorageClass " + name + " is not for block volumes of KurveCluster " + cluster);
     }
+  }
+
+  static Optional<String> givenSize(KurveRestore restore) {
+    return Optional.ofNullable(restore.getSpec().target()).map(KurveRestore.Target::size);
   }
 
   private static KurveException unusable(String text) {
@@ -73,28 +92,59 @@ final class RestoredClaim {
     Quantity request = claim.getSpec().getResources().getRequests().get("storage");
     return target.owns(claim)
         && Owned.name(storageClass).equals(claim.getSpec().getStorageClassName())
-        && new Quantity(Quantities.of(backup.sizeBytes())).equals(request);
+        && Quantities.bytes(requestedSize) == Quantities.bytes(String.valueOf(request));
   }
 
+  /**
+   * A claim with another name is in no manifest. With the application's labels, a tool that prunes
+   * by label would delete it.
+   */
   void createClaim() {
-    create("restored-claim", PersistentVolumeClaim.class, Map.of());
+    ObjectNode claim = fill("restored-claim", Map.of("size", requestedSize));
+    create(keepsName ? original.complete(claim) : claim, PersistentVolumeClaim.class);
+  }
+
+  /**
+   * The creator of an object manages all its fields, so a server-side apply that changes a label or
+   * the size would conflict with the operator. One field stays managed: without any, Kubernetes
+   * gives all fields to a manager of its own at the next apply.
+   */
+  void releaseFields(PersistentVolumeClaim claim) {
+    JsonNode metadata =
+        client.getKubernetesSerialization().convertValue(claim.getMetadata(), JsonNode.class);
+    for (JsonNode manager : metadata.path("managedFields")) {
+      JsonNode spec = manager.at("/fieldsV1/f:spec");
+      if (manager instanceof ObjectNode creator
+          && creator.path("operation").asText().equals("Update")
+          && spec.has("f:volumeName")
+          && spec.size() > 1) {
+        creator.putObject("fieldsV1").putObject("f:spec").putObject("f:volumeName");
+        // The metadata includes the resource version, so a concurrent change is not overwritten.
+        client
+            .resource(claim)
+            .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"metadata\":" + metadata + "}");
+        return;
+      }
+    }
   }
 
   void createVolume(VolumeHandle handle, PersistentVolumeClaim claim) {
     Map<String, String> attributes = new TreeMap<>(storageClass.getParameters());
     attributes.keySet().retainAll(VOLUME_ATTRIBUTES);
     String fileSystem = Objects.requireNonNullElse(backup.fileSystem(), classFileSystem());
-    create(
-        "restored-volume",
-        PersistentVolume.class,
-        Map.of(
-            "driver", VolumeHandle.CSI_DRIVER,
-            "handle", handle.toString(),
-            "claimUid", claim.getMetadata().getUid(),
-            "reclaimPolicy", storageClass.getReclaimPolicy(),
-            "mountOptions", storageClass.getMountOptions(),
-            "fileSystem", backup.volumeMode().equals("Block") ? "" : fileSystem,
-            "attributes", attributes));
+    ObjectNode volume =
+        fill(
+            "restored-volume",
+            Map.of(
+                "size", Quantities.of(backup.sizeBytes()),
+                "driver", VolumeHandle.CSI_DRIVER,
+                "handle", handle.toString(),
+                "claimUid", claim.getMetadata().getUid(),
+                "reclaimPolicy", storageClass.getReclaimPolicy(),
+                "mountOptions", storageClass.getMountOptions(),
+                "fileSystem", backup.volumeMode().equals("Block") ? "" : fileSystem,
+                "attributes", attributes));
+    create(volume, PersistentVolume.class);
   }
 
   private String classFileSystem() {
@@ -106,7 +156,7 @@ final class RestoredClaim {
         .orElse("");
   }
 
-  private void create(String template, Class<? extends HasMetadata> kind, Map<String, ?> own) {
+  private ObjectNode fill(String template, Map<String, ?> own) {
     Map<String, Object> values = new HashMap<>(own);
     values.put("claim", target.claim());
     values.put("namespace", target.namespace());
@@ -114,8 +164,10 @@ final class RestoredClaim {
     values.put("storageClass", Owned.name(storageClass));
     values.put("accessModes", backup.accessModes());
     values.put("volumeMode", backup.volumeMode());
-    values.put("size", Quantities.of(backup.sizeBytes()));
-    ObjectNode manifest = new Templates(client.getKubernetesSerialization()).fill(template, values);
+    return new Templates(client.getKubernetesSerialization()).fill(template, values);
+  }
+
+  private void create(ObjectNode manifest, Class<? extends HasMetadata> kind) {
     HasMetadata object = client.getKubernetesSerialization().convertValue(manifest, kind);
     client.resource(object).create();
   }

@@ -25,7 +25,7 @@ public final class Quantities {
   }
 
   /** One beyond all sizes is the largest. */
-  static long bytes(String quantity) {
+  public static long bytes(String quantity) {
     return Quantity.getAmountInBytes(new Quantity(quantity))
         .min(BigDecimal.valueOf(Long.MAX_VALUE / 2))
         .longValue();

@@ -9,8 +9,11 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.MixedOperation;
 import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
 import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.ClaimSizes;
 import io.kurve.core.metadata.SnapshotHandle;
 import io.kurve.core.metadata.VolumeHandle;
 import java.net.HttpURLConnection;
@@ -114,6 +117,36 @@ public final class VolumeSnapshots {
                     reference(content, "namespace"),
                     reference(content, "name")))
         .toList();
+  }
+
+  /**
+   * An earlier release reported the rounded size of a snapshot, which the request of its own claim
+   * may not reach. Kubernetes never asks the driver for that size again (ADR 137).
+   */
+  public void correctRestoreSizes() {
+    for (GenericKubernetesResource content : OptionalKinds.list(kind(CONTENT)).orElse(List.of())) {
+      long shown =
+          Optional.<Number>ofNullable(content.get("status", "restoreSize")).orElse(0).longValue();
+      long wanted = ClaimSizes.smallestRequestFor(shown);
+      if (text(content, "spec", "driver").equals(VolumeHandle.CSI_DRIVER) && wanted < shown) {
+        // The content comes last, so that an interrupted correction is repeated.
+        snapshotOf(content)
+            .ifPresent(snapshot ->
+                setRestoreSize(
+                    kind(SNAPSHOT)
+                        .inNamespace(snapshot.getMetadata().getNamespace())
+                        .resource(snapshot),
+                    "\"" + wanted + "\""));
+        setRestoreSize(kind(CONTENT).resource(content), Long.toString(wanted));
+      }
+    }
+  }
+
+  private static void setRestoreSize(Resource<GenericKubernetesResource> object, String json) {
+    object
+        .subresource("status")
+        .patch(
+            PatchContext.of(PatchType.JSON_MERGE), "{\"status\":{\"restoreSize\":" + json + "}}");
   }
 
   private static boolean isOf(ClusterId cluster, GenericKubernetesResource content) {

@@ -6,24 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
-import io.fabric8.kubernetes.api.model.batch.v1.Job;
-import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveRestore.Phase;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A KurveRestore from its creation to a bound claim, and what it leaves when it ends earlier. */
-class RestoresApiTest extends BackupFixture {
-
-  @BeforeEach
-  void createClass() {
-    world.create(
-        "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: %s}, provisioner: csi.kurve.io, mountOptions: [noatime], parameters: {csi.storage.k8s.io/fstype: ext4}}"
-            .formatted(world.name));
-  }
+class RestoresApiTest extends RestoreFixture {
 
   @Test
   void aRestoreEndsInABoundClaimAlthoughTheOperatorDiesAtEveryWrite() {
@@ -53,6 +43,7 @@ class RestoresApiTest extends BackupFixture {
     assertThat(volume.getSpec().getMountOptions()).containsExactly("noatime");
     assertThat(restore(tenant).getStatus().phase()).isEqualTo(Phase.Restoring);
 
+    claim = claim().orElseThrow();
     claim.getStatus().setPhase("Bound");
     world.admin.resource(claim).updateStatus();
     world.backupPass();
@@ -204,60 +195,5 @@ class RestoresApiTest extends BackupFixture {
     world.settle();
     world.backupPass();
     assertThat(arguments(job("restore"))).contains("--pool=hdd");
-  }
-
-  private void create(String namespace, String spec) {
-    world.create(
-        "{apiVersion: kurve.io/v1alpha1, kind: KurveRestore, metadata: {name: undo, namespace: %s}, spec: {cluster: %s, objectStore: main, %s}}"
-            .formatted(namespace, world.name, spec));
-    world.backupPass();
-  }
-
-  private void find() {
-    find("null");
-  }
-
-  private void find(String keyIdAsJson) {
-    succeed(
-        job("list"),
-        """
-        {"backups":[{"id":"0001","name":"old@nightly","state":"complete","taken":"2030-01-30T02:00:00Z",\
-        "key_id":%s,"size_bytes":2147483648,"file_system":"xfs","labels":{"kurve.io/storage-class":"%s"}}]}
-        """
-            .formatted(keyIdAsJson, world.name));
-    world.backupPass();
-  }
-
-  private Job job(String verb) {
-    return jobs().stream()
-        .filter(job -> arguments(job).get(1).equals(verb))
-        .findFirst()
-        .orElseThrow();
-  }
-
-  private void addVolume(String name) {
-    world.engine.volumes.put(name, world.engine.made(new NewVolume(name, 2L << 30, 512, false)));
-  }
-
-  private KurveRestore restore(String namespace) {
-    return world
-        .admin
-        .resources(KurveRestore.class)
-        .inNamespace(namespace)
-        .withName("undo")
-        .require();
-  }
-
-  private String message(String namespace, Phase expected) {
-    KurveRestore.Status status = restore(namespace).getStatus();
-    assertThat(status.phase()).as(status.toString()).isEqualTo(expected);
-    return status.conditions().getFirst().message();
-  }
-
-  /** No controller removes the finalizer of a deleted claim here. */
-  private Optional<PersistentVolumeClaim> claim() {
-    return Optional.ofNullable(
-            world.admin.persistentVolumeClaims().inNamespace(tenant).withName("data").get())
-        .filter(claim -> !claim.isMarkedForDeletion());
   }
 }

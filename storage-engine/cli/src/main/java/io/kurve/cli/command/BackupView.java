@@ -5,6 +5,7 @@ import io.kurve.backup.BackupId;
 import io.kurve.backup.Description;
 import io.kurve.cli.output.Table;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.Claim;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Moment;
@@ -89,6 +90,7 @@ record BackupView(
           size(backup.dataBytes),
           backup.keyId.orElse("-"),
           backup.labels.entrySet().stream()
+              .filter(label -> !label.getKey().startsWith(Claim.MANIFEST_LABEL_PREFIX))
               .map(label -> label.getKey() + "=" + label.getValue())
               .collect(Collectors.joining(",")));
     }

@@ -13,6 +13,9 @@ import java.util.Optional;
  * @param backups one for each schedule that backs the claim up
  */
 public record Claim(VolumeId volume, String namespace, String name, List<Backup> backups) {
+  /** Starts the keys of those labels of a backup that hold the claim's encoded manifest. */
+  public static final String MANIFEST_LABEL_PREFIX = "kurve.io/manifest-v1-";
+
   public Claim {
     backups = List.copyOf(backups);
   }
