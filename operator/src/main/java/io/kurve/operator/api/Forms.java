@@ -1,13 +1,13 @@
 package io.kurve.operator.api;
 
 /** What texts in a spec must look like. */
-final class Forms {
+public final class Forms {
 
   static final String GROUP = "kurve.io";
   static final String VERSION = "v1alpha1";
   static final String SIZE = "^[1-9][0-9]{0,5}(Mi|Gi|Ti)$";
   static final String DURATION = "^(0|[0-9]{1,4}(s|m|h)|[0-9]{1,3}d)$";
-  static final String OBJECT_NAME = "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$";
+  public static final String OBJECT_NAME = "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$";
   static final String SHORT_NAME = "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$";
   static final String LOG_LEVEL = "^(error|warn|info|debug)$";
   static final String UNCHANGED = "self == oldSelf";

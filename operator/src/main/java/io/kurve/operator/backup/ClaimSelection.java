@@ -9,6 +9,7 @@ import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import java.util.ArrayList;
@@ -36,7 +37,7 @@ final class ClaimSelection {
     List<ClaimProgress> next = new ArrayList<>();
     for (PersistentVolumeClaim claim : claims) {
       PersistentVolume volume = volumes.get(claim.getSpec().getVolumeName());
-      if (volume != null && isBound(claim, volume)) {
+      if (volume != null && Bindings.isBound(claim, volume)) {
         next.add(withHistory(describe(claim, volume, cluster), report));
       }
     }
@@ -54,11 +55,7 @@ final class ClaimSelection {
         && claim.getMetadata().getLabels().entrySet().containsAll(spec.claimSelector().entrySet());
   }
 
-  /** Anyone can write another's volume into a claim. Only the volume says whose it is. */
-  private static boolean isBound(PersistentVolumeClaim claim, PersistentVolume volume) {
-    return volume.getSpec().getClaimRef() != null
-        && claim.getMetadata().getUid().equals(volume.getSpec().getClaimRef().getUid());
-  }
+  
 
   private static ClaimProgress describe(
       PersistentVolumeClaim claim, PersistentVolume volume, ClusterId cluster) {

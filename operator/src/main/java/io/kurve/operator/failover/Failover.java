@@ -75,19 +75,21 @@ public final class Failover {
             .ifPresent(node -> reconcile(node, marked.contains(name)));
       } catch (KubernetesClientException | KurveException e) {
         LOG.warn("the failover of node {} will be retried: {}", name, e.getMessage());
-      }
+      } catch (RuntimeException e) {
+LOG.error("the failover of node {} failed unexpectedly and will be retried", name, e);
+}
     }
   }
 
   private void reconcile(Node node, boolean marked) {
     String name = Owned.name(node);
     Heartbeats heartbeats = leases.heartbeats();
-    Optional<Plan> recorded = marks.plan(node);
+    Optional<String> recorded = NodeMarks.planText(node);
     if (marked && clusters.noneExists()) {
       // The operator may be uninstalled next, and then nothing would remove the taint.
       marks.clear(node);
     } else if (recorded.isPresent()) {
-      run(node, recorded.get());
+      Plan.parse(recorded.get()).ifPresentOrElse(plan -> run(node, plan), () -> discardPlan(node));
     } else if (heartbeats.isSilent(name, SUSPECT)) {
       planner
           .plan(node, heartbeats)
@@ -106,7 +108,13 @@ public final class Failover {
     }
   }
 
-  private void run(Node node, Plan plan) {
+  /** If the node is down, the next pass makes a new plan. */
+private void discardPlan(Node node) {
+events.tell(node, "", Reason.FailoverSkipped, "the node's failover plan is malformed, and is discarded — check who edits the node's annotations");
+marks.forgetPlan(node);
+}
+
+private void run(Node node, Plan plan) {
     try {
       steps.run(node, plan);
     } catch (KurveException e) {

@@ -35,9 +35,8 @@ final class NodeMarks {
     return client.nodes().withLabel(UNRESPONSIVE).list().getItems();
   }
 
-  Optional<Plan> plan(Node node) {
-    return Optional.ofNullable(node.getMetadata().getAnnotations().get(PLAN))
-        .map(json -> client.getKubernetesSerialization().unmarshal(json, Plan.class));
+  static Optional<String> planText(Node node) {
+return Optional.ofNullable(node.getMetadata().getAnnotations().get(PLAN));
   }
 
   static Optional<Instant> taintedAt(Node node) {

@@ -2,11 +2,12 @@ package io.kurve.operator.failover;
 
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
-import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.operator.kubernetes.Bindings;
+import io.kurve.operator.kubernetes.ObjectNames;
 import io.kurve.operator.kubernetes.Owned;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,7 +50,12 @@ record PodVolumes(Pod pod, List<Handle> volumes, Optional<String> obstacle) {
         .toList();
   }
 
-  private static PodVolumes of(KubernetesClient client, Pod pod, Optional<Instant> tainted) {
+  /** Whether the pod runs on this node, and has the volumes that a plan says it has. */
+static boolean isAsPlanned(KubernetesClient client, Pod pod, String node, Plan.Move move) {
+return node.equals(pod.getSpec().getNodeName()) && of(client, pod, Optional.empty()).move().equals(move);
+}
+
+private static PodVolumes of(KubernetesClient client, Pod pod, Optional<Instant> tainted) {
     List<Handle> volumes = new ArrayList<>();
     Optional<String> obstacle = obstacle(pod, tainted);
     for (Volume volume : pod.getSpec().getVolumes()) {
@@ -91,16 +97,10 @@ record PodVolumes(Pod pod, List<Handle> volumes, Optional<String> obstacle) {
   }
 
   private static Optional<Handle> handle(KubernetesClient client, Pod pod, String claim) {
-    return Optional.ofNullable(
-            client
-                .persistentVolumeClaims()
-                .inNamespace(pod.getMetadata().getNamespace())
-                .withName(claim)
-                .get())
-        .map(PersistentVolumeClaim::getSpec)
-        .map(spec -> spec.getVolumeName())
-        .filter(name -> !name.isEmpty())
-        .map(name -> client.persistentVolumes().withName(name).get())
+    return Optional.of(claim)
+.filter(ObjectNames::isValid)
+.map(name -> client.persistentVolumeClaims().inNamespace(pod.getMetadata().getNamespace()).withName(name).get())
+.flatMap(found -> Bindings.volumeOf(client, found))
         .map(PersistentVolume::getSpec)
         .map(spec -> spec.getCsi())
         .filter(csi -> csi.getDriver().equals(VolumeHandle.CSI_DRIVER))

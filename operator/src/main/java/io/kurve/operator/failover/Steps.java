@@ -123,12 +123,17 @@ record Steps(
         .wasFenced(parse(handle), node, plan.publications().getOrDefault(handle, 0L));
   }
 
-  /** Returns whether the deletion was accepted. */
+  /** Returns false if the deletion must be tried again. */
   private boolean delete(Node node, Plan plan, Move move, boolean force) {
     String pod = move.namespace() + "/" + move.name();
     Pod found = client.pods().inNamespace(move.namespace()).withName(move.name()).get();
     // A StatefulSet's new pod has the same name.
     if (found != null && found.getMetadata().getUid().equals(move.uid())) {
+if (!PodVolumes.isAsPlanned(client, found, Owned.name(node), move)) {
+events.tell(node, plan.lease(), Reason.FailoverSkipped,
+"pod %s is not deleted: it has another node or other volumes than the failover plan says — check who edits the node's annotations".formatted(pod));
+return true;
+}
       events.tell(
           found,
           plan.lease(),

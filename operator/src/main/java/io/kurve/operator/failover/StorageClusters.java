@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +30,9 @@ final class StorageClusters {
   private final Map<ClusterId, Engine> engines = new HashMap<>();
   private final Map<ClusterId, Optional<ClusterView>> views = new HashMap<>();
 
+/** Read once in a pass, because a node can name any number of unknown clusters. */
+private @Nullable List<KurveCluster> listed;
+
   StorageClusters(KubernetesClient client, Function<String, Optional<Engine>> connect) {
     this.client = client;
     this.connect = connect;
@@ -42,6 +46,7 @@ final class StorageClusters {
       }
     }
     views.clear();
+listed = null;
   }
 
   /** Empty if the cluster is unknown or its MDS does not answer. */
@@ -58,7 +63,10 @@ final class StorageClusters {
   }
 
   private List<KurveCluster> all() {
-    return client.resources(KurveCluster.class).list().getItems();
+    if (listed == null) {
+listed = client.resources(KurveCluster.class).list().getItems();
+}
+return listed;
   }
 
   private Optional<KurveCluster> find(ClusterId id) {
