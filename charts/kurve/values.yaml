@@ -4,11 +4,17 @@ image: kurve:0.1.0
 # Secrets in the release's namespace, such as [{name: my-registry}]. The operator passes them on to its pods.
 imagePullSecrets: []
 
+# Variables for the operator and the CSI driver, as in a container. Each workload's own env overrides them by name.
+# The proxy for S3 does not belong here: set cluster.spec.proxy.
+env: []
+
 operator:
   # Replicas run on different nodes, if there are several.
   replicas: 2
   resources:
     requests: {cpu: 50m, memory: 200Mi}
+  # Such as [{name: KURVE_JAVA_FLAGS, value: -Xmx512m}].
+  env: []
   priorityClassName: system-cluster-critical
   tolerations: []
   # kubernetes.io/os: linux is always added.
@@ -27,6 +33,7 @@ csi:
     replicas: 2
     resources:
       requests: {cpu: 50m, memory: 150Mi}
+    env: []
     priorityClassName: system-cluster-critical
     tolerations: []
     nodeSelector: {}
@@ -38,6 +45,7 @@ csi:
     resources:
       # After a reboot, all volumes wait for the plug-in to start. This request sets its CPU share.
       requests: {cpu: 100m, memory: 120Mi}
+    env: []
     priorityClassName: system-node-critical
     # The failover taint kurve.io/unresponsive is always tolerated.
     tolerations: [{operator: Exists}]

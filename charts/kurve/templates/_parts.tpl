@@ -103,6 +103,26 @@ topologySpreadConstraints:
 - {{ include "kurve.telemetryVolume" . }}
 {{- end }}
 
+{{/*
+The variables of a workload's main container. Takes the workload, and then the chart's own variables as YAML.
+Of several with one name, the workload's value wins over the common one, and that over the chart's.
+*/}}
+{{- define "kurve.env" -}}
+{{- $workload := first . }}
+{{- $own := printf "[%s]" (rest . | join ", ") | fromYamlArray }}
+{{- $names := list }}
+{{- $byName := dict }}
+{{- range concat $own ($workload.root.Values.env | default list) ($workload.values.env | default list) }}
+{{- $names = append $names .name }}
+{{- $_ := set $byName .name . }}
+{{- end }}
+{{- $all := list }}
+{{- range uniq $names }}
+{{- $all = append $all (get $byName .) }}
+{{- end }}
+{{- toJson $all }}
+{{- end }}
+
 {{/* These three give a container the settings of telemetry.yaml. */}}
 {{- define "kurve.telemetryVariable" -}}
 {name: KURVE_TELEMETRY_FILES, value: /etc/kurve-telemetry/defaults}

@@ -73,7 +73,7 @@ spec:
             - {{ .Values.csi.volumesPerNode | quote }}
             - --metrics
             - 0.0.0.0:7440
-          env: [{{ include "kurve.telemetryVariable" . }}]
+          env: {{ include "kurve.env" (list $workload (include "kurve.telemetryVariable" .)) }}
           resources: {{ toJson .Values.csi.controller.resources }}
           volumeMounts:
             - {name: socket, mountPath: /csi}

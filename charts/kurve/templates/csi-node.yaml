@@ -54,9 +54,8 @@ spec:
             - {{ .Values.csi.volumesPerNode | quote }}
             - --metrics
             - 0.0.0.0:7440
-          env:
-            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
-            - {{ include "kurve.telemetryVariable" . }}
+          {{- $nodeName := "{name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}" }}
+          env: {{ include "kurve.env" (list $workload $nodeName (include "kurve.telemetryVariable" .)) }}
           resources: {{ toJson .Values.csi.node.resources }}
           terminationMessagePolicy: FallbackToLogsOnError
           # Read-only, so that no mount point can be created where the kubelet would not see it.

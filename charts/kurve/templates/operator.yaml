@@ -101,7 +101,7 @@ spec:
             - --image-pull-secrets
             - {{ join "," . | quote }}
             {{- end }}
-          env: [{{ include "kurve.telemetryVariable" . }}]
+          env: {{ include "kurve.env" (list $workload (include "kurve.telemetryVariable" .)) }}
           resources: {{ toJson .Values.operator.resources }}
           volumeMounts:
             - {name: scratch, mountPath: /tmp}

@@ -44,6 +44,7 @@ spec:
           seq 200000 | dd of=/data/numbers bs=64k conv=fsync status=none
           test "$(dd if=/data/numbers bs=64k iflag=direct status=none | cksum)" = "$(seq 200000 | cksum)"
           echo "a Kurve volume was written and read back"
+      env: {{ include "kurve.env" (list $workload) }}
       resources: {{ $workload.values.resources | default dict | toJson }}
       volumeMounts: [{name: data, mountPath: /data}]
       {{- include "kurve.restrictedContainer" . | nindent 6 }}

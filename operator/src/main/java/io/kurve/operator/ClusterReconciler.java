@@ -2,6 +2,7 @@ package io.kurve.operator;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.javaoperatorsdk.operator.api.config.informer.Informer;
 import io.javaoperatorsdk.operator.api.config.informer.InformerEventSourceConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.Cleaner;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
@@ -21,6 +22,7 @@ import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurvePool;
 import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -29,7 +31,7 @@ import java.util.stream.Collectors;
 
 /** When a cluster gets a pass: at each change of it, its pods, disks or pool, and by the clock. */
 @ControllerConfiguration(
-    finalizerName = "kurve.io/cluster",
+    finalizerName = "kurve.io/cluster", informer = @Informer(informerListLimit = Pages.OBJECTS_PER_PAGE),
     maxReconciliationInterval =
         @MaxReconciliationInterval(interval = 1, timeUnit = TimeUnit.MINUTES))
 @GradualRetry(initialInterval = 500, maxInterval = 15_000, maxAttempts = 20)
@@ -69,7 +71,7 @@ final class ClusterReconciler implements Reconciler<KurveCluster>, Cleaner<Kurve
     return List.of(
         new InformerEventSource<>(
             InformerEventSourceConfiguration.from(Pod.class, KurveCluster.class)
-                .withNamespaces(namespace)
+                .withNamespaces(namespace).withInformerListLimit(Pages.OBJECTS_PER_PAGE)
                 .withLabelSelector(Owned.CLUSTER)
                 .withSecondaryToPrimaryMapper(
                     pod -> Set.of(new ResourceID(Owned.label(pod, Owned.CLUSTER))))
@@ -83,7 +85,7 @@ final class ClusterReconciler implements Reconciler<KurveCluster>, Cleaner<Kurve
   private static <T extends HasMetadata> EventSource<T, KurveCluster> changesOfSpec(
       Class<T> kind, EventSourceContext<KurveCluster> context) {
     return new InformerEventSource<>(
-        InformerEventSourceConfiguration.from(kind, KurveCluster.class)
+        InformerEventSourceConfiguration.from(kind, KurveCluster.class).withInformerListLimit(Pages.OBJECTS_PER_PAGE)
             .withOnUpdateFilter((now, before) ->
                 !now.getMetadata().getGeneration().equals(before.getMetadata().getGeneration()))
             .withSecondaryToPrimaryMapper(

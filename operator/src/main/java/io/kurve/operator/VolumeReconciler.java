@@ -11,13 +11,14 @@ import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.cluster.UserVolumes;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /** When a KurveVolume that a user has made gets a pass: at each change, and by the clock. */
 @ControllerConfiguration(
     finalizerName = "kurve.io/volume",
-    informer = @Informer(labelSelector = "!" + KurveVolume.MIRROR),
+    informer = @Informer(labelSelector = "!" + KurveVolume.MIRROR, informerListLimit = Pages.OBJECTS_PER_PAGE),
     maxReconciliationInterval =
         @MaxReconciliationInterval(interval = 15, timeUnit = TimeUnit.SECONDS))
 final class VolumeReconciler implements Reconciler<KurveVolume>, Cleaner<KurveVolume> {

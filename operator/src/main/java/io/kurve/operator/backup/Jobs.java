@@ -11,6 +11,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.Pods;
 import java.time.Instant;
 import java.util.Comparator;
@@ -119,13 +120,10 @@ final class Jobs {
 
   /** Newest first. */
   private List<Pod> pods(Job job) {
-    return client
+    return Pages.stream(client
         .pods()
         .inNamespace(job.getMetadata().getNamespace())
-        .withLabels(job.getSpec().getSelector().getMatchLabels())
-        .list()
-        .getItems()
-        .stream()
+        .withLabels(job.getSpec().getSelector().getMatchLabels()))
         .sorted(Comparator.comparing(Jobs::created).reversed())
         .toList();
   }

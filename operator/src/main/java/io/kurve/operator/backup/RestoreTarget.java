@@ -8,6 +8,7 @@ import io.kurve.core.metadata.Volume;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.cluster.OperatorContext;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,13 +41,11 @@ record RestoreTarget(String volume, String namespace, String claim) {
 
   /** The Jobs of all restores. */
   static List<Job> jobs(OperatorContext context) {
-    return context
+    return Pages.all(context
         .client()
         .resources(Job.class)
         .inNamespace(context.namespace())
-        .withLabel(VOLUME)
-        .list()
-        .getItems();
+        .withLabel(VOLUME));
   }
 
   /** Lets the operator clean up after the KurveRestore is gone. */

@@ -16,6 +16,7 @@ import io.kurve.operator.cluster.Sharing.Verdict;
 import io.kurve.operator.cluster.Sightings.Sighting;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -202,7 +203,7 @@ final class DiskOffers {
 
   /** Read after the agent has answered: an attachment is on record before its device appears. */
   private boolean hasForeignVolumes(String node) {
-    return reconciliation.client().resources(VolumeAttachment.class).list().getItems().stream()
+    return Pages.stream(reconciliation.client().resources(VolumeAttachment.class))
         .anyMatch(one ->
             one.getSpec().getNodeName().equals(node)
                 && !one.getSpec().getAttacher().equals(Teardown.DRIVER));

@@ -11,6 +11,7 @@ import io.kurve.operator.api.KurveDisk.Claim;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -61,7 +62,7 @@ final class Disks {
     this.reconciliation = reconciliation;
     Map<String, DiskAgent> agents = reconciliation.agents();
     this.objects =
-        new ArrayList<>(reconciliation.client().resources(KurveDisk.class).list().getItems());
+        new ArrayList<>(Pages.all(reconciliation.client().resources(KurveDisk.class)));
     this.volumes = new DiskVolumes(reconciliation);
     this.sightings = new Sightings(found, objects);
     Map<String, Node> nodes = new TreeMap<>();

@@ -37,7 +37,7 @@ final class Kernels {
             .map(pod -> pod.getSpec().getNodeName())
             .collect(Collectors.toSet());
     Map<String, String> versions = new TreeMap<>();
-    for (Node node : reconciliation.client().nodes().list().getItems()) {
+    for (Node node : Nodes.summaries(reconciliation.client(), Map.of())) {
       if (hosts.contains(Owned.name(node))) {
         Optional.ofNullable(node.getStatus())
             .map(NodeStatus::getNodeInfo)

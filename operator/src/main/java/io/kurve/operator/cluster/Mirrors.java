@@ -9,6 +9,7 @@ import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -28,7 +29,7 @@ final class Mirrors {
       Reconciliation reconciliation, ClusterStatus status, List<SharedFileSystem> fileSystems) {
     // Before the volumes: one that is made in between is not taken for one that is gone.
     List<KurveVolume> objects =
-        reconciliation.client().resources(KurveVolume.class).list().getItems();
+        Pages.all(reconciliation.client().resources(KurveVolume.class));
     Optional<List<Provisioned>> volumes =
         Answer.of(reconciliation.engine().provisioning().allProvisioned()).value();
     if (volumes.isEmpty()) {

@@ -14,6 +14,7 @@ import io.kurve.operator.api.PoolSpec;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +37,7 @@ final class PoolObjects {
   PoolObjects(Reconciliation reconciliation, Finding ready) {
     this.reconciliation = reconciliation;
     this.ready = ready;
-    this.objects = reconciliation.client().resources(KurvePool.class).list().getItems();
+    this.objects = Pages.all(reconciliation.client().resources(KurvePool.class));
   }
 
   /**
@@ -75,10 +76,8 @@ final class PoolObjects {
 
   static void deleteAll(Reconciliation reconciliation) {
     var objects = reconciliation.client().resources(KurvePool.class);
-    objects
-        .withLabel(Owned.CLUSTER, reconciliation.name())
-        .list()
-        .getItems()
+    Pages.all(objects
+        .withLabel(Owned.CLUSTER, reconciliation.name()))
         .forEach(object -> reconciliation.client().resource(object).delete());
     objects.withName(reconciliation.name()).delete();
   }
@@ -142,7 +141,7 @@ final class PoolObjects {
       String why =
           "a KurvePool only shows a pool of its KurveCluster — delete this object, and add the pool to the cluster's spec.pools";
       show(object, Finding.not(Reason.OnePoolOnly, why), UNKNOWN);
-    } else if (reconciliation.client().resources(KurveCluster.class).list().getItems().stream()
+    } else if (Pages.stream(reconciliation.client().resources(KurveCluster.class))
         .noneMatch(other -> Owned.name(other).equals(cluster))) {
       String why = "there is no KurveCluster " + cluster + " — apply it, or delete this pool";
       show(object, Finding.not(Reason.NoSuchCluster, why), UNKNOWN);

@@ -57,7 +57,7 @@ record Reconciliation(
   List<Node> storageNodes() {
     Map<String, String> selector =
         Objects.requireNonNullElse(spec().chunkservers().nodeSelector(), Map.of());
-    return client().nodes().withLabels(selector).list().getItems().stream()
+    return Nodes.summaries(client(), selector).stream()
         .sorted(Comparator.comparing(Owned::name))
         .toList();
   }

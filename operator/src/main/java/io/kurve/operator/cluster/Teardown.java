@@ -220,12 +220,10 @@ final class Teardown {
       owned.of(PersistentVolumeClaim.class, role).forEach(owned::delete);
       owned.of(PersistentVolume.class, role).forEach(owned::delete);
     }
-    reconciliation
+    Pages.all(reconciliation
         .client()
         .resources(KurveVolume.class)
-        .withLabel(KurveVolume.MIRROR, reconciliation.name())
-        .list()
-        .getItems()
+        .withLabel(KurveVolume.MIRROR, reconciliation.name()))
         .forEach(mirror -> reconciliation.client().resource(mirror).delete());
     PoolObjects.deleteAll(reconciliation);
     if (wipe) {
@@ -241,8 +239,8 @@ final class Teardown {
   private Optional<Finding> releaseDisks(boolean wipe) {
     Map<String, DiskAgent> agents = reconciliation.agents();
     boolean last =
-        reconciliation.client().resources(KurveCluster.class).list().getItems().size() <= 1;
-    for (KurveDisk disk : reconciliation.client().resources(KurveDisk.class).list().getItems()) {
+        Pages.all(reconciliation.client().resources(KurveCluster.class)).size() <= 1;
+    for (KurveDisk disk : Pages.all(reconciliation.client().resources(KurveDisk.class))) {
       Optional<KurveDisk.Claim> claim = Disks.ownClaim(reconciliation, disk);
       // A volume claim is deleted instead.
       if (wipe && claim.isPresent() && !Sightings.isOnClaim(disk)) {

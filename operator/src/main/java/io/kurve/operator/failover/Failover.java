@@ -66,8 +66,7 @@ public final class Failover {
     clusters.beginPass();
     events.beginPass();
     Set<String> nodes = new TreeSet<>(leases.heartbeats().silentNodes(SUSPECT));
-    Set<String> marked = new TreeSet<>();
-    marks.marked().forEach(node -> marked.add(Owned.name(node)));
+    Set<String> marked = Set.copyOf(marks.marked());
     nodes.addAll(marked);
     for (String name : nodes) {
       try {

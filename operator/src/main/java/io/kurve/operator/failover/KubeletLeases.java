@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.operator.failover.Heartbeats.Renewal;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -35,7 +36,7 @@ public final class KubeletLeases {
   public void observe() {
     heartbeats =
         heartbeats.next(
-            client.leases().inNamespace(NAMESPACE).list().getItems().stream()
+            Pages.stream(client.leases().inNamespace(NAMESPACE))
                 .collect(Collectors.toMap(Owned::name, KubeletLeases::renewal)),
             clock.get());
   }

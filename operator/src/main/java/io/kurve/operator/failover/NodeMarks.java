@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.Taint;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -31,8 +32,8 @@ final class NodeMarks {
     this.client = client;
   }
 
-  List<Node> marked() {
-    return client.nodes().withLabel(UNRESPONSIVE).list().getItems();
+  List<String> marked() {
+return Pages.stream(client.nodes().withLabel(UNRESPONSIVE)).map(Owned::name).toList();
   }
 
   static Optional<String> planText(Node node) {

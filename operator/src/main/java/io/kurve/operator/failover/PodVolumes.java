@@ -9,6 +9,7 @@ import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.ObjectNames;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,13 +36,10 @@ record PodVolumes(Pod pod, List<Handle> volumes, Optional<String> obstacle) {
    * @param tainted when the node got failover's taint
    */
   static List<PodVolumes> on(KubernetesClient client, String node, Optional<Instant> tainted) {
-    return client
+    return Pages.stream(client
         .pods()
         .inAnyNamespace()
-        .withField("spec.nodeName", node)
-        .list()
-        .getItems()
-        .stream()
+        .withField("spec.nodeName", node))
         .filter(pod -> !List.of("Succeeded", "Failed").contains(pod.getStatus().getPhase()))
         // A pod that was force-deleted remains only for its finalizers.
         .filter(pod -> !Objects.equals(pod.getMetadata().getDeletionGracePeriodSeconds(), 0L))

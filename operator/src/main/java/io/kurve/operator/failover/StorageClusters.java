@@ -7,6 +7,7 @@ import io.kurve.operator.api.FailoverSpec;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.cluster.Engine;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +65,7 @@ listed = null;
 
   private List<KurveCluster> all() {
     if (listed == null) {
-listed = client.resources(KurveCluster.class).list().getItems();
+listed = Pages.all(client.resources(KurveCluster.class));
 }
 return listed;
   }

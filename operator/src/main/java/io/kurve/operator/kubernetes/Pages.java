@@ -9,30 +9,45 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Lists a kind of which a cluster may have more objects than the operator's heap can hold. */
+/** Lists objects page by page, because one reply with all of them can exceed the operator's heap. */
 public final class Pages {
-  private static final long OBJECTS_PER_PAGE = 500;
+  public static final long OBJECTS_PER_PAGE = 500;
 
   private Pages() {}
 
+  /** For objects that are all needed at once. */
+  public static <T extends HasMetadata> List<T> all(Listable<? extends KubernetesResourceList<T>> kind) {
+    return stream(kind).toList();
+  }
+
   public static <T extends HasMetadata> List<T> matching(
       Listable<? extends KubernetesResourceList<T>> kind, Predicate<T> wanted) {
-    return extract(kind, item -> Optional.of(item).filter(wanted));
+    return stream(kind).filter(wanted).toList();
   }
 
   /** Keeps only what the function takes from each object. */
   public static <T extends HasMetadata, R> List<R> extract(
       Listable<? extends KubernetesResourceList<T>> kind, Function<T, Optional<R>> wanted) {
-    List<R> found = new ArrayList<>();
-    String next = null;
-    do {
-      KubernetesResourceList<T> page =
-          kind.list(
-              new ListOptionsBuilder().withLimit(OBJECTS_PER_PAGE).withContinue(next).build());
-      page.getItems().forEach(item -> wanted.apply(item).ifPresent(found::add));
-      next = page.getMetadata().getContinue();
-    } while (next != null && !next.isEmpty());
-    return found;
+    return stream(kind).map(wanted).flatMap(Optional::stream).toList();
+  }
+
+  /**
+   * Reads the first page at once, and each other one when the stream reaches it. The objects come
+   * without their managed fields, which are often most of their size. An update keeps those.
+   */
+  public static <T extends HasMetadata> Stream<T> stream(Listable<? extends KubernetesResourceList<T>> kind) {
+    return Stream.iterate(Optional.of(page(kind, null)), Optional::isPresent,
+            last -> last.map(page -> page.getMetadata().getContinue()).filter(token -> !token.isEmpty()).map(token -> page(kind, token)))
+        .flatMap(page -> page.orElseThrow().getItems().stream());
+  }
+
+  private static <T extends HasMetadata> KubernetesResourceList<T> page(
+      Listable<? extends KubernetesResourceList<T>> kind, @Nullable String token) {
+    KubernetesResourceList<T> page = kind.list(new ListOptionsBuilder().withLimit(OBJECTS_PER_PAGE).withContinue(token).build());
+    page.getItems().forEach(item -> item.getMetadata().setManagedFields(new ArrayList<>()));
+    return page;
   }
 }

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Kubernetes' VolumeSnapshots and their contents. A cluster may lack their definitions. */
 public final class VolumeSnapshots {
@@ -106,7 +107,7 @@ public final class VolumeSnapshots {
    * "name (snapshot)".
    */
   public List<String> bound(ClusterId cluster) {
-    return OptionalKinds.list(kind(CONTENT)).orElse(List.of()).stream()
+    return OptionalKinds.stream(kind(CONTENT)).orElseGet(Stream::empty)
         .filter(content -> text(content, "spec", "driver").equals(VolumeHandle.CSI_DRIVER))
         .filter(content -> isOf(cluster, content))
         .filter(content -> !isRetained(content) || snapshotOf(content).isPresent())

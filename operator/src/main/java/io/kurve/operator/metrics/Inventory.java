@@ -46,7 +46,7 @@ public record Inventory(
   /** A cluster whose MDS does not answer keeps its names: alerts need them most then. */
   public Inventory refreshed(KubernetesClient client, Clusters clusters) {
     Map<String, Map<String, String>> current = new HashMap<>();
-    for (KurveCluster cluster : client.resources(KurveCluster.class).list().getItems()) {
+    for (KurveCluster cluster : Pages.all(client.resources(KurveCluster.class))) {
       String name = Owned.name(cluster);
       current.put(name, VolumeNames.of(clusters, name).orElse(names.getOrDefault(name, Map.of())));
     }

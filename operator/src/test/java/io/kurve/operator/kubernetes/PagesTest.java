@@ -10,9 +10,13 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class PagesTest {
@@ -36,19 +40,36 @@ class PagesTest {
 
       assertThat(names).containsExactly("first", "last");
       assertThat(queries).hasSize(2).allMatch(query -> query.contains("limit=500"));
+
+queries.clear();
+assertThat(Pages.stream(client.persistentVolumes()).findFirst().orElseThrow().getMetadata().getManagedFields()).isEmpty();
+assertThat(queries).as("a search that ends on the first page").hasSize(1);
     } finally {
       server.stop(0);
     }
   }
 
-  private void answer(HttpExchange exchange) throws IOException {
+  @Test
+void noOtherClassReadsAList() throws IOException {
+List<String> readers = new ArrayList<>();
+try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
+for (Path file : files.filter(Files::isRegularFile).toList()) {
+if (Files.readString(file).contains(".getItems()")) {
+readers.add(file.getFileName().toString());
+}
+}
+}
+assertThat(readers).containsExactly("Pages.java");
+}
+
+private void answer(HttpExchange exchange) throws IOException {
     String query = String.valueOf(exchange.getRequestURI().getQuery());
     queries.add(query);
     boolean isLast = query.contains("continue=more");
     byte[] page =
         """
         {"apiVersion": "v1", "kind": "PersistentVolumeList", "metadata": {"continue": "%s"},
-         "items": [{"metadata": {"name": "%s"}}, {"metadata": {"name": "foreign"}}]}
+         "items": [{"metadata": {"name": "%s", "managedFields": [{}]}}, {"metadata": {"name": "foreign"}}]}
         """
             .formatted(isLast ? "" : "more", isLast ? "last" : "first")
             .getBytes(UTF_8);

@@ -1,0 +1,27 @@
+package io.kurve.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.NodeStatus;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.operator.kubernetes.Pages;
+import java.util.List;
+import java.util.Map;
+
+/** Lists nodes without their bulky parts, so that thousands fit into the operator's heap. */
+final class Nodes {
+private Nodes() {}
+
+/** The results are incomplete, and must not be written back. */
+static List<Node> summaries(KubernetesClient client, Map<String, String> labels) {
+return Pages.stream(client.nodes().withLabels(labels)).map(Nodes::summary).toList();
+}
+
+private static Node summary(Node node) {
+NodeStatus status = new NodeStatus();
+status.setNodeInfo(node.getStatus().getNodeInfo());
+status.setConditions(node.getStatus().getConditions().stream().filter(condition -> condition.getType().equals("Ready")).toList());
+node.setStatus(status);
+node.getMetadata().setAnnotations(Map.of());
+return node;
+}
+}
