@@ -7,6 +7,7 @@ import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** A bucket for the data of shared file systems. Its Secrets are in the operator's namespace. */
@@ -26,7 +27,7 @@ public record ObjectStoreSpec(
     @JsonPropertyDescription("The S3 server, as http://HOST[:PORT] or https://HOST[:PORT].")
         @Required
         @Size(max = 270)
-        @Pattern("^https?://([A-Za-z0-9][-.A-Za-z0-9]*|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?/?$")
+        @Pattern(Forms.SERVER_URL)
         String endpoint,
     @JsonPropertyDescription("The bucket, which must exist.")
         @Required

@@ -353,7 +353,8 @@ public final class Manifests {
     if (usesMetastore) {
       metastoreAccess().addTo(pod);
     }
-    role.changes(spec).ifPresent(changes -> change(pod, role, changes));
+    ProxyVariables.addTo(pod, role, spec.proxy());
+role.changes(spec).ifPresent(changes -> change(pod, role, changes));
     Placing.addFixedRules(pod, templates);
     workload.withObject("/spec").set("template", pod);
     workload.withObject("/metadata/labels").put(Owned.ROLE, role.label());

@@ -2,7 +2,10 @@ package io.kurve.operator.platform;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.PodTemplateSpec;
+import io.fabric8.kubernetes.api.model.SecretKeySelector;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Which pods get the variables that users set. */
@@ -19,6 +22,26 @@ assertThat(values(installation, "KURVE_TELEMETRY_FILES")).contains("csi-node /et
 @Test
 void theValuesOfAnOlderChartHaveNoVariables() throws Exception {
 assertThat(values(new Installation("env=null,operator.env=null"), "KURVE_JAVA_FLAGS")).isEmpty();
+}
+
+@Test
+void onlyThePodsThatCallS3GetTheProxy() throws Exception {
+Installation installation = new Installation("cluster.spec.proxy.url=http://p.test:3128", "proxy: {url: 'http://p.test:3128', noProxy: [s3.test]}");
+
+assertThat(values(installation, "HTTPS_PROXY"))
+.containsExactly("backup http://p.test:3128", "mds http://p.test:3128", "metaserver http://p.test:3128", "volume-host http://p.test:3128")
+.isEqualTo(values(installation, "HTTP_PROXY"));
+assertThat(values(installation, "NO_PROXY")).hasSize(4).allMatch(value -> value.endsWith(",.svc,.cluster.local,s3.test"));
+}
+
+@Test
+void aVolumeHostStartsWithoutTheProxysSecret() throws Exception {
+PodTemplateSpec host = Objects.requireNonNull(new Installation("image=k:1", "proxy: {urlSecret: login}").pods().get("volume-host"));
+
+assertThat(host.getSpec().getContainers().getFirst().getEnv())
+.filteredOn(variable -> variable.getName().equals("HTTPS_PROXY"))
+.map(variable -> variable.getValueFrom().getSecretKeyRef())
+.containsExactly(new SecretKeySelector("url", "login", true));
 }
 
 /** Each as "ROLE VALUE". */

@@ -52,11 +52,18 @@ final class Installation {
    * @param values as after {@code helm template --set}
    */
   Installation(String values) throws IOException, InterruptedException {
-    objects.addAll(Helm.render(values));
+    this(values, "");
+}
+
+/**
+ * @param field one more line of the cluster's spec
+ */
+Installation(String values, String field) throws IOException, InterruptedException {
+objects.addAll(Helm.render(values));
     Manifests manifests =
         new Manifests(
             new Templates(yaml),
-            yaml.unmarshal(CLUSTER, KurveCluster.class),
+            yaml.unmarshal(CLUSTER + "  " + field, KurveCluster.class),
             ClusterId.parse(ID),
             Helm.NAMESPACE,
             "kurve:1");
