@@ -61,9 +61,21 @@ spec:
                     description: "An entry of the cluster's spec.objectStores."
                     pattern: "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"
                     type: "string"
+                  verify:
+                    description: "Downloads and checks each claim's new backup before\
+                      \ older ones are deleted. A failure raises the alert KurveBackupVerificationFailed."
+                    type: "boolean"
+                  verifyInterval:
+                    description: "The least time from a claim's successful verification\
+                      \ to its next, such as 7d. By default, every backup is verified."
+                    pattern: "^[1-9][0-9]{0,2}(m|h|d)$"
+                    type: "string"
                 required:
                 - "objectStore"
                 type: "object"
+                x-kubernetes-validations:
+                - message: "verifyInterval needs verify"
+                  rule: "!has(self.verifyInterval) || has(self.verify)"
               claimSelector:
                 additionalProperties:
                   type: "string"
@@ -88,7 +100,8 @@ spec:
                 minimum: 1.0
                 type: "integer"
               namespaces:
-                description: "The namespaces of the claims. Defaults to all namespaces."
+                description: "The namespaces of the claims: names, or patterns such\
+                  \ as team-*. Defaults to all namespaces."
                 items:
                   type: "string"
                 minItems: 1
@@ -137,6 +150,15 @@ spec:
                         snapshotOnly:
                           description: "The schedule had no backups then."
                           type: "boolean"
+                        time:
+                          type: "string"
+                      type: "object"
+                    lastVerification:
+                      properties:
+                        passed:
+                          type: "boolean"
+                        snapshot:
+                          type: "string"
                         time:
                           type: "string"
                       type: "object"

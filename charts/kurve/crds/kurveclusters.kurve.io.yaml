@@ -580,6 +580,32 @@ spec:
                 - message: "a pool's replicas and deviceClass can't be changed"
                   rule: "self.all(now, oldSelf.all(old, old.name != now.name || (old.replicas\
                     \ == now.replicas && old.deviceClass == now.deviceClass)))"
+              proxy:
+                description: "The HTTP proxy for S3. A change restarts the MDS, the\
+                  \ metaservers and the volume hosts."
+                properties:
+                  noProxy:
+                    description: "Hosts and domains to reach directly, besides localhost\
+                      \ and names that end in .svc or .cluster.local."
+                    items:
+                      type: "string"
+                    type: "array"
+                  url:
+                    description: "The proxy, as http://HOST:PORT. Use urlSecret if\
+                      \ it needs a password."
+                    maxLength: 270
+                    pattern: "^https?://([A-Za-z0-9][-.A-Za-z0-9]*|\\[[0-9A-Fa-f:.]+\\\
+                      ])(:[0-9]{1,5})?/?$"
+                    type: "string"
+                  urlSecret:
+                    description: "A Secret in the operator's namespace whose key url\
+                      \ has http://USER:PASSWORD@HOST:PORT."
+                    pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
+                    type: "string"
+                type: "object"
+                x-kubernetes-validations:
+                - message: "set either url or urlSecret"
+                  rule: "has(self.url) != has(self.urlSecret)"
               rebuild:
                 description: "Limits on rebuilding and rebalancing. They need format\
                   \ 2."

@@ -228,6 +228,22 @@ groups:
             Schedule {{ $labels.schedule }} has not backed up
             {{ with $labels.claim }}claim {{ $labels.claim_namespace }}/{{ . }}{{ else }}the metadata{{ end }} for {{ $value | humanizeDuration }}.
           runbook_url: docs/RUNBOOK.md#kurvebackuptooold
+      - alert: KurveBackupVerificationFailed
+        expr: min by (kurve_cluster, schedule) (last_over_time(kurve_backup_verification_failed_claims[5m])) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A backup has failed its verification.
+          description: Schedule {{ $labels.schedule }} could not read back the backups of {{ $value }} of its claims.
+          runbook_url: docs/RUNBOOK.md#kurvebackupverificationfailed
+      - alert: KurveScheduleSelectsNothing
+        expr: min by (kurve_cluster, schedule) (last_over_time(kurve_schedule_selects_nothing[5m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A schedule selects nothing.
+          description: Schedule {{ $labels.schedule }} selects no claim, or has an invalid namespace pattern.
+          runbook_url: docs/RUNBOOK.md#kurvescheduleselectsnothing
 
   - name: kurve.volumes
     rules:

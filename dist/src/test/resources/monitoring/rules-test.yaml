@@ -385,6 +385,40 @@ tests:
               runbook_url: docs/RUNBOOK.md#kurvebackuptooold
       - {alertname: KurveBackupTooOld, eval_time: 16m, exp_alerts: []}
 
+  - name: a backup has failed its verification
+    interval: 1m
+    input_series:
+      - {series: 'kurve_backup_verification_failed_claims{kurve_cluster="a", schedule="nightly"}', values: 1+0x1 0}
+      - {series: 'kurve_backup_verification_failed_claims{kurve_cluster="a", schedule="weekly"}', values: 0+0x2}
+    alert_rule_test:
+      - {alertname: KurveBackupVerificationFailed, eval_time: 0m, exp_alerts: []}
+      - alertname: KurveBackupVerificationFailed
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: critical, kurve_cluster: a, schedule: nightly}
+            exp_annotations:
+              summary: A backup has failed its verification.
+              description: Schedule nightly could not read back the backups of 1 of its claims.
+              runbook_url: docs/RUNBOOK.md#kurvebackupverificationfailed
+      - {alertname: KurveBackupVerificationFailed, eval_time: 2m, exp_alerts: []}
+
+  - name: a schedule selects nothing
+    interval: 1m
+    input_series:
+      - {series: 'kurve_schedule_selects_nothing{kurve_cluster="a", schedule="nightly"}', values: 1+0x15 0}
+      - {series: 'kurve_schedule_selects_nothing{kurve_cluster="a", schedule="weekly"}', values: 0+0x16}
+    alert_rule_test:
+      - {alertname: KurveScheduleSelectsNothing, eval_time: 14m, exp_alerts: []}
+      - alertname: KurveScheduleSelectsNothing
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, kurve_cluster: a, schedule: nightly}
+            exp_annotations:
+              summary: A schedule selects nothing.
+              description: Schedule nightly selects no claim, or has an invalid namespace pattern.
+              runbook_url: docs/RUNBOOK.md#kurvescheduleselectsnothing
+      - {alertname: KurveScheduleSelectsNothing, eval_time: 16m, exp_alerts: []}
+
   - name: a schedule never runs
     interval: 1m
     input_series:

@@ -31,7 +31,8 @@ import java.util.stream.Collectors;
 
 /** When a cluster gets a pass: at each change of it, its pods, disks or pool, and by the clock. */
 @ControllerConfiguration(
-    finalizerName = "kurve.io/cluster", informer = @Informer(informerListLimit = Pages.OBJECTS_PER_PAGE),
+    finalizerName = "kurve.io/cluster",
+    informer = @Informer(informerListLimit = Pages.OBJECTS_PER_PAGE),
     maxReconciliationInterval =
         @MaxReconciliationInterval(interval = 1, timeUnit = TimeUnit.MINUTES))
 @GradualRetry(initialInterval = 500, maxInterval = 15_000, maxAttempts = 20)
@@ -71,7 +72,8 @@ final class ClusterReconciler implements Reconciler<KurveCluster>, Cleaner<Kurve
     return List.of(
         new InformerEventSource<>(
             InformerEventSourceConfiguration.from(Pod.class, KurveCluster.class)
-                .withNamespaces(namespace).withInformerListLimit(Pages.OBJECTS_PER_PAGE)
+                .withNamespaces(namespace)
+                .withInformerListLimit(Pages.OBJECTS_PER_PAGE)
                 .withLabelSelector(Owned.CLUSTER)
                 .withSecondaryToPrimaryMapper(
                     pod -> Set.of(new ResourceID(Owned.label(pod, Owned.CLUSTER))))
@@ -85,7 +87,8 @@ final class ClusterReconciler implements Reconciler<KurveCluster>, Cleaner<Kurve
   private static <T extends HasMetadata> EventSource<T, KurveCluster> changesOfSpec(
       Class<T> kind, EventSourceContext<KurveCluster> context) {
     return new InformerEventSource<>(
-        InformerEventSourceConfiguration.from(kind, KurveCluster.class).withInformerListLimit(Pages.OBJECTS_PER_PAGE)
+        InformerEventSourceConfiguration.from(kind, KurveCluster.class)
+            .withInformerListLimit(Pages.OBJECTS_PER_PAGE)
             .withOnUpdateFilter((now, before) ->
                 !now.getMetadata().getGeneration().equals(before.getMetadata().getGeneration()))
             .withSecondaryToPrimaryMapper(

@@ -18,7 +18,10 @@ import java.util.concurrent.TimeUnit;
 /** When a KurveVolume that a user has made gets a pass: at each change, and by the clock. */
 @ControllerConfiguration(
     finalizerName = "kurve.io/volume",
-    informer = @Informer(labelSelector = "!" + KurveVolume.MIRROR, informerListLimit = Pages.OBJECTS_PER_PAGE),
+    informer =
+        @Informer(
+            labelSelector = "!" + KurveVolume.MIRROR,
+            informerListLimit = Pages.OBJECTS_PER_PAGE),
     maxReconciliationInterval =
         @MaxReconciliationInterval(interval = 15, timeUnit = TimeUnit.SECONDS))
 final class VolumeReconciler implements Reconciler<KurveVolume>, Cleaner<KurveVolume> {

@@ -108,8 +108,9 @@ public record ClusterSpec(
             value = "self.all(one, self.exists_one(other, other.name == one.name))",
             message = "each object store needs a name of its own")
         @Nullable List<ObjectStoreSpec> objectStores,
-@JsonPropertyDescription("The HTTP proxy for S3. A change restarts the MDS, the metaservers and the volume hosts.")
-@Nullable ProxySpec proxy,
+    @JsonPropertyDescription(
+            "The HTTP proxy for S3. A change restarts the MDS, the metaservers and the volume hosts.")
+        @Nullable ProxySpec proxy,
     @JsonPropertyDescription("The level and the format of the logs. A change restarts no pod.")
         @Nullable LoggingSpec logging,
     @JsonPropertyDescription("OpenTelemetry traces. A change restarts no pod.")

@@ -67,7 +67,8 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
               "The labels that a claim must have. An empty map selects every bound claim.")
           @Required
           Map<String, String> claimSelector,
-      @JsonPropertyDescription("The namespaces of the claims. Defaults to all namespaces.")
+      @JsonPropertyDescription(
+              "The namespaces of the claims: names, or patterns such as team-*. Defaults to all namespaces.")
           @Size(min = 1)
           @Nullable List<String> namespaces,
       @JsonPropertyDescription(
@@ -82,6 +83,9 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
 
   /** Where backups go. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
+  @ValidationRule(
+      value = "!has(self.verifyInterval) || has(self.verify)",
+      message = "verifyInterval needs verify")
   public record Backups(
       @JsonPropertyDescription("An entry of the cluster's spec.objectStores.")
           @Required
@@ -98,8 +102,16 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
           int keep,
       @JsonPropertyDescription(
               "The age at which a claim's last backup raises the alert KurveBackupTooOld, such as 8d. Defaults to 36h.")
-          @Pattern("^[1-9][0-9]{0,2}(m|h|d)$")
-          @Nullable String maxAge) {
+          @Pattern(Forms.AGE)
+          @Nullable String maxAge,
+      @JsonPropertyDescription(
+              "Downloads and checks each claim's new backup before older ones are deleted. A failure raises the alert KurveBackupVerificationFailed.")
+          @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+          boolean verify,
+      @JsonPropertyDescription(
+              "The least time from a claim's successful verification to its next, such as 7d. By default, every backup is verified.")
+          @Pattern(Forms.AGE)
+          @Nullable String verifyInterval) {
 
     /** The default suits a daily schedule. */
     public Duration ageLimit() {
@@ -146,7 +158,8 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
       @JsonPropertyDescription(
               "The last backup; or the last snapshot, if the schedule has no backups.")
           @Nullable Success lastSuccess,
-      @Nullable Failure lastFailure) {
+      @Nullable Failure lastFailure,
+      @Nullable Verification lastVerification) {
 
     /** A snapshot from before the schedule had backups does not count. */
     public Optional<Instant> timeOfLastBackup() {
@@ -162,6 +175,9 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
       String time,
       String snapshot,
       @JsonPropertyDescription("The schedule had no backups then.") boolean snapshotOnly) {}
+
+  /** The outcome of downloading and checking the backup of a snapshot. */
+  public record Verification(String time, String snapshot, boolean passed) {}
 
   /** A snapshot or backup that was not made. */
   public record Failure(String time, String message) {}

@@ -7,7 +7,6 @@ import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
-import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** A bucket for the data of shared file systems. Its Secrets are in the operator's namespace. */

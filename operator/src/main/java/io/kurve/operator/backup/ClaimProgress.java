@@ -2,11 +2,15 @@ package io.kurve.operator.backup;
 
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.unit.TimeSpan;
+import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
 import io.kurve.operator.api.KurveSchedule.ClaimStatus;
 import io.kurve.operator.api.KurveSchedule.Failure;
 import io.kurve.operator.api.KurveSchedule.Success;
+import io.kurve.operator.api.KurveSchedule.Verification;
 import io.kurve.operator.kubernetes.Owned;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
@@ -37,6 +41,7 @@ final class ClaimProgress {
   private @Nullable String runningBackup;
   private @Nullable Success lastSuccess;
   private @Nullable Failure lastFailure;
+  private @Nullable Verification lastVerification;
 
   ClaimProgress(ClaimStatus status) {
     namespace = status.namespace();
@@ -48,6 +53,7 @@ final class ClaimProgress {
     runningBackup = status.runningBackup();
     lastSuccess = status.lastSuccess();
     lastFailure = status.lastFailure();
+    lastVerification = status.lastVerification();
   }
 
   static ClaimProgress due(PersistentVolumeClaim claim, VolumeHandle handle) {
@@ -73,6 +79,7 @@ final class ClaimProgress {
             null,
             null,
             null,
+            null,
             null));
   }
 
@@ -86,7 +93,8 @@ final class ClaimProgress {
         lastSnapshot,
         runningBackup,
         lastSuccess,
-        lastFailure);
+        lastFailure,
+        lastVerification);
   }
 
   String title() {
@@ -175,6 +183,26 @@ final class ClaimProgress {
   void backupFailed(String time, String message) {
     endBackup(ClaimState.Failed);
     recordFailure(time, message);
+  }
+
+  void recordVerification(String time, boolean passed) {
+    lastVerification = new Verification(time, Objects.requireNonNull(runningBackup), passed);
+  }
+
+  /** An incremental backup would share the objects that failed, unless a full one has followed. */
+  boolean needsFullBackup() {
+    return lastVerification != null
+        && !lastVerification.passed()
+        && !lastBackupTime().isAfter(Instant.parse(lastVerification.time()));
+  }
+
+  boolean isVerificationDue(KurveSchedule.Backups wanted, Instant now) {
+    Duration interval =
+        Optional.ofNullable(wanted.verifyInterval()).map(TimeSpan::parse).orElse(Duration.ZERO);
+    return wanted.verify()
+        && (lastVerification == null
+            || !lastVerification.passed()
+            || !now.isBefore(Instant.parse(lastVerification.time()).plus(interval)));
   }
 
   void recordFailure(String time, String message) {

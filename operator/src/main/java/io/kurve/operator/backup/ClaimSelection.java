@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Starts a run: finds the claims that a schedule matches, and marks their snapshots as due. */
 final class ClaimSelection {
@@ -25,9 +26,7 @@ final class ClaimSelection {
 
   static void startRun(
       KubernetesClient client, KurveSchedule.Spec spec, ClusterId cluster, ScheduleReport report) {
-    List<PersistentVolumeClaim> claims =
-        Pages.matching(
-            client.persistentVolumeClaims().inAnyNamespace(), claim -> matches(spec, claim));
+    List<PersistentVolumeClaim> claims = matching(client, spec).toList();
     Set<String> named =
         claims.stream().map(claim -> claim.getSpec().getVolumeName()).collect(Collectors.toSet());
     Map<String, PersistentVolume> volumes =
@@ -49,13 +48,18 @@ final class ClaimSelection {
     report.claims = List.copyOf(next);
   }
 
-  private static boolean matches(KurveSchedule.Spec spec, PersistentVolumeClaim claim) {
-    List<String> namespaces = spec.namespaces();
-    return (namespaces == null || namespaces.contains(claim.getMetadata().getNamespace()))
-        && claim.getMetadata().getLabels().entrySet().containsAll(spec.claimSelector().entrySet());
+  /** Whether they are bound or not. */
+  static Stream<PersistentVolumeClaim> matching(KubernetesClient client, KurveSchedule.Spec spec) {
+    NamespacePatterns namespaces = new NamespacePatterns(spec.namespaces());
+    return Pages.stream(client.persistentVolumeClaims().inAnyNamespace())
+        .filter(claim -> namespaces.matches(claim.getMetadata().getNamespace()))
+        .filter(claim ->
+            claim
+                .getMetadata()
+                .getLabels()
+                .entrySet()
+                .containsAll(spec.claimSelector().entrySet()));
   }
-
-  
 
   private static ClaimProgress describe(
       PersistentVolumeClaim claim, PersistentVolume volume, ClusterId cluster) {

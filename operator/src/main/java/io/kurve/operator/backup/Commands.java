@@ -77,6 +77,10 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
         "--keep=" + keep);
   }
 
+  Command verify(String snapshot) {
+    return new Command(List.of("backup", "verify", snapshot, s3()), keySecret);
+  }
+
   Command exportMetadata(ClusterId cluster, int keep) {
     return new Command(
         List.of("metadata", "export", s3(), "--keep=" + keep, "--cluster-id=" + cluster),

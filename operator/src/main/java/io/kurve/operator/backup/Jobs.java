@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.api.model.batch.v1.JobCondition;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.Pods;
@@ -78,8 +79,22 @@ final class Jobs {
         .map(ContainerStateTerminated::getMessage);
   }
 
-  /** Whether a sequence has come as far as its second command. */
-  boolean hasPassedFirstCommand(Job job) {
+  static boolean hasCheck(Job job) {
+    return job.getSpec().getTemplate().getSpec().getInitContainers().stream()
+        .anyMatch(container -> container.getName().equals(JobManifests.CHECK));
+  }
+
+  /** Whether any pod of a sequence has completed the first command. */
+  boolean hasReachedCheck(Job job) {
+    return pods(job).stream()
+        .flatMap(pod -> pod.getStatus().getInitContainerStatuses().stream())
+        .filter(container -> container.getName().equals(JobManifests.FIRST))
+        .flatMap(Jobs::ends)
+        .anyMatch(end -> end.getExitCode() == 0);
+  }
+
+  /** Whether any pod of a sequence has completed all other commands. */
+  boolean hasReachedLastCommand(Job job) {
     return pods(job).stream()
         .map(pod -> pod.getStatus().getInitContainerStatuses())
         .anyMatch(
@@ -120,10 +135,11 @@ final class Jobs {
 
   /** Newest first. */
   private List<Pod> pods(Job job) {
-    return Pages.stream(client
-        .pods()
-        .inNamespace(job.getMetadata().getNamespace())
-        .withLabels(job.getSpec().getSelector().getMatchLabels()))
+    return Pages.stream(
+            client
+                .pods()
+                .inNamespace(job.getMetadata().getNamespace())
+                .withLabels(job.getSpec().getSelector().getMatchLabels()))
         .sorted(Comparator.comparing(Jobs::created).reversed())
         .toList();
   }

@@ -41,11 +41,8 @@ record RestoreTarget(String volume, String namespace, String claim) {
 
   /** The Jobs of all restores. */
   static List<Job> jobs(OperatorContext context) {
-    return Pages.all(context
-        .client()
-        .resources(Job.class)
-        .inNamespace(context.namespace())
-        .withLabel(VOLUME));
+    return Pages.all(
+        context.client().resources(Job.class).inNamespace(context.namespace()).withLabel(VOLUME));
   }
 
   /** Lets the operator clean up after the KurveRestore is gone. */

@@ -30,6 +30,7 @@ final class ScheduleReport {
 
   List<ClaimProgress> claims;
   Optional<Instant> lastRun;
+  Optional<Finding> selectionProblem = Optional.empty();
   @Nullable String lastMetadataCopy;
   @Nullable String metadataProblem;
 
@@ -114,6 +115,7 @@ final class ScheduleReport {
     Reason failed =
         schedule.getSpec().backups() == null ? Reason.SnapshotFailed : Reason.BackupFailed;
     return obstacle
+        .or(() -> selectionProblem)
         .or(() ->
             problemOf(failed, claims.stream().filter(claim -> !claim.is(ClaimState.NotBackedUp))))
         .or(() ->
@@ -140,6 +142,9 @@ final class ScheduleReport {
   }
 
   private String progress() {
+    if (lastRun.isPresent() && claims.isEmpty()) {
+      return "the selected claims wait for their first run";
+    }
     return lastRun.isEmpty()
         ? "the schedule has not run yet"
         : Count.outOf(

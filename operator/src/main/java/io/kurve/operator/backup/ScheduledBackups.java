@@ -6,7 +6,9 @@ import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.cluster.ClusterAccess;
+import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Owned;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -44,12 +46,23 @@ final class ScheduledBackups {
   }
 
   private void recordOutcome(ClaimProgress claim, String snapshot, Job job) {
-    if (!Jobs.hasSucceeded(job) && !jobs.hasPassedFirstCommand(job)) {
-      fail(claim, "backup " + snapshot + " failed: " + jobs.failure(job));
+    boolean usable = Jobs.hasSucceeded(job) || jobs.hasReachedLastCommand(job);
+    boolean checked = Jobs.hasCheck(job) && (usable || jobs.hasReachedCheck(job));
+    if (checked) {
+      claim.recordVerification(report.now(), usable);
+    }
+    if (!usable) {
+      fail(
+          claim,
+          "backup %s failed%s: %s"
+              .formatted(snapshot, checked ? " its verification" : "", jobs.failure(job)));
       return;
     }
     claim.backupSucceeded(report.now());
-    report.note(claim, Reason.BackedUp, "backup " + snapshot + " is complete");
+    report.note(
+        claim,
+        Reason.BackedUp,
+        "backup " + snapshot + " is complete" + (checked ? " and verified" : ""));
     if (!Jobs.hasSucceeded(job)) {
       String message = "old backups were not deleted: " + jobs.failure(job);
       claim.recordFailure(report.now(), message);
@@ -82,17 +95,26 @@ final class ScheduledBackups {
       report
           .objectOf(claim)
           .ifPresent(object -> {
+            JobManifests.Command create = commands.create(snapshot, name, object);
             ObjectNode job =
                 cluster
                     .jobs()
                     .sequence(
-                        commands.create(snapshot, name, object),
+                        claim.needsFullBackup() ? create.with("--full") : create,
+                        verification(claim, commands),
                         commands.prune(snapshot, name, object, keep));
             job.withObject("/metadata").put("name", jobName(claim));
             job.withObject("/metadata/annotations").put(Commands.CLAIM, claim.title());
             cluster.owned().apply(Job.class, Ownership.give(job, schedule));
           });
     }
+  }
+
+  private Optional<JobManifests.Command> verification(ClaimProgress claim, Commands commands) {
+    return Optional.ofNullable(schedule.getSpec().backups())
+        .filter(wanted -> claim.isVerificationDue(wanted, Instant.parse(report.now())))
+        .flatMap(_ -> claim.runningBackup())
+        .map(commands::verify);
   }
 
   void deleteSpentJobs() {

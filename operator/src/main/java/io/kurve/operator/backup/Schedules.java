@@ -28,11 +28,13 @@ public final class Schedules {
   private final OperatorContext context;
   private final Clusters clusters;
   private final Jobs jobs;
+  private final SelectionChecks selections;
 
   public Schedules(OperatorContext context, Clusters clusters) {
     this.context = context;
     this.clusters = clusters;
     this.jobs = new Jobs(context.client());
+    this.selections = new SelectionChecks(context);
   }
 
   /** Does nothing while the definition is missing. */
@@ -86,6 +88,7 @@ public final class Schedules {
       ClaimSelection.startRun(context.client(), schedule.getSpec(), cluster.id(), report);
       report.lastRun = run;
     }
+    report.selectionProblem = selections.problemOf(schedule.getSpec(), report.lastRun);
     snapshots.takeDue();
     if (wanted == null) {
       report.claims.stream()

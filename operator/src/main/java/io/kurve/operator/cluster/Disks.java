@@ -61,8 +61,7 @@ final class Disks {
   Disks(Reconciliation reconciliation, Optional<List<DiskInfo>> registered, PoolSetup pools) {
     this.reconciliation = reconciliation;
     Map<String, DiskAgent> agents = reconciliation.agents();
-    this.objects =
-        new ArrayList<>(Pages.all(reconciliation.client().resources(KurveDisk.class)));
+    this.objects = new ArrayList<>(Pages.all(reconciliation.client().resources(KurveDisk.class)));
     this.volumes = new DiskVolumes(reconciliation);
     this.sightings = new Sightings(found, objects);
     Map<String, Node> nodes = new TreeMap<>();

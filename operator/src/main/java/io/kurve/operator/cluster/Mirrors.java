@@ -28,8 +28,7 @@ final class Mirrors {
   static void reconcile(
       Reconciliation reconciliation, ClusterStatus status, List<SharedFileSystem> fileSystems) {
     // Before the volumes: one that is made in between is not taken for one that is gone.
-    List<KurveVolume> objects =
-        Pages.all(reconciliation.client().resources(KurveVolume.class));
+    List<KurveVolume> objects = Pages.all(reconciliation.client().resources(KurveVolume.class));
     Optional<List<Provisioned>> volumes =
         Answer.of(reconciliation.engine().provisioning().allProvisioned()).value();
     if (volumes.isEmpty()) {

@@ -9,19 +9,27 @@ import java.util.Map;
 
 /** Lists nodes without their bulky parts, so that thousands fit into the operator's heap. */
 final class Nodes {
-private Nodes() {}
+  /** With its images and managed fields, a node is many times larger than other objects. */
+  private static final long NODES_PER_PAGE = 100;
 
-/** The results are incomplete, and must not be written back. */
-static List<Node> summaries(KubernetesClient client, Map<String, String> labels) {
-return Pages.stream(client.nodes().withLabels(labels)).map(Nodes::summary).toList();
-}
+  private Nodes() {}
 
-private static Node summary(Node node) {
-NodeStatus status = new NodeStatus();
-status.setNodeInfo(node.getStatus().getNodeInfo());
-status.setConditions(node.getStatus().getConditions().stream().filter(condition -> condition.getType().equals("Ready")).toList());
-node.setStatus(status);
-node.getMetadata().setAnnotations(Map.of());
-return node;
-}
+  /** The results are incomplete, and must not be written back. */
+  static List<Node> summaries(KubernetesClient client, Map<String, String> labels) {
+    return Pages.stream(client.nodes().withLabels(labels), NODES_PER_PAGE)
+        .map(Nodes::summary)
+        .toList();
+  }
+
+  private static Node summary(Node node) {
+    NodeStatus status = new NodeStatus();
+    status.setNodeInfo(node.getStatus().getNodeInfo());
+    status.setConditions(
+        node.getStatus().getConditions().stream()
+            .filter(condition -> condition.getType().equals("Ready"))
+            .toList());
+    node.setStatus(status);
+    node.getMetadata().setAnnotations(Map.of());
+    return node;
+  }
 }

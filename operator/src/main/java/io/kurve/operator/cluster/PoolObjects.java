@@ -76,8 +76,7 @@ final class PoolObjects {
 
   static void deleteAll(Reconciliation reconciliation) {
     var objects = reconciliation.client().resources(KurvePool.class);
-    Pages.all(objects
-        .withLabel(Owned.CLUSTER, reconciliation.name()))
+    Pages.all(objects.withLabel(Owned.CLUSTER, reconciliation.name()))
         .forEach(object -> reconciliation.client().resource(object).delete());
     objects.withName(reconciliation.name()).delete();
   }

@@ -220,10 +220,11 @@ final class Teardown {
       owned.of(PersistentVolumeClaim.class, role).forEach(owned::delete);
       owned.of(PersistentVolume.class, role).forEach(owned::delete);
     }
-    Pages.all(reconciliation
-        .client()
-        .resources(KurveVolume.class)
-        .withLabel(KurveVolume.MIRROR, reconciliation.name()))
+    Pages.all(
+            reconciliation
+                .client()
+                .resources(KurveVolume.class)
+                .withLabel(KurveVolume.MIRROR, reconciliation.name()))
         .forEach(mirror -> reconciliation.client().resource(mirror).delete());
     PoolObjects.deleteAll(reconciliation);
     if (wipe) {
@@ -238,8 +239,7 @@ final class Teardown {
   /** What is on a disk says whose it is: its object can go. */
   private Optional<Finding> releaseDisks(boolean wipe) {
     Map<String, DiskAgent> agents = reconciliation.agents();
-    boolean last =
-        Pages.all(reconciliation.client().resources(KurveCluster.class)).size() <= 1;
+    boolean last = Pages.all(reconciliation.client().resources(KurveCluster.class)).size() <= 1;
     for (KurveDisk disk : Pages.all(reconciliation.client().resources(KurveDisk.class))) {
       Optional<KurveDisk.Claim> claim = Disks.ownClaim(reconciliation, disk);
       // A volume claim is deleted instead.

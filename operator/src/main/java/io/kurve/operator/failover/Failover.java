@@ -75,8 +75,8 @@ public final class Failover {
       } catch (KubernetesClientException | KurveException e) {
         LOG.warn("the failover of node {} will be retried: {}", name, e.getMessage());
       } catch (RuntimeException e) {
-LOG.error("the failover of node {} failed unexpectedly and will be retried", name, e);
-}
+        LOG.error("the failover of node {} failed unexpectedly and will be retried", name, e);
+      }
     }
   }
 
@@ -108,12 +108,16 @@ LOG.error("the failover of node {} failed unexpectedly and will be retried", nam
   }
 
   /** If the node is down, the next pass makes a new plan. */
-private void discardPlan(Node node) {
-events.tell(node, "", Reason.FailoverSkipped, "the node's failover plan is malformed, and is discarded — check who edits the node's annotations");
-marks.forgetPlan(node);
-}
+  private void discardPlan(Node node) {
+    events.tell(
+        node,
+        "",
+        Reason.FailoverSkipped,
+        "the node's failover plan is malformed, and is discarded — check who edits the node's annotations");
+    marks.forgetPlan(node);
+  }
 
-private void run(Node node, Plan plan) {
+  private void run(Node node, Plan plan) {
     try {
       steps.run(node, plan);
     } catch (KurveException e) {

@@ -33,11 +33,11 @@ final class NodeMarks {
   }
 
   List<String> marked() {
-return Pages.stream(client.nodes().withLabel(UNRESPONSIVE)).map(Owned::name).toList();
+    return Pages.stream(client.nodes().withLabel(UNRESPONSIVE)).map(Owned::name).toList();
   }
 
   static Optional<String> planText(Node node) {
-return Optional.ofNullable(node.getMetadata().getAnnotations().get(PLAN));
+    return Optional.ofNullable(node.getMetadata().getAnnotations().get(PLAN));
   }
 
   static Optional<Instant> taintedAt(Node node) {

@@ -23,33 +23,40 @@ import java.util.stream.Stream;
 record Plan(String lease, List<Move> pods, Map<String, Long> publications) {
 
   /** Empty if the text is malformed. A kubelet can write anything into its node's annotations. */
-static Optional<Plan> parse(String text) {
-ObjectMapper mapper = new ObjectMapper();
-try {
-JsonNode json = mapper.readTree(text);
-return isWellFormed(json) ? Optional.of(mapper.treeToValue(json, Plan.class)) : Optional.empty();
-} catch (JsonProcessingException _) {
-return Optional.empty();
-}
-}
+  static Optional<Plan> parse(String text) {
+    ObjectMapper mapper = new ObjectMapper();
+    try {
+      JsonNode json = mapper.readTree(text);
+      return isWellFormed(json)
+          ? Optional.of(mapper.treeToValue(json, Plan.class))
+          : Optional.empty();
+    } catch (JsonProcessingException _) {
+      return Optional.empty();
+    }
+  }
 
-private static boolean isWellFormed(JsonNode plan) {
-JsonNode publications = plan.path("publications");
-return plan.path("lease").isTextual()
-&& publications.isObject()
-&& publications.propertyStream().allMatch(one -> Handle.parse(one.getKey()).isPresent() && one.getValue().isIntegralNumber())
-&& plan.path("pods").isArray()
-&& plan.path("pods").valueStream().allMatch(pod -> isWellFormedMove(pod, publications));
-}
+  private static boolean isWellFormed(JsonNode plan) {
+    JsonNode publications = plan.path("publications");
+    return plan.path("lease").isTextual()
+        && publications.isObject()
+        && publications
+            .propertyStream()
+            .allMatch(
+                one -> Handle.parse(one.getKey()).isPresent() && one.getValue().isIntegralNumber())
+        && plan.path("pods").isArray()
+        && plan.path("pods").valueStream().allMatch(pod -> isWellFormedMove(pod, publications));
+  }
 
-/** A pod may be deleted only if the plan fences all of its volumes. */
-private static boolean isWellFormedMove(JsonNode pod, JsonNode publications) {
-return Stream.of("namespace", "name", "uid").map(pod::path).allMatch(name -> name.isTextual() && ObjectNames.isValid(name.asText()))
-&& !pod.path("volumes").isEmpty()
-&& pod.path("volumes").valueStream().allMatch(handle -> publications.has(handle.asText()));
-}
+  /** A pod may be deleted only if the plan fences all of its volumes. */
+  private static boolean isWellFormedMove(JsonNode pod, JsonNode publications) {
+    return Stream.of("namespace", "name", "uid")
+            .map(pod::path)
+            .allMatch(name -> name.isTextual() && ObjectNames.isValid(name.asText()))
+        && !pod.path("volumes").isEmpty()
+        && pod.path("volumes").valueStream().allMatch(handle -> publications.has(handle.asText()));
+  }
 
-/** The plan without these volumes. Their pods stay, because nothing has fenced them for sure. */
+  /** The plan without these volumes. Their pods stay, because nothing has fenced them for sure. */
   Plan without(Set<String> handles) {
     Map<String, Long> left = new TreeMap<>(publications);
     left.keySet().removeAll(handles);

@@ -36,10 +36,7 @@ record PodVolumes(Pod pod, List<Handle> volumes, Optional<String> obstacle) {
    * @param tainted when the node got failover's taint
    */
   static List<PodVolumes> on(KubernetesClient client, String node, Optional<Instant> tainted) {
-    return Pages.stream(client
-        .pods()
-        .inAnyNamespace()
-        .withField("spec.nodeName", node))
+    return Pages.stream(client.pods().inAnyNamespace().withField("spec.nodeName", node))
         .filter(pod -> !List.of("Succeeded", "Failed").contains(pod.getStatus().getPhase()))
         // A pod that was force-deleted remains only for its finalizers.
         .filter(pod -> !Objects.equals(pod.getMetadata().getDeletionGracePeriodSeconds(), 0L))
@@ -49,11 +46,12 @@ record PodVolumes(Pod pod, List<Handle> volumes, Optional<String> obstacle) {
   }
 
   /** Whether the pod runs on this node, and has the volumes that a plan says it has. */
-static boolean isAsPlanned(KubernetesClient client, Pod pod, String node, Plan.Move move) {
-return node.equals(pod.getSpec().getNodeName()) && of(client, pod, Optional.empty()).move().equals(move);
-}
+  static boolean isAsPlanned(KubernetesClient client, Pod pod, String node, Plan.Move move) {
+    return node.equals(pod.getSpec().getNodeName())
+        && of(client, pod, Optional.empty()).move().equals(move);
+  }
 
-private static PodVolumes of(KubernetesClient client, Pod pod, Optional<Instant> tainted) {
+  private static PodVolumes of(KubernetesClient client, Pod pod, Optional<Instant> tainted) {
     List<Handle> volumes = new ArrayList<>();
     Optional<String> obstacle = obstacle(pod, tainted);
     for (Volume volume : pod.getSpec().getVolumes()) {
@@ -96,9 +94,14 @@ private static PodVolumes of(KubernetesClient client, Pod pod, Optional<Instant>
 
   private static Optional<Handle> handle(KubernetesClient client, Pod pod, String claim) {
     return Optional.of(claim)
-.filter(ObjectNames::isValid)
-.map(name -> client.persistentVolumeClaims().inNamespace(pod.getMetadata().getNamespace()).withName(name).get())
-.flatMap(found -> Bindings.volumeOf(client, found))
+        .filter(ObjectNames::isValid)
+        .map(name ->
+            client
+                .persistentVolumeClaims()
+                .inNamespace(pod.getMetadata().getNamespace())
+                .withName(name)
+                .get())
+        .flatMap(found -> Bindings.volumeOf(client, found))
         .map(PersistentVolume::getSpec)
         .map(spec -> spec.getCsi())
         .filter(csi -> csi.getDriver().equals(VolumeHandle.CSI_DRIVER))

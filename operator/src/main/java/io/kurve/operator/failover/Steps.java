@@ -129,11 +129,15 @@ record Steps(
     Pod found = client.pods().inNamespace(move.namespace()).withName(move.name()).get();
     // A StatefulSet's new pod has the same name.
     if (found != null && found.getMetadata().getUid().equals(move.uid())) {
-if (!PodVolumes.isAsPlanned(client, found, Owned.name(node), move)) {
-events.tell(node, plan.lease(), Reason.FailoverSkipped,
-"pod %s is not deleted: it has another node or other volumes than the failover plan says — check who edits the node's annotations".formatted(pod));
-return true;
-}
+      if (!PodVolumes.isAsPlanned(client, found, Owned.name(node), move)) {
+        events.tell(
+            node,
+            plan.lease(),
+            Reason.FailoverSkipped,
+            "pod %s is not deleted: it has another node or other volumes than the failover plan says — check who edits the node's annotations"
+                .formatted(pod));
+        return true;
+      }
       events.tell(
           found,
           plan.lease(),

@@ -31,8 +31,8 @@ final class StorageClusters {
   private final Map<ClusterId, Engine> engines = new HashMap<>();
   private final Map<ClusterId, Optional<ClusterView>> views = new HashMap<>();
 
-/** Read once in a pass, because a node can name any number of unknown clusters. */
-private @Nullable List<KurveCluster> listed;
+  /** Read once in a pass, because a node can name any number of unknown clusters. */
+  private @Nullable List<KurveCluster> listed;
 
   StorageClusters(KubernetesClient client, Function<String, Optional<Engine>> connect) {
     this.client = client;
@@ -47,7 +47,7 @@ private @Nullable List<KurveCluster> listed;
       }
     }
     views.clear();
-listed = null;
+    listed = null;
   }
 
   /** Empty if the cluster is unknown or its MDS does not answer. */
@@ -65,9 +65,9 @@ listed = null;
 
   private List<KurveCluster> all() {
     if (listed == null) {
-listed = Pages.all(client.resources(KurveCluster.class));
-}
-return listed;
+      listed = Pages.all(client.resources(KurveCluster.class));
+    }
+    return listed;
   }
 
   private Optional<KurveCluster> find(ClusterId id) {

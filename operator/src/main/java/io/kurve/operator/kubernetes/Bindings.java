@@ -15,7 +15,8 @@ public final class Bindings {
   }
 
   /** Empty unless the claim and the volume name each other. */
-  public static Optional<PersistentVolume> volumeOf(KubernetesClient client, PersistentVolumeClaim claim) {
+  public static Optional<PersistentVolume> volumeOf(
+      KubernetesClient client, PersistentVolumeClaim claim) {
     return Optional.ofNullable(claim.getSpec().getVolumeName())
         .filter(ObjectNames::isValid)
         .map(name -> client.persistentVolumes().withName(name).get())

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The Jobs that run {@code kurve} for schedules and restores. They run in the operator's namespace,
@@ -18,13 +19,22 @@ public final class JobManifests {
   /** The item of a Secret that holds an encryption key. */
   public static final String KEY_ITEM = "encryption-key";
 
+  /** The names of a sequence's init containers. */
+  public static final String FIRST = "first";
+
+  public static final String CHECK = "check";
+
   private static final String KEY_FOLDER = "/etc/kurve-encryption";
 
   /**
    * @param arguments of {@code kurve}
    * @param keySecret is passed as {@code --encryption-key-file}
    */
-  public record Command(List<String> arguments, Optional<String> keySecret) {}
+  public record Command(List<String> arguments, Optional<String> keySecret) {
+    public Command with(String option) {
+      return new Command(Stream.concat(arguments.stream(), Stream.of(option)).toList(), keySecret);
+    }
+  }
 
   private final Manifests manifests;
 
@@ -41,13 +51,19 @@ public final class JobManifests {
     return job(command, List.of("result-as-message"), false);
   }
 
-  /** Runs the first command in an init container, and the second only if the first succeeds. */
-  public ObjectNode sequence(Command first, List<String> second) {
+  /**
+   * Runs each command only if those before it have succeeded.
+   *
+   * @param check must have the key of the first command
+   */
+  public ObjectNode sequence(Command first, Optional<Command> check, List<String> last) {
     ObjectNode job = job(first);
-    ObjectNode main = (ObjectNode) job.at("/spec/template/spec/containers/0");
-    job.withArray("/spec/template/spec/initContainers").add(main.deepCopy().put("name", "first"));
+    ObjectNode main = mainContainer(job);
+    ArrayNode steps = job.withArray("/spec/template/spec/initContainers");
+    steps.add(main.deepCopy().put("name", FIRST));
+    check.ifPresent(command -> steps.add(mainContainer(job(command)).put("name", CHECK)));
     ArrayNode arguments = main.putArray("args");
-    literal(second).forEach(arguments::add);
+    literal(last).forEach(arguments::add);
     return job;
   }
 
@@ -94,6 +110,10 @@ public final class JobManifests {
         });
     values.put("arguments", literal(arguments));
     return manifests.withPod(PodRole.BACKUP, values, layers, usesMetastore);
+  }
+
+  private static ObjectNode mainContainer(ObjectNode job) {
+    return job.withObject("/spec/template/spec/containers/0");
   }
 
   /** The kubelet would replace {@code $(NAME)} with a variable's value. */

@@ -354,7 +354,7 @@ public final class Manifests {
       metastoreAccess().addTo(pod);
     }
     ProxyVariables.addTo(pod, role, spec.proxy());
-role.changes(spec).ifPresent(changes -> change(pod, role, changes));
+    role.changes(spec).ifPresent(changes -> change(pod, role, changes));
     Placing.addFixedRules(pod, templates);
     workload.withObject("/spec").set("template", pod);
     workload.withObject("/metadata/labels").put(Owned.ROLE, role.label());

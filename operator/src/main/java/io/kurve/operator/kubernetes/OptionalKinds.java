@@ -16,11 +16,12 @@ public final class OptionalKinds {
   /** Empty if the API server does not know the kind. */
   public static <T extends HasMetadata> Optional<List<T>> list(
       Listable<? extends KubernetesResourceList<T>> kind) {
-return stream(kind).map(Stream::toList);
-}
+    return stream(kind).map(Stream::toList);
+  }
 
-static <T extends HasMetadata> Optional<Stream<T>> stream(Listable<? extends KubernetesResourceList<T>> kind) {
-try {
+  static <T extends HasMetadata> Optional<Stream<T>> stream(
+      Listable<? extends KubernetesResourceList<T>> kind) {
+    try {
       return Optional.of(Pages.stream(kind));
     } catch (KubernetesClientException e) {
       if (e.getCode() == HttpURLConnection.HTTP_NOT_FOUND) {

@@ -48,10 +48,10 @@ public final class Owned {
         .computeIfAbsent(
             kind,
             _ ->
-                Pages.all(Namespaced.class.isAssignableFrom(kind)
+                Pages.all(
+                    Namespaced.class.isAssignableFrom(kind)
                         ? client.resources(kind).inNamespace(namespace).withLabel(CLUSTER, cluster)
-                        : client.resources(kind).withLabel(CLUSTER, cluster))
-                    )
+                        : client.resources(kind).withLabel(CLUSTER, cluster)))
         .stream()
         .map(kind::cast)
         .sorted(Comparator.comparing(Owned::name))

@@ -12,14 +12,17 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Lists objects page by page, because one reply with all of them can exceed the operator's heap. */
+/**
+ * Lists objects page by page, because one reply with all of them can exceed the operator's heap.
+ */
 public final class Pages {
   public static final long OBJECTS_PER_PAGE = 500;
 
   private Pages() {}
 
   /** For objects that are all needed at once. */
-  public static <T extends HasMetadata> List<T> all(Listable<? extends KubernetesResourceList<T>> kind) {
+  public static <T extends HasMetadata> List<T> all(
+      Listable<? extends KubernetesResourceList<T>> kind) {
     return stream(kind).toList();
   }
 
@@ -38,15 +41,27 @@ public final class Pages {
    * Reads the first page at once, and each other one when the stream reaches it. The objects come
    * without their managed fields, which are often most of their size. An update keeps those.
    */
-  public static <T extends HasMetadata> Stream<T> stream(Listable<? extends KubernetesResourceList<T>> kind) {
-    return Stream.iterate(Optional.of(page(kind, null)), Optional::isPresent,
-            last -> last.map(page -> page.getMetadata().getContinue()).filter(token -> !token.isEmpty()).map(token -> page(kind, token)))
+  public static <T extends HasMetadata> Stream<T> stream(
+      Listable<? extends KubernetesResourceList<T>> kind) {
+    return stream(kind, OBJECTS_PER_PAGE);
+  }
+
+  public static <T extends HasMetadata> Stream<T> stream(
+      Listable<? extends KubernetesResourceList<T>> kind, long perPage) {
+    return Stream.iterate(
+            Optional.of(page(kind, perPage, null)),
+            Optional::isPresent,
+            last ->
+                last.map(page -> page.getMetadata().getContinue())
+                    .filter(token -> !token.isEmpty())
+                    .map(token -> page(kind, perPage, token)))
         .flatMap(page -> page.orElseThrow().getItems().stream());
   }
 
   private static <T extends HasMetadata> KubernetesResourceList<T> page(
-      Listable<? extends KubernetesResourceList<T>> kind, @Nullable String token) {
-    KubernetesResourceList<T> page = kind.list(new ListOptionsBuilder().withLimit(OBJECTS_PER_PAGE).withContinue(token).build());
+      Listable<? extends KubernetesResourceList<T>> kind, long perPage, @Nullable String token) {
+    KubernetesResourceList<T> page =
+        kind.list(new ListOptionsBuilder().withLimit(perPage).withContinue(token).build());
     page.getItems().forEach(item -> item.getMetadata().setManagedFields(new ArrayList<>()));
     return page;
   }

@@ -107,7 +107,8 @@ public final class VolumeSnapshots {
    * "name (snapshot)".
    */
   public List<String> bound(ClusterId cluster) {
-    return OptionalKinds.stream(kind(CONTENT)).orElseGet(Stream::empty)
+    return OptionalKinds.stream(kind(CONTENT))
+        .orElseGet(Stream::empty)
         .filter(content -> text(content, "spec", "driver").equals(VolumeHandle.CSI_DRIVER))
         .filter(content -> isOf(cluster, content))
         .filter(content -> !isRetained(content) || snapshotOf(content).isPresent())

@@ -2,6 +2,7 @@ package io.kurve.operator.metrics;
 
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimStatus;
+import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.metrics.Inventory.Binding;
 import io.prometheus.client.Collector;
@@ -12,9 +13,11 @@ import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Exports the last inventory, so a scrape calls no server. The ages keep growing while the API
@@ -58,7 +61,51 @@ public final class OperatorMetrics extends Collector {
           Optional.ofNullable(schedule.getStatus()).map(KurveSchedule.Status::lastMetadataCopy);
       copies.addMetric(labels, secondsSince(copied.map(Instant::parse).orElse(created(schedule))));
     }
-    return List.of(claims(now), backupAges(schedules, now.bindings()), limits, copies);
+    return List.of(
+        claims(now),
+        backupAges(schedules, now.bindings()),
+        limits,
+        copies,
+        verifications(schedules),
+        emptySelections(now.schedules()));
+  }
+
+  private static GaugeMetricFamily emptySelections(List<KurveSchedule> schedules) {
+    GaugeMetricFamily empty =
+        new GaugeMetricFamily(
+            "kurve_schedule_selects_nothing",
+            "1 if the schedule selects no claim, or has an invalid namespace pattern",
+            List.of("kurve_cluster", "schedule"));
+    for (KurveSchedule schedule : schedules) {
+      Optional.ofNullable(schedule.getStatus())
+          .map(KurveSchedule.Status::conditions)
+          .map(
+              conditions -> conditions.stream().anyMatch(one -> one.reason() == Reason.NotSelected))
+          .ifPresent(nothing ->
+              empty.addMetric(
+                  List.of(schedule.getSpec().cluster(), Owned.name(schedule)), nothing ? 1 : 0));
+    }
+    return empty;
+  }
+
+  private static GaugeMetricFamily verifications(List<KurveSchedule> schedules) {
+    GaugeMetricFamily failed =
+        new GaugeMetricFamily(
+            "kurve_backup_verification_failed_claims",
+            "The number of claims whose last verification has failed",
+            List.of("kurve_cluster", "schedule"));
+    for (KurveSchedule schedule : schedules) {
+      if (Objects.requireNonNull(schedule.getSpec().backups()).verify()) {
+        long claims =
+            claimsOf(schedule).stream()
+                .flatMap(claim -> Stream.ofNullable(claim.lastVerification()))
+                .filter(last -> !last.passed())
+                .count();
+        failed.addMetric(
+            List.of(schedule.getSpec().cluster(), Owned.name(schedule)), (double) claims);
+      }
+    }
+    return failed;
   }
 
   private static GaugeMetricFamily claims(Inventory inventory) {

@@ -298,47 +298,48 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
-void malformedPlansAreDiscardedAndHoldUpNoNode() {
-volume("a", Attachment.State.LEASE_EXPIRED);
-pod("app", OWNED, "a");
-writePlan(1, "{}");
-writePlan(3, "{not json");
-pass(25, 1, 2);
+  void malformedPlansAreDiscardedAndHoldUpNoNode() {
+    volume("a", Attachment.State.LEASE_EXPIRED);
+    pod("app", OWNED, "a");
+    writePlan(1, "{}");
+    writePlan(3, "{not json");
+    pass(25, 1, 2);
 
-assertThat(pods()).isEmpty();
-assertThat(message(world.node(3))).contains("malformed");
-assertThat(world.admin.nodes().withName(world.node(1)).require().getMetadata().getLabels()).doesNotContainKey("kurve.io/unresponsive");
-}
+    assertThat(pods()).isEmpty();
+    assertThat(message(world.node(3))).contains("malformed");
+    assertThat(world.admin.nodes().withName(world.node(1)).require().getMetadata().getLabels())
+        .doesNotContainKey("kurve.io/unresponsive");
+  }
 
-@Test
-void aPlanDeletesNoPodOfAnotherNodeOrWithOtherVolumes() {
-volume("a", Attachment.State.OPEN);
-pod("app", OWNED, "a");
-pod("bystander", OWNED);
-writePlan(1, planToMove("app", "a"));
-writePlan(3, planToMove("bystander", "a"));
-pass(10, 1, 2, 3);
+  @Test
+  void aPlanDeletesNoPodOfAnotherNodeOrWithOtherVolumes() {
+    volume("a", Attachment.State.OPEN);
+    pod("app", OWNED, "a");
+    pod("bystander", OWNED);
+    writePlan(1, planToMove("app", "a"));
+    writePlan(3, planToMove("bystander", "a"));
+    pass(10, 1, 2, 3);
 
-assertThat(pods()).containsExactly("app", "bystander");
-assertThat(published()).containsExactly("a");
-assertThat(message(world.node(3))).contains("bystander is not deleted");
-assertThat(node().getMetadata().getAnnotations()).isEmpty();
-}
+    assertThat(pods()).containsExactly("app", "bystander");
+    assertThat(published()).containsExactly("a");
+    assertThat(message(world.node(3))).contains("bystander is not deleted");
+    assertThat(node().getMetadata().getAnnotations()).isEmpty();
+  }
 
-@Test
-void aClaimThatOnlyNamesAVolumeDoesNotHoldUpItsOwner() {
-volume("a", Attachment.State.LEASE_EXPIRED);
-pod("app", OWNED, "a");
-var _ = claimNaming("pretender", world.name + "-a");
-var _ = claimNaming("garbled", "not a name %");
-pod("bare", "", "pretender", "garbled");
-pass(25, 1, 2);
+  @Test
+  void aClaimThatOnlyNamesAVolumeDoesNotHoldUpItsOwner() {
+    volume("a", Attachment.State.LEASE_EXPIRED);
+    pod("app", OWNED, "a");
+    var _ = claimNaming("pretender", world.name + "-a");
+    var _ = claimNaming("garbled", "not a name %");
+    pod("bare", "", "pretender", "garbled");
+    pass(25, 1, 2);
 
-assertThat(pods()).containsExactly("bare");
-assertThat(published()).isEmpty();
-}
+    assertThat(pods()).containsExactly("bare");
+    assertThat(published()).isEmpty();
+  }
 
-private void remove(KurveCluster cluster) {
+  private void remove(KurveCluster cluster) {
     world.patch(KurveCluster.class, Owned.name(cluster), "{'metadata':{'finalizers':null}}");
     world.admin.resource(cluster).delete();
   }
@@ -381,35 +382,54 @@ private void remove(KurveCluster cluster) {
   }
 
   private void claim(String name, String handle) {
-String uid = claimNaming(name, world.name + "-" + name);
-world.create(
-"{apiVersion: v1, kind: PersistentVolume, metadata: {name: %1$s-%2$s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, claimRef: {namespace: %1$s, name: %2$s, uid: %3$s}, csi: {driver: csi.kurve.io, volumeHandle: '%4$s'}}}"
-.formatted(world.name, name, uid, handle));
-markInUse("kubernetes.io/csi/csi.kurve.io^" + handle);
-}
+    String uid = claimNaming(name, world.name + "-" + name);
+    world.create(
+        "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %1$s-%2$s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, claimRef: {namespace: %1$s, name: %2$s, uid: %3$s}, csi: {driver: csi.kurve.io, volumeHandle: '%4$s'}}}"
+            .formatted(world.name, name, uid, handle));
+    markInUse("kubernetes.io/csi/csi.kurve.io^" + handle);
+  }
 
-/** Returns the claim's uid. */
-private String claimNaming(String name, String volume) {
-world.create(
-"{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %s, namespace: %s}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, volumeName: '%s'}}"
-.formatted(name, world.name, volume));
-return world.admin.persistentVolumeClaims().inNamespace(world.name).withName(name).require().getMetadata().getUid();
-}
+  /** Returns the claim's uid. */
+  private String claimNaming(String name, String volume) {
+    world.create(
+        "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %s, namespace: %s}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, volumeName: '%s'}}"
+            .formatted(name, world.name, volume));
+    return world
+        .admin
+        .persistentVolumeClaims()
+        .inNamespace(world.name)
+        .withName(name)
+        .require()
+        .getMetadata()
+        .getUid();
+  }
 
-private void writePlan(int number, String plan) {
-Node node = world.admin.nodes().withName(world.node(number)).require();
-node.getMetadata().getLabels().put("kurve.io/unresponsive", "true");
-node.getMetadata().getAnnotations().put("kurve.io/failover-plan", plan);
-world.admin.resource(node).update();
-}
+  private void writePlan(int number, String plan) {
+    Node node = world.admin.nodes().withName(world.node(number)).require();
+    node.getMetadata().getLabels().put("kurve.io/unresponsive", "true");
+    node.getMetadata().getAnnotations().put("kurve.io/failover-plan", plan);
+    world.admin.resource(node).update();
+  }
 
-private String planToMove(String pod, String volume) {
-return """
+  private String planToMove(String pod, String volume) {
+    return
+"""
 {"lease": "1", "publications": {"%1$s": 9},
  "pods": [{"namespace": "%2$s", "name": "%3$s", "uid": "%4$s", "volumes": ["%1$s"]}]}
-""".formatted(new VolumeHandle(clusterId(), volumeNamed(volume).id()), world.name, pod,
-world.admin.pods().inNamespace(world.name).withName(pod).require().getMetadata().getUid());
-}
+"""
+        .formatted(
+            new VolumeHandle(clusterId(), volumeNamed(volume).id()),
+            world.name,
+            pod,
+            world
+                .admin
+                .pods()
+                .inNamespace(world.name)
+                .withName(pod)
+                .require()
+                .getMetadata()
+                .getUid());
+  }
 
   private void attach(Volume volume, Attachment.State state) {
     Attachment attachment =

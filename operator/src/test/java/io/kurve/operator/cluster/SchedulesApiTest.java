@@ -15,6 +15,7 @@ import io.kurve.operator.api.KurveSchedule.ClaimState;
 import io.kurve.operator.api.KurveSchedule.ClaimStatus;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -118,6 +119,60 @@ class SchedulesApiTest extends BackupFixture {
     assertThat(base()).as("a backup whose pruning has failed").isEqualTo(slow);
     assertThat(readiness().message()).contains("old backups were not deleted: no right to delete");
     assertThat(entry("data").runningBackup()).isEqualTo(entry("data").lastSnapshot());
+  }
+
+  @Test
+  void aScheduleThatSelectsNothingSaysSoUntilAPatternMatches() {
+    world.create(claimText("pretender", tenant + "-data", "yes"));
+    schedule("keepSnapshots: 1");
+    assertThat(readiness().reason()).isEqualTo(Reason.NotSelected);
+    run();
+    assertThat(readiness().holds()).isFalse();
+
+    claim("data", handle("7"), "yes");
+    assertThat(readinessWith("{'namespaces':['nowhere-*']}")).contains("selects no bound claim");
+    assertThat(readinessWith("{'namespaces':['.*']}")).contains("can match no namespace");
+    assertThat(readinessWith("{'namespaces':['" + world.name + "-*']}")).contains("first run");
+    run();
+    assertThat(readiness().message()).isEqualTo("1 of 1 claim is done");
+  }
+
+  @Test
+  void aBackupThatFailsItsVerificationDoesNotCountAndIsFollowedByAFullOne() {
+    claim("data", handle("7"), "yes");
+    schedule(
+        "backups: {objectStore: main, encryptionKeySecret: key, verify: true, verifyInterval: 7d}");
+    run();
+    assertThat(steps().getLast())
+        .startsWith("backup", "verify", entry("data").runningBackup())
+        .contains(KEY_FILE);
+    end(
+        backupJob(),
+        false,
+        "initContainerStatuses: [{name: first, state: {terminated: {exitCode: 0}}}, {name: check, state: {terminated: {exitCode: 8, message: 'kurve: damaged'}}}]");
+    world.backupPass();
+    assertThat(readiness().message()).endsWith("failed its verification: damaged");
+    assertThat(entry("data").lastSuccess()).isNull();
+    assertThat(Objects.requireNonNull(entry("data").lastVerification()).passed()).isFalse();
+
+    run();
+    assertThat(steps()).hasSize(2);
+    assertThat(steps().getFirst()).contains("--full");
+    succeed(backupJob(), "");
+    run();
+    assertThat(readiness().holds()).isTrue();
+    assertThat(steps()).as("within the interval").hasSize(1);
+    assertThat(steps().getFirst()).doesNotContain("--full");
+
+    succeed(backupJob(), "");
+    world.later = Duration.ofDays(7);
+    run();
+    assertThat(steps()).hasSize(2);
+    fail(backupJob(), "kurve: the bucket is full");
+    world.backupPass();
+    assertThat(Objects.requireNonNull(entry("data").lastVerification()).passed())
+        .as("nothing was verified")
+        .isTrue();
   }
 
   @Test
@@ -340,6 +395,11 @@ class SchedulesApiTest extends BackupFixture {
     List<Job> found = jobs().stream().filter(job -> Owned.name(job).startsWith("backup-")).toList();
     assertThat(found).hasSize(1);
     return found.getFirst();
+  }
+
+  /** The commands that the backup's Job runs before it prunes. */
+  private List<List<String>> steps() {
+    return podOf(backupJob()).getInitContainers().stream().map(step -> step.getArgs()).toList();
   }
 
   private ClaimStatus entry(String claim) {

@@ -41,28 +41,34 @@ class PagesTest {
       assertThat(names).containsExactly("first", "last");
       assertThat(queries).hasSize(2).allMatch(query -> query.contains("limit=500"));
 
-queries.clear();
-assertThat(Pages.stream(client.persistentVolumes()).findFirst().orElseThrow().getMetadata().getManagedFields()).isEmpty();
-assertThat(queries).as("a search that ends on the first page").hasSize(1);
+      queries.clear();
+      assertThat(
+              Pages.stream(client.persistentVolumes())
+                  .findFirst()
+                  .orElseThrow()
+                  .getMetadata()
+                  .getManagedFields())
+          .isEmpty();
+      assertThat(queries).as("a search that ends on the first page").hasSize(1);
     } finally {
       server.stop(0);
     }
   }
 
   @Test
-void noOtherClassReadsAList() throws IOException {
-List<String> readers = new ArrayList<>();
-try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
-for (Path file : files.filter(Files::isRegularFile).toList()) {
-if (Files.readString(file).contains(".getItems()")) {
-readers.add(file.getFileName().toString());
-}
-}
-}
-assertThat(readers).containsExactly("Pages.java");
-}
+  void noOtherClassReadsAList() throws IOException {
+    List<String> readers = new ArrayList<>();
+    try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        if (Files.readString(file).contains(".getItems()")) {
+          readers.add(file.getFileName().toString());
+        }
+      }
+    }
+    assertThat(readers).containsExactly("Pages.java");
+  }
 
-private void answer(HttpExchange exchange) throws IOException {
+  private void answer(HttpExchange exchange) throws IOException {
     String query = String.valueOf(exchange.getRequestURI().getQuery());
     queries.add(query);
     boolean isLast = query.contains("continue=more");

@@ -33,6 +33,18 @@ class OperatorMetricsTest {
           - {namespace: shop, name: files, state: NotBackedUp}
       """;
 
+  private static final String TROUBLED =
+      """
+      metadata: {name: troubled, creationTimestamp: "2026-11-01T00:00:00Z"}
+      spec: {cluster: kurve, backups: {objectStore: vault, verify: true}}
+      status:
+        conditions: [{type: Ready, reason: NotSelected}]
+        claims:
+          - {namespace: shop, name: damaged, lastVerification: {passed: false}}
+          - {namespace: shop, name: intact, lastVerification: {passed: true}}
+          - {namespace: shop, name: new}
+      """;
+
   private final KubernetesSerialization yaml = new KubernetesSerialization();
   private Instant now = Instant.parse("2026-11-03T00:00:00Z");
   private final OperatorMetrics metrics = new OperatorMetrics(() -> now);
@@ -106,10 +118,24 @@ class OperatorMetricsTest {
             "kurve_backup_max_age_seconds[kurve, weekly] 691200");
   }
 
+  @Test
+  void failedVerificationsAndEmptySelectionsAreCounted() {
+    take(Stream.of(), TROUBLED);
+    assertThat(series())
+        .contains(
+            "kurve_backup_verification_failed_claims[kurve, troubled] 1",
+            "kurve_schedule_selects_nothing[kurve, troubled] 1");
+
+    take(
+        Stream.of(),
+        TROUBLED.replace("NotSelected", "AsWanted").replaceFirst(", backups: [^}]*}", ""));
+    assertThat(series()).containsExactly("kurve_schedule_selects_nothing[kurve, troubled] 0");
+  }
+
   /** The process tests do this for the other servers. */
   @Test
   void theReferenceHasEachMetricWithItsLabels() throws IOException {
-    take(Stream.of(volume("a:1", "data", "Bound")), NIGHTLY);
+    take(Stream.of(volume("a:1", "data", "Bound")), NIGHTLY, TROUBLED);
 
     assertThat(Files.readString(Path.of("../docs/METRICS.md")))
         .contains(

@@ -53,13 +53,13 @@ final class Installation {
    */
   Installation(String values) throws IOException, InterruptedException {
     this(values, "");
-}
+  }
 
-/**
- * @param field one more line of the cluster's spec
- */
-Installation(String values, String field) throws IOException, InterruptedException {
-objects.addAll(Helm.render(values));
+  /**
+   * @param field one more line of the cluster's spec
+   */
+  Installation(String values, String field) throws IOException, InterruptedException {
+    objects.addAll(Helm.render(values));
     Manifests manifests =
         new Manifests(
             new Templates(yaml),

@@ -1,0 +1,56 @@
+package io.kurve.operator.backup;
+
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Finding;
+import java.nio.file.FileSystems;
+import java.nio.file.Path;
+import java.nio.file.PathMatcher;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+import org.jspecify.annotations.Nullable;
+
+/** A schedule's namespaces: names, or patterns as in a shell. An invalid entry matches nothing. */
+final class NamespacePatterns {
+  /** Excludes what no namespace can have, such as the dot of a regular expression. */
+  private static final Pattern CHARACTERS = Pattern.compile("([-a-z0-9*?]|\\[!?[-a-z0-9]+]){1,63}");
+
+  private final List<PathMatcher> matchers = new ArrayList<>();
+  private final List<String> invalid = new ArrayList<>();
+
+  /**
+   * @param entries null for all namespaces
+   */
+  NamespacePatterns(@Nullable List<String> entries) {
+    for (String entry : Objects.requireNonNullElse(entries, List.of("*"))) {
+      compile(entry).ifPresentOrElse(matchers::add, () -> invalid.add(entry));
+    }
+  }
+
+  private static Optional<PathMatcher> compile(String entry) {
+    try {
+      return Optional.of(entry)
+          .filter(CHARACTERS.asMatchPredicate())
+          .map(glob -> FileSystems.getDefault().getPathMatcher("glob:" + glob));
+    } catch (PatternSyntaxException _) {
+      return Optional.empty();
+    }
+  }
+
+  boolean matches(String namespace) {
+    return matchers.stream().anyMatch(matcher -> matcher.matches(Path.of(namespace)));
+  }
+
+  Optional<Finding> problem() {
+    return invalid.stream()
+        .findFirst()
+        .map(entry ->
+            Finding.not(
+                Reason.NotSelected,
+                "'%s' in spec.namespaces can match no namespace — use a name, or a pattern with *, ? and [a-z]"
+                    .formatted(entry)));
+  }
+}
