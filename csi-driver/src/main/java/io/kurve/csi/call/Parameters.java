@@ -1,8 +1,17 @@
 package io.kurve.csi.call;
 
+import static io.kurve.core.metadata.StorageClassParameters.ALLOW_SHARED_BLOCK;
+import static io.kurve.core.metadata.StorageClassParameters.CLUSTER;
+import static io.kurve.core.metadata.StorageClassParameters.FS_TYPE;
+import static io.kurve.core.metadata.StorageClassParameters.MKFS_OPTIONS;
+import static io.kurve.core.metadata.StorageClassParameters.OF_BLOCK_VOLUMES;
+import static io.kurve.core.metadata.StorageClassParameters.POOL;
+import static io.kurve.core.metadata.StorageClassParameters.RETENTION;
+
 import io.grpc.Status;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.StorageClassParameters;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.unit.TimeSpan;
 import java.time.Duration;
@@ -10,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * What a StorageClass says. Those that count later travel in the volume's context.
@@ -27,20 +35,11 @@ public record Parameters(
     String mkfsOptions,
     String fileSystem) {
 
-  static final String CLUSTER = "cluster";
-  static final String POOL = "pool";
-  static final String RETENTION = "retention";
-  private static final String ALLOW_SHARED_BLOCK = "allowSharedBlock";
-  private static final String MKFS_OPTIONS = "mkfsOptions";
-  static final String FS_TYPE = "fsType";
-  private static final List<String> KNOWN =
-      List.of(CLUSTER, POOL, RETENTION, ALLOW_SHARED_BLOCK, MKFS_OPTIONS, FS_TYPE);
-
   /**
    * @throws CsiException INVALID_ARGUMENT, also for a typo
    */
   public static Parameters of(Map<String, String> given) {
-    requireKnown(given, KNOWN);
+    requireKnown(given, OF_BLOCK_VOLUMES);
     String shared = given.getOrDefault(ALLOW_SHARED_BLOCK, "false");
     if (!List.of("true", "false").contains(shared)) {
       throw invalid(ALLOW_SHARED_BLOCK + " is '" + shared + "'", "use \"true\" or \"false\"");
@@ -55,12 +54,11 @@ public record Parameters(
   }
 
   static void requireKnown(Map<String, String> given, List<String> known) {
-    for (String name : new TreeSet<>(given.keySet())) {
-      // With a slash: Kubernetes' own.
-      if (!known.contains(name) && !name.equalsIgnoreCase(FS_TYPE) && !name.contains("/")) {
-        throw invalid(
-            "there is no parameter " + name, "the parameters are " + String.join(", ", known));
-      }
+    Optional<String> unknown = StorageClassParameters.firstUnknown(given, known);
+    if (unknown.isPresent()) {
+      throw invalid(
+          "there is no parameter " + unknown.get(),
+          "the parameters are " + String.join(", ", known));
     }
   }
 

@@ -1,7 +1,14 @@
 package io.kurve.csi.call;
 
+import static io.kurve.core.metadata.StorageClassParameters.CACHE_MODE;
+import static io.kurve.core.metadata.StorageClassParameters.CLUSTER;
+import static io.kurve.core.metadata.StorageClassParameters.OBJECT_STORE;
+import static io.kurve.core.metadata.StorageClassParameters.OF_SHARED_FILE_SYSTEMS;
+import static io.kurve.core.metadata.StorageClassParameters.RETENTION;
+
 import io.grpc.Status;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
+import io.kurve.core.metadata.StorageClassParameters;
 import io.kurve.core.object.Bucket;
 import io.kurve.csi.v1.Capability;
 import java.time.Duration;
@@ -25,23 +32,9 @@ public record SharedParameters(
     Optional<String> objectStore,
     CacheMode cacheMode) {
 
-  private static final String OBJECT_STORE = "objectStore";
-  private static final String CACHE_MODE = "cacheMode";
-  private static final List<String> KNOWN =
-      List.of(
-          Parameters.CLUSTER,
-          Parameters.POOL,
-          Parameters.RETENTION,
-          OBJECT_STORE,
-          CACHE_MODE,
-          Parameters.FS_TYPE);
-
   /** The parameters count too: a claim in Block mode comes without its class's fstype. */
   public static boolean areMeant(Map<String, String> given, List<Capability> capabilities) {
-    return given.containsKey(OBJECT_STORE)
-        || given.containsKey(CACHE_MODE)
-        || Parameters.fileSystem(given).equalsIgnoreCase(Use.KURVEFS)
-        || given.getOrDefault("csi.storage.k8s.io/fstype", "").equalsIgnoreCase(Use.KURVEFS)
+    return StorageClassParameters.askForSharedFileSystem(given)
         || capabilities.stream()
             .anyMatch(one -> one.getFileSystem().getType().equalsIgnoreCase(Use.KURVEFS));
   }
@@ -50,12 +43,12 @@ public record SharedParameters(
    * @throws CsiException INVALID_ARGUMENT, also for a typo
    */
   public static SharedParameters of(Map<String, String> given) {
-    Parameters.requireKnown(given, KNOWN);
+    Parameters.requireKnown(given, OF_SHARED_FILE_SYSTEMS);
     String mode = given.getOrDefault(CACHE_MODE, "through");
     return new SharedParameters(
-        Optional.ofNullable(given.get(Parameters.CLUSTER)),
+        Optional.ofNullable(given.get(CLUSTER)),
         Parameters.pool(given),
-        Optional.ofNullable(given.get(Parameters.RETENTION)).map(Parameters::retention),
+        Optional.ofNullable(given.get(RETENTION)).map(Parameters::retention),
         Optional.ofNullable(given.get(OBJECT_STORE)).filter(name -> !name.isEmpty()),
         switch (mode) {
           case "through" -> CacheMode.THROUGH;

@@ -39,7 +39,13 @@ final class RecycleBin {
 
   /** A deleted volume as programs see it. */
   record DeletedView(
-      String name, long id, long sizeBytes, long mappedBytes, Instant deleted, long leftS) {
+      String name,
+      long id,
+      long sizeBytes,
+      long mappedBytes,
+      Instant deleted,
+      long leftS,
+      String pool) {
     static DeletedView of(Volume volume, InBin bin) {
       return new DeletedView(
           volume.name(),
@@ -47,7 +53,8 @@ final class RecycleBin {
           volume.sizeBytes(),
           volume.mappedBytes(),
           bin.deleted(),
-          bin.left().toSeconds());
+          bin.left().toSeconds(),
+          volume.pool());
     }
   }
 

@@ -13,7 +13,7 @@ final class BindingCauses {
     return new Reason(
         "VOLUME_MISSING",
         "pvc/" + claim.name(),
-        "PersistentVolume " + claim.text("/spec/volumeName") + " does not exist",
+        "PersistentVolume " + Quote.unlessName(claim.text("/spec/volumeName")) + " does not exist",
         claim.text("/status/phase").equals("Pending")
             ? "if a KurveRestore has created the claim, wait, and see `kubectl get kurverestores --all-namespaces`; otherwise create the PersistentVolume, or create the claim again without volumeName"
             : "create it with the handle that `kubectl get kurvevolumes --output wide` shows for it; `kurve volume list --deleted` shows the recycle bin");

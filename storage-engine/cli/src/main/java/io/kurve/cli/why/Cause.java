@@ -5,19 +5,13 @@ import java.util.Locale;
 
 /** What is wrong, and what to do. */
 record Cause(String text, String remedy) {
-  /**
-   * Kurve's messages have the remedy after a dash. Kubernetes puts gRPC's wording before them.
-   *
-   * @param otherwise the remedy for a message that has none
-   */
-  static Cause of(String message, String otherwise) {
-    String[] parts =
-        message
-            .replaceAll("[\\s\\p{Cntrl}]+", " ")
-            .replaceFirst("^.*rpc error: code = \\w+ desc = ", "")
-            .strip()
-            .split(" — ", 2);
-    return new Cause(parts[0], parts.length == 2 ? parts[1] : otherwise);
+  /** The message is only shown: no part of it ever becomes a remedy. */
+  static Cause quoting(String message, String remedy) {
+    return new Cause(Quote.of(message), remedy);
+  }
+
+  static Cause ofEvent(Resource event, String remedy) {
+    return quoting(event.text("/message"), remedy).after("an event says: ");
   }
 
   Cause after(String subject) {
@@ -31,7 +25,8 @@ record Cause(String text, String remedy) {
   /** The code is the condition's reason: SecretLost becomes SECRET_LOST. */
   static Reason ofCondition(Resource object, Resource condition) {
     String name = object.kind().toLowerCase(Locale.ROOT) + "/" + object.name();
-    return of(condition.text("/message"), "see `kubectl describe " + name + "`")
+    return quoting(
+            condition.text("/message"), Remedies.ofCondition(condition.text("/reason"), name))
         .as(
             condition.text("/reason").replaceAll("(?<=.)([A-Z])", "_$1").toUpperCase(Locale.ROOT),
             name);

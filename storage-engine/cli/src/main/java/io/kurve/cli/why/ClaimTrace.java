@@ -100,12 +100,8 @@ final class ClaimTrace {
     findings.step(
         "volume", "-", causes.waitsForPod() ? "created when a pod is scheduled" : "not created");
     causes.find().ifPresent(problems::add);
-    String named = storageClass.get().text("/parameters/cluster");
     finish(
-        inventory
-            .all("KurveCluster")
-            .filter(one -> named.isEmpty() || one.name().equals(named))
-            .findFirst(),
+        inventory.clusterOf(storageClass.get()),
         new Scope.Claim(storageClass.get().text("/parameters/pool", Pool.DEFAULT), "", Set.of()));
   }
 
@@ -125,7 +121,7 @@ final class ClaimTrace {
                     .formatted(
                         found.text("/status/kind", "BlockVolume"),
                         found.text("/status/size"),
-                        Cause.of(found.message(), "").text()))
+                        found.reason().equals("AsWanted") ? found.message() : found.reason()))
             .orElse("no KurveVolume shows it; the operator may be behind, or the volume deleted"));
     Set<String> nodes = attachments(volume);
     mirror.ifPresent(found -> mirror(found, nodes));
@@ -147,8 +143,10 @@ final class ClaimTrace {
     if (claim.list("/status/conditions").findAny().isPresent()) {
       inventory
           .warning(claim, "VolumeResizeFailed")
-          .ifPresent(
-              event -> problems.add(cause(event.text("/message")).as("RESIZE_FAILED", object)));
+          .ifPresent(event ->
+              problems.add(
+                  Cause.ofEvent(event, remedy(event.text("/message")))
+                      .as("RESIZE_FAILED", object)));
     }
     // The KurvePool of the pool default has the cluster's name, and the others are CLUSTER.POOL.
     String[] pool = mirror.map(found -> found.text("/spec/pool")).orElse("").split("\\.", 2);
@@ -190,7 +188,7 @@ final class ClaimTrace {
         String error = attachment.text("/status/" + step + "Error/message");
         if (!error.isEmpty()) {
           problems.add(
-              cause(error)
+              Cause.quoting(error, remedy(error))
                   .after("the " + step + " on " + attachment.node() + " fails: ")
                   .as("ATTACHMENT_FAILED", object));
         }
@@ -207,7 +205,7 @@ final class ClaimTrace {
           new Reason(
               "FILE_SYSTEM_FAILED",
               object,
-              cause(mirror.message()).text(),
+              Quote.of(mirror.message()),
               mounting.isEmpty()
                   ? "wait: it is checked before the next pod gets it; if the pod's event says that the check fails, see \"Repair a file system\" in docs/how-to/use-volumes.md"
                   : "look for the cause in the node's dmesg, then run %s; the file system is checked and mounted writable for the next pod%s"
@@ -277,17 +275,19 @@ final class ClaimTrace {
         pods.stream()
             .filter(other -> !isStarting(other) && !other.node().equals(pod.node()))
             .toList();
-    String describe = "see " + pod.kubectl("describe pod " + pod.name());
+    boolean heldElsewhere =
+        !holders.isEmpty()
+            && claim.list("/spec/accessModes").noneMatch(mode -> mode.text("").endsWith("Many"));
+    String describe = pod.kubectl("describe pod " + pod.name());
     (pod.node().isEmpty()
             ? inventory.warning(pod, "FailedScheduling")
             : inventory.warning(pod, "FailedAttachVolume", "FailedMount", "FailedMapVolume"))
-        .map(event -> event.text("/message"))
-        .map(message ->
-            Cause.of(
-                message,
-                message.contains("Multi-Attach") && !holders.isEmpty()
+        .map(event ->
+            Cause.ofEvent(
+                event,
+                heldElsewhere && !pod.node().isEmpty()
                     ? "only one node can have the volume; to move it, run " + delete(holders)
-                    : describe))
+                    : Remedies.ofFailedCall(event.text("/message"), describe)))
         .ifPresent(cause -> problems.add(cause.as("POD_WAITING", "pod/" + pod.name())));
   }
 
@@ -296,8 +296,8 @@ final class ClaimTrace {
         "delete pod " + doomed.stream().map(Resource::name).collect(Collectors.joining(" ")));
   }
 
-  private Cause cause(String message) {
-    return Cause.of(message, "see " + claim.kubectl("describe " + object));
+  private String remedy(String failure) {
+    return Remedies.ofFailedCall(failure, claim.kubectl("describe " + object));
   }
 
   private void finish(Optional<Resource> cluster, Scope.Claim scope) {

@@ -4,10 +4,14 @@ import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.Pool;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Joins what the MDS says about a disk with its KurveDisk, its node and its chunkserver's pod. */
 record DiskCauses(Inventory inventory, Resource cluster) {
+  private static final Set<String> HELPED_BY_RESTART =
+      Set.of("DISK_FAILED", "REPLICA_FAILED", "REPLICA_NEEDS_MOVE");
+
   Stream<Resource> disks() {
     return inventory
         .all("KurveDisk")
@@ -89,7 +93,7 @@ record DiskCauses(Inventory inventory, Resource cluster) {
                       .formatted(pod.node(), PodCauses.logs(pod, ""), PodCauses.restart(pod))))
           .as(reason.code(), reason.object());
     }
-    return reason.cure().contains("restart")
+    return HELPED_BY_RESTART.contains(reason.code())
         ? new Cause(
                 reason.text(),
                 reason.cure() + "; to restart the chunkserver, run " + PodCauses.restart(pod))

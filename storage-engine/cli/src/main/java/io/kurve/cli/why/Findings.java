@@ -19,11 +19,16 @@ final class Findings {
   }
 
   void step(String kind, String name, String state) {
-    steps.add(new Explanation.Step(kind, name, state));
+    steps.add(new Explanation.Step(kind, Quote.oneLine(name), Quote.oneLine(state)));
   }
 
   void add(Reason problem) {
-    problems.add(problem);
+    problems.add(
+        new Reason(
+            problem.code(),
+            Quote.oneLine(problem.object()),
+            Quote.oneLine(problem.text()),
+            problem.cure()));
   }
 
   /** Completes the remedies with what the cluster's spec says. */

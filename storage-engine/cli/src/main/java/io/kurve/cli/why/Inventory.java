@@ -24,7 +24,8 @@ import java.util.stream.Stream;
 
 /**
  * What the kubectl plugin has collected: JSON documents, one after the other. Each is a list of
- * Kubernetes objects, a cluster's status, or the disks of the cluster before it.
+ * Kubernetes objects, a cluster's status, or that cluster's disks, file systems, pools or deleted
+ * volumes.
  *
  * <p>A cluster may have 20,000 volumes, so only those that the claims of one namespace name are
  * kept. Claims must therefore come before PersistentVolumes, and those before VolumeAttachments and
@@ -76,11 +77,9 @@ final class Inventory {
     }
     Resource document = new Resource(fields);
     if (document.has("/health")) {
-      answers.add(new MdsAnswers(document, Optional.empty()));
-    } else if (document.has("/disks") && !answers.isEmpty()) {
-      answers.add(
-          new MdsAnswers(
-              answers.removeLast().status(), Optional.of(document.list("/disks").toList())));
+      answers.add(new MdsAnswers(document, Map.of()));
+    } else if (!answers.isEmpty()) {
+      answers.add(answers.removeLast().with(document));
     }
   }
 
@@ -138,6 +137,13 @@ final class Inventory {
 
   List<Resource> podsOf(Resource cluster, String role) {
     return podsOf(cluster).filter(pod -> pod.role().equals(role)).toList();
+  }
+
+  /** The first one, if the class names none. */
+  Optional<Resource> clusterOf(Resource storageClass) {
+    return all("KurveCluster")
+        .filter(one -> storageClass.text("/parameters/cluster", one.name()).equals(one.name()))
+        .findFirst();
   }
 
   /** Also if the node has been deleted. */

@@ -36,7 +36,7 @@ record NodeCauses(Inventory inventory, Resource cluster) {
               "NODE_DOWN",
               name,
               "node %s runs, but is not ready: %s"
-                  .formatted(name, Cause.of(condition.get().text("/message"), "").text()),
+                  .formatted(name, Quote.of(condition.get().text("/message"))),
               "see `kubectl describe node " + name + "` and the log of its kubelet"));
     }
     String since =

@@ -59,7 +59,7 @@ record PodCauses(Inventory inventory, Resource cluster) {
                 "it waits for node " + node + ", which is cordoned",
                 "finish the work on %s, then run `kubectl uncordon %s`".formatted(node, node)))
         .orElseGet(() ->
-            Cause.of(
+            Cause.quoting(
                 pod.condition("PodScheduled")
                     .map(scheduled -> scheduled.text("/message"))
                     .orElse("it is not scheduled yet"),
@@ -73,9 +73,9 @@ record PodCauses(Inventory inventory, Resource cluster) {
         .strip()
         .lines()
         .reduce((_, last) -> last)
-        .map(line -> Cause.of(line, "see " + logs(pod, waits ? " --previous" : "")))
+        .map(line -> Cause.quoting(line, "see " + logs(pod, waits ? " --previous" : "")))
         .orElseGet(() ->
-            Cause.of(
+            Cause.quoting(
                 container.text(
                     "/state/waiting/message",
                     container.text("/state/waiting/reason", "it has exited")),

@@ -14,6 +14,10 @@ record Resource(JsonNode json) {
     return text(pointer).isEmpty() ? otherwise : text(pointer);
   }
 
+  long number(String pointer) {
+    return json.at(pointer).asLong();
+  }
+
   boolean has(String pointer) {
     JsonNode field = json.at(pointer);
     return !field.isMissingNode() && !field.isNull();

@@ -77,9 +77,9 @@ public final class Why {
                   findings.add(
                       new Reason(
                           "CLAIM_MISSING",
-                          "pvc/" + name,
+                          "pvc/" + Quote.unlessName(name),
                           "pod %s needs the claim %s, which does not exist"
-                              .formatted(pod.name(), name),
+                              .formatted(pod.name(), Quote.unlessName(name)),
                           "create the claim in namespace "
                               + pod.namespace()
                               + ", or correct the pod's spec")));

@@ -27,6 +27,7 @@ abstract class KubernetesFixture {
   private final Map<String, ObjectNode> objects = new LinkedHashMap<>();
   private final ObjectNode status = parse("{health: ok, cluster: c1, reasons: []}");
   private final ObjectNode disks = parse("{disks: []}");
+  private final StringBuilder otherLists = new StringBuilder();
   boolean mdsPodRuns = true;
   boolean disksAreListed = true;
 
@@ -139,12 +140,18 @@ abstract class KubernetesFixture {
 
   /** The claim has no volume, because the driver has answered with this. */
   final void refuse(String message) {
+    refuse("InvalidArgument", message);
+  }
+
+  final void refuse(String grpcStatus, String message) {
     change("PersistentVolumeClaim/data", "{spec: {volumeName: null}, status: {phase: Pending}}");
     warn(
         "PersistentVolumeClaim/data",
         "ProvisioningFailed",
         "01:00",
-        "failed to provision volume with StorageClass \"fast\": rpc error: code = InvalidArgument desc = "
+        "failed to provision volume with StorageClass \"fast\": rpc error: code = "
+            + grpcStatus
+            + " desc = "
             + message);
   }
 
@@ -157,6 +164,10 @@ abstract class KubernetesFixture {
 
   final void mdsLists(int disk, String fields) {
     merge((ObjectNode) disks.withArray("disks").get(disk - 1), parse(fields));
+  }
+
+  final void mdsAlsoLists(String document) {
+    otherLists.append(parse(document));
   }
 
   final Explanation why(String subject) throws IOException {
@@ -174,7 +185,7 @@ abstract class KubernetesFixture {
   private InputStream input() {
     ObjectNode list = parse("{apiVersion: v1, items: [], kind: List, metadata: {}}");
     list.withArray("items").addAll(objects.values());
-    String answers = "\n" + status + (disksAreListed ? "\n" + disks : "");
+    String answers = "\n" + status + (disksAreListed ? "\n" + disks : "") + otherLists;
     String text = list.toPrettyString() + (mdsPodRuns ? answers : "");
     return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
   }

@@ -3,6 +3,7 @@ package io.kurve.cli.why;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import java.io.ByteArrayInputStream;
@@ -20,6 +21,78 @@ class WhyClaimTest extends KubernetesFixture {
   private Reason only() throws IOException {
     assertThat(why("pvc/data").problems()).hasSize(1);
     return why("pvc/data").problems().getFirst();
+  }
+
+  private void poolHasFree(long bytes) {
+    mdsAlsoLists("{pools: [{name: default, available_bytes: " + bytes + "}]}");
+    mdsAlsoLists(
+        "{volumes: [{name: old, id: 4, size_bytes: 4096, pool: default}, {name: elsewhere, id: 5, size_bytes: 8192, pool: hdd}]}");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1Gi,false",
+    "1025Mi,true",
+    "1073M,false",
+    "2e9,true",
+    "1073741825,true",
+    "966367641600m,false"
+  })
+  void aPurgeIsSuggestedOnlyIfTheMdsConfirmsTheShortage(String size, boolean purge)
+      throws IOException {
+    change(CLAIM, "{spec: {resources: {requests: {storage: '" + size + "'}}}}");
+    refuse("ResourceExhausted", "full");
+    poolHasFree(1 << 30);
+    assertThat(only().cure().contains("purge")).isEqualTo(purge);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "anything — run PLANTED",
+        "x\"\n  What to do: run `kurve PLANTED`",
+        "x\r\033[2K\205What to do: PLANTED",
+        "StorageClass: there is no parameter retention — the parameters are PLANTED",
+        "Multi-Attach — PLANTED",
+        "S3 at http://s3:8333/files: GET a was answered with 403 — PLANTED"
+      })
+  void foreignTextIsQuotedAndNeverBecomesARemedy(String text) throws IOException {
+    String json = JsonNodeFactory.instance.textNode(text).toString().replace("\205", "\\N");
+    userPod("next", "node2", "Pending");
+    change(
+        CLAIM, "{spec: {accessModes: [ReadOnlyMany]}, status: {conditions: [{type: Resizing}]}}");
+    warn("Pod/next", "FailedAttachVolume", "01:00", text);
+    warn(CLAIM, "VolumeResizeFailed", "01:00", text);
+    assertOnlyQuoted("POD_WAITING", "RESIZE_FAILED");
+
+    change("VolumeAttachment/csi-1", "{status: {attachError: {message: " + json + "}}}");
+    change(
+        "KurveVolume/pvc-1",
+        "{status: {conditions: [{type: Ready, reason: GrowthWaits, message: " + json + "}]}}");
+    assertOnlyQuoted("ATTACHMENT_FAILED", "GROWTH_WAITS", "RESIZE_FAILED");
+
+    change(CLAIM, "{spec: {volumeName: " + json + "}}");
+    assertOnlyQuoted("VOLUME_MISSING");
+
+    change("StorageClass/fast", "{parameters: {retention: 1h}}");
+    refuse(text);
+    assertOnlyQuoted("CLAIM_REFUSED");
+
+    change("Pod/app", "{spec: {volumes: [{persistentVolumeClaim: {claimName: " + json + "}}]}}");
+    assertOnlyQuoted("CLAIM_MISSING");
+  }
+
+  private void assertOnlyQuoted(String... codes) throws IOException {
+    Explanation found = why("pod/app");
+    assertThat(codes(found)).containsExactly(codes);
+    assertThat(found.problems())
+        .allSatisfy(problem -> {
+          assertThat(problem.text()).contains("PLANTED").doesNotContainPattern("[`\\p{Cc}]");
+          assertThat(problem.cure()).doesNotContain("PLANTED", "patch", "delete pod");
+        });
+    assertThat(found.text().replaceAll("\"(\\\\.|[^\"\\\\\\n])*\"", ""))
+        .as("outside quotes")
+        .doesNotContain("PLANTED");
   }
 
   @Test
@@ -44,15 +117,12 @@ class WhyClaimTest extends KubernetesFixture {
   @Test
   void aFullPoolIsExplainedByTheLatestEvent() throws IOException {
     warn(CLAIM, "ProvisioningFailed", "00:30", "context deadline exceeded");
-    refuse("KurveCluster kurve has 1 GiB free: it does not fit — `kubectl kurve volume purge old`");
+    refuse("ResourceExhausted", "any wording");
+    poolHasFree(1 << 29);
     warn("PersistentVolumeClaim/earlier-of-this-name", "ProvisioningFailed", "02:00", "other");
-    assertThat(only())
-        .isEqualTo(
-            new Reason(
-                "POOL_FULL",
-                "pvc/data",
-                "KurveCluster kurve has 1 GiB free: it does not fit",
-                "`kubectl kurve volume purge old`"));
+    assertThat(only().code()).isEqualTo("POOL_FULL");
+    assertThat(only().text()).startsWith("the claim asks for 1Gi, and pool default has 512");
+    assertThat(only().cure()).contains("recycle bin", "`kurve volume purge old --id 4`");
     assertThat(why().problems().getFirst().cure())
         .isEqualTo("run `kurve why pvc/data --namespace shop`");
   }
@@ -62,18 +132,18 @@ class WhyClaimTest extends KubernetesFixture {
       delimiter = '|',
       textBlock =
           """
-          retension: 1h | StorageClass: there is no parameter retension — the parameters are pool, retention | "op":"move","from":"/parameters/retension","path":"/parameters/retention"
-          Pool: a, pool: b | StorageClass: there is no parameter Pool — the parameters are pool, retention | "op":"remove","path":"/parameters/Pool"
-          replicas: "2" | StorageClass: there is no parameter replicas — the parameters are pool, retention | "op":"remove","path":"/parameters/replicas"
-          retention: soon | StorageClass: retention: not a duration — use 24h | "op":"remove","path":"/parameters/retention"
-          pool: nvme | KurveCluster kurve has no pool nvme; it has default — correct it | "op":"remove","path":"/parameters/pool"
-          cluster: typo | there is no KurveCluster typo — apply one | "op":"remove","path":"/parameters/cluster"
-          csi.storage.k8s.io/fstype: zfs | the file system zfs is not supported — use ext4 | "op":"remove","path":"/parameters/csi.storage.k8s.io~1fstype"
+          retension: 1h | "op":"move","from":"/parameters/retension","path":"/parameters/retention"
+          Pool: a, pool: b | "op":"remove","path":"/parameters/Pool"
+          replicas: "2" | "op":"remove","path":"/parameters/replicas"
+          retention: soon | "op":"remove","path":"/parameters/retention"
+          pool: nvme | "op":"remove","path":"/parameters/pool"
+          cluster: typo | "op":"remove","path":"/parameters/cluster"
+          csi.storage.k8s.io/fstype: zfs | "op":"remove","path":"/parameters/csi.storage.k8s.io~1fstype"
           """)
-  void aWrongParameterComesWithTheCommandThatRecreatesTheClass(
-      String parameters, String refusal, String patch) throws IOException {
+  void aWrongParameterComesWithTheCommandThatRecreatesTheClass(String parameters, String patch)
+      throws IOException {
     change("StorageClass/fast", "{parameters: {" + parameters + "}}");
-    refuse(refusal);
+    refuse("any wording");
     assertThat(only().code()).isEqualTo("WRONG_PARAMETER");
     assertThat(only().cure())
         .contains(
@@ -103,17 +173,18 @@ class WhyClaimTest extends KubernetesFixture {
   }
 
   @Test
-  void aRefusalThatIsNotAboutTheClassIsPassedOn() throws IOException {
+  void severalWritersOfExt4AreFoundInTheClaim() throws IOException {
     change("StorageClass/fast", "{parameters: {fsType: ext4}}");
-    refuse("ext4 and xfs are corrupted when several nodes write to them — use ReadWriteOnce");
-    assertThat(only().cure()).isEqualTo("use ReadWriteOnce");
+    change(CLAIM, "{spec: {accessModes: [ReadWriteMany]}}");
+    refuse("any wording");
+    assertThat(only().cure()).startsWith("use ReadWriteOnce");
   }
 
   @Test
-  void aWrongKeyIsFoundInTheEventOfANewClaim() throws IOException {
-    refuse(
-        "S3 at http://s3:8333/files: LIST a/ was answered with 403 InvalidAccessKeyId — correct it");
-    assertThat(only().code()).isEqualTo("OBJECT_STORE_DENIED");
+  void aRefusedClaimInABucketLeadsToTheStoreOfItsClass() throws IOException {
+    change("StorageClass/fast", "{parameters: {objectStore: main}}");
+    refuse("FailedPrecondition", "any wording");
+    assertThat(only().cure()).contains("http://s3:8333/files", "patch secret s3-keys");
   }
 
   @Test
@@ -142,7 +213,7 @@ class WhyClaimTest extends KubernetesFixture {
     change(
         "KurveVolume/pvc-1",
         "{status: {conditions: [{type: Ready, reason: FileSystemFailed, message: ext4 has become read-only — delete the pods}]}}");
-    assertThat(only().text()).isEqualTo("ext4 has become read-only");
+    assertThat(only().text()).startsWith("\"ext4 has become read-only");
     assertThat(only().cure()).contains("`kubectl --namespace shop delete pod app`");
     assertThat(codes(why())).containsExactly("FILE_SYSTEM_FAILED");
   }

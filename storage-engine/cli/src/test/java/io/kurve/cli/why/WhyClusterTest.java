@@ -64,7 +64,7 @@ class WhyClusterTest extends KubernetesFixture {
         "{status: {conditions: [{type: Ready, status: 'False', message: PLEG is not healthy}]}}");
 
     assertThat(why("pod/app").text())
-        .contains("node1 runs, but is not ready: PLEG is not healthy")
+        .contains("node1 runs, but is not ready: \"PLEG is not healthy\"")
         .doesNotContain("taint");
   }
 
@@ -95,7 +95,7 @@ class WhyClusterTest extends KubernetesFixture {
     mdsReports("DISK_OFFLINE", DISK3, "was last seen 50 s ago", "start its chunkserver");
 
     assertThat(codes(why())).containsExactly("DISK_OFFLINE");
-    assertThat(first().text()).endsWith("pod chunkserver-3 is not ready: OutOfMemoryError");
+    assertThat(first().text()).endsWith("pod chunkserver-3 is not ready: \"OutOfMemoryError\"");
     assertThat(first().cure()).contains("logs chunkserver-3 --container kurve --previous");
   }
 
@@ -155,8 +155,8 @@ class WhyClusterTest extends KubernetesFixture {
     change(
         "KurveCluster/kurve",
         "{status: {conditions: [{type: Ready, reason: MetastoreLost, message: no data — restore it}]}}");
-    assertThat(first())
-        .isEqualTo(new Reason("METASTORE_LOST", "kurvecluster/kurve", "no data", "restore it"));
+    assertThat(first().code()).isEqualTo("METASTORE_LOST");
+    assertThat(first().cure()).startsWith("restore the volumes of etcd");
     assertThat(why().text()).doesNotContain("delete pods");
   }
 
@@ -185,7 +185,8 @@ class WhyClusterTest extends KubernetesFixture {
 
   @Test
   void aBucketThatIsDownIsNamedAsInTheSpec() throws IOException {
-    mdsReports("OBJECT_STORE_UNAVAILABLE", "pvc-1", S3 + "failed: Connection refused", "check it");
+    mdsReports("OBJECT_STORE_UNAVAILABLE", "pvc-1", "any wording", "check it");
+    mdsAlsoLists("{file_systems: [{name: pvc-1, s3: 'http://s3:8333/files?region=r'}]}");
     Reason problem = why("pvc/data").problems().getFirst();
     assertThat(problem.text()).startsWith("object store main is unavailable");
     assertThat(problem.cure()).startsWith("start the S3 server at http://s3:8333/");

@@ -1,0 +1,45 @@
+package io.kurve.core.metadata;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The parameters of Kurve's StorageClasses, for the CSI driver and for {@code kurve why}. */
+public final class StorageClassParameters {
+  public static final String CLUSTER = "cluster";
+  public static final String POOL = "pool";
+  public static final String RETENTION = "retention";
+  public static final String ALLOW_SHARED_BLOCK = "allowSharedBlock";
+  public static final String MKFS_OPTIONS = "mkfsOptions";
+  public static final String OBJECT_STORE = "objectStore";
+  public static final String CACHE_MODE = "cacheMode";
+  public static final String FS_TYPE = "fsType";
+
+  public static final List<String> OF_BLOCK_VOLUMES =
+      List.of(CLUSTER, POOL, RETENTION, ALLOW_SHARED_BLOCK, MKFS_OPTIONS, FS_TYPE);
+  public static final List<String> OF_SHARED_FILE_SYSTEMS =
+      List.of(CLUSTER, POOL, RETENTION, OBJECT_STORE, CACHE_MODE, FS_TYPE);
+
+  private StorageClassParameters() {}
+
+  /** The provisioner reads fsType in any case. */
+  public static boolean isFileSystemType(String name) {
+    return name.equalsIgnoreCase(FS_TYPE) || name.equals("csi.storage.k8s.io/fstype");
+  }
+
+  public static boolean askForSharedFileSystem(Map<String, String> given) {
+    return given.containsKey(OBJECT_STORE)
+        || given.containsKey(CACHE_MODE)
+        || given.entrySet().stream()
+            .anyMatch(one ->
+                isFileSystemType(one.getKey()) && one.getValue().equalsIgnoreCase("kurvefs"));
+  }
+
+  /** Names with a slash are Kubernetes' own. */
+  public static Optional<String> firstUnknown(Map<String, String> given, List<String> known) {
+    return given.keySet().stream()
+        .filter(name -> !known.contains(name) && !isFileSystemType(name) && !name.contains("/"))
+        .min(Comparator.naturalOrder());
+  }
+}
