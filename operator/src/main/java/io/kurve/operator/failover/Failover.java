@@ -68,6 +68,7 @@ public final class Failover {
     Set<String> nodes = new TreeSet<>(leases.heartbeats().silentNodes(SUSPECT));
     Set<String> marked = Set.copyOf(marks.marked());
     nodes.addAll(marked);
+    Optional<RuntimeException> unexpected = Optional.empty();
     for (String name : nodes) {
       try {
         Optional.ofNullable(client.nodes().withName(name).get())
@@ -75,8 +76,13 @@ public final class Failover {
       } catch (KubernetesClientException | KurveException e) {
         LOG.warn("the failover of node {} will be retried: {}", name, e.getMessage());
       } catch (RuntimeException e) {
-        LOG.error("the failover of node {} failed unexpectedly and will be retried", name, e);
+        unexpected.ifPresent(e::addSuppressed);
+        unexpected = Optional.of(e);
       }
+    }
+    // Only now, when every node has had its turn.
+    if (unexpected.isPresent()) {
+      throw unexpected.get();
     }
   }
 

@@ -168,6 +168,7 @@ final class ClusterCauses {
               ? Pool.DEFAULT
               : reason.object().replaceFirst("^pool ", ""));
     }
-    return !reason.code().equals("HOST_SILENT") || scope.hasClient(reason.object());
+    return !reason.code().matches("HOST_SILENT|CACHE_DISK_FULL")
+        || scope.hasClient(reason.object());
   }
 }

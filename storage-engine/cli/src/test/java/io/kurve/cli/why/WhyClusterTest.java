@@ -118,6 +118,13 @@ class WhyClusterTest extends KubernetesFixture {
         .isEqualTo("run `kurve disk remove cs-3 --cluster kurve`");
   }
 
+  @Test
+  void aFullCacheDiskConcernsOnlyTheClaimsOnItsNode() throws IOException {
+    mdsReports("CACHE_DISK_FULL", "node1", "is full", "free space");
+    mdsReports("CACHE_DISK_FULL", "node2", "is full", "free space");
+    assertThat(why("pvc/data").problems()).extracting(Reason::object).containsExactly("node1");
+  }
+
   private void etcdLosesItsMajority() {
     for (int n = 1; n <= 3; n++) {
       change("Pod/etcd-" + n, NOT_READY);
