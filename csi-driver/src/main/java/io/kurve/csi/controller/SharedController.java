@@ -258,13 +258,16 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
           boolean reached = !request.hasFrom() || Driver.reaches(request.getFrom());
           long pool = reached ? cluster.freeBytes(parameters.pool()) : 0;
           long forData = pool - SharedFileSystem.FIRST_METADATA_BYTES;
+          boolean inBucket = parameters.bucket(cluster).isPresent();
           long free =
-              parameters.bucket(cluster).isPresent() && forData >= 0
+              inBucket && forData >= 0
                   ? SharedFileSystem.LARGEST_QUOTA_BYTES
                   : SharedFileSystem.quotaFor(forData);
+          long largest =
+              inBucket ? free : Math.min(free, SharedFileSystem.MAX_QUOTA_WITHOUT_BUCKET_BYTES);
           return Room.newBuilder()
               .setFreeBytes(free)
-              .setLargestVolumeBytes(Count.newBuilder().setValue(free))
+              .setLargestVolumeBytes(Count.newBuilder().setValue(largest))
               .build();
         });
   }
@@ -290,6 +293,7 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
       return present.quotaBytes();
     }
     long quota = Sizes.quotaWithin(present.name(), range);
+    SharedCreations.checkNewQuota(present.name(), quota, present.bucket());
     try {
       return Stages.await(cluster.shared().mds().resizeFileSystem(handle.id(), quota)).quotaBytes();
     } catch (KurveException e) {

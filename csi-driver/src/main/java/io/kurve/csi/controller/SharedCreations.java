@@ -8,6 +8,7 @@ import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.FileSystems.NewFileSystem;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.State;
+import io.kurve.core.object.Bucket;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.csi.call.Calls;
 import io.kurve.csi.call.Cluster;
@@ -22,6 +23,7 @@ import io.kurve.csi.v1.VolumeFacts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Makes a shared file system once, however often it is asked for. A creation that takes longer than
@@ -84,6 +86,17 @@ final class SharedCreations {
     return facts(cluster, made);
   }
 
+  /** The MDS refuses such a quota too, but its code would not tell the size from a bad bucket. */
+  static void checkNewQuota(String name, long quotaBytes, Optional<Bucket> bucket) {
+    if (bucket.isEmpty() && quotaBytes > SharedFileSystem.MAX_QUOTA_WITHOUT_BUCKET_BYTES) {
+      throw new CsiException(
+          Status.Code.OUT_OF_RANGE,
+          "file system %s can't have %s: the limit without an object store is 8 TiB"
+              .formatted(name, new ByteSize(quotaBytes).toExact()),
+          "request at most 8Ti, or use a StorageClass with the parameter objectStore");
+    }
+  }
+
   static VolumeFacts facts(Cluster cluster, SharedFileSystem fileSystem) {
     return VolumeFacts.newBuilder()
         .setHandle(new FileSystemHandle(cluster.id(), fileSystem.id()).toString())
@@ -98,6 +111,10 @@ final class SharedCreations {
    */
   private static SharedFileSystem make(
       Cluster cluster, NewFileSystem wanted, List<SharedFileSystem> named) {
+    // A creation that an earlier release has begun must end, or its volumes would be left behind.
+    if (named.stream().noneMatch(one -> one.state() == State.CREATING)) {
+      checkNewQuota(wanted.name(), wanted.quotaBytes(), wanted.bucket());
+    }
     List<Long> predecessors = new ArrayList<>(List.of(0L));
     named.stream()
         .filter(one -> one.state() != State.CREATING)

@@ -274,4 +274,27 @@ class SharedControllerTest {
     assertThat(Answer.of(controller::getCapacity, request.build()).ok().getFreeBytes())
         .isEqualTo(1L << 50);
   }
+
+  @Test
+  void aQuotaAboveEightTebibytesNeedsAnObjectStore() {
+    SizeRange large = SizeRange.newBuilder().setLeastBytes((8L << 40) + 1).build();
+    create(request -> request.setSize(large)).is(Code.OUT_OF_RANGE, "at most 8Ti");
+    create();
+    expand(large.getLeastBytes()).is(Code.OUT_OF_RANGE, "at most 8Ti");
+    expand(8L << 40).ok();
+
+    cluster.objectStores.put("main", URL);
+    create(request -> request.setName("pvc-2").setSize(large).putParameters("objectStore", "main"))
+        .ok();
+  }
+
+  @Test
+  void aLargerQuotaOfAnEarlierReleaseIsKept() {
+    long bytes = 9L << 40;
+    create();
+    cluster.shared().mds().resizeFileSystem(1, bytes).toCompletableFuture().join();
+
+    assertThat(expand(bytes).ok().getSizeBytes()).isEqualTo(bytes);
+    create(request -> request.setSize(SizeRange.newBuilder().setLeastBytes(bytes))).ok();
+  }
 }

@@ -102,6 +102,25 @@ class FileSystemsTest {
   }
 
   @Test
+  void onlyAFileSystemWithABucketGetsAQuotaAboveEightTebibytes() {
+    long limit = 8L << 40;
+    long home = create("home").id();
+
+    assertThat(
+            List.of(
+                cluster.refusal(
+                    files().createFileSystem("r", wanted("a", limit + 1, Optional.empty()))),
+                cluster.refusal(files().resizeFileSystem(home, limit + 1))))
+        .allSatisfy(refusal -> {
+          assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
+          assertThat(refusal.text()).endsWith("the limit without a bucket is 8 TiB");
+        });
+    assertThat(code(files().resizeFileSystem(home, limit))).isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(cluster.await(files().resizeFileSystem(createOnS3().id(), limit + 1)).quotaBytes())
+        .isEqualTo(limit + 1);
+  }
+
+  @Test
   void theSizeThatARefusalSuggestsFits() {
     KurveException refusal =
         cluster.refusal(files().createFileSystem("r", wanted("a", 100 * GIB, Optional.empty())));

@@ -73,7 +73,7 @@ public final class FsCommand {
               names = "--size",
               required = true,
               paramLabel = "SIZE",
-              description = "the quota, such as 2GiB",
+              description = "the quota, such as 2GiB; at most 8TiB without a bucket",
               converter = SizeConverter.class)
           ByteSize size,
       @Option(
@@ -178,7 +178,7 @@ public final class FsCommand {
               names = "--size",
               required = true,
               paramLabel = "SIZE",
-              description = "the quota, such as 2GiB",
+              description = "the quota, such as 2GiB; at most 8TiB without a bucket",
               converter = SizeConverter.class)
           ByteSize size,
       @Mixin ClusterOptions cluster,

@@ -35,6 +35,10 @@ public record SharedFileSystem(
 
   public static final long SMALLEST_QUOTA_BYTES = 1L << 20;
   public static final long LARGEST_QUOTA_BYTES = 1L << 50;
+
+  /** A metaserver uses no more of a data volume. File systems of earlier releases may have more. */
+  public static final long MAX_QUOTA_WITHOUT_BUCKET_BYTES = 8L << 40;
+
   public static final long FIRST_METADATA_BYTES = 64L << 20;
 
   /** Beyond a quarter of the quota: for uncommitted slices and for compaction. */

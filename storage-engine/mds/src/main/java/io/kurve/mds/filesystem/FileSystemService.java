@@ -188,6 +188,9 @@ public final class FileSystemService implements FileSystems {
           "choose another name, or delete it first");
     }
     boolean onVolume = wanted.bucket().isEmpty();
+    if (onVolume) {
+      FileSystemSizes.checkQuotaWithoutBucket(wanted.name(), wanted.quotaBytes());
+    }
     long metadataBytes = SharedFileSystem.FIRST_METADATA_BYTES;
     long dataBytes = onVolume ? FileSystemSizes.dataVolumeBytes(wanted.quotaBytes()) : 0;
     long available = volumes.availableBytes(wanted.pool());
@@ -304,6 +307,7 @@ public final class FileSystemService implements FileSystems {
         .origin()
         .dataVolume()
         .ifPresent(volume -> {
+          FileSystemSizes.checkQuotaWithoutBucket(record.name(), quotaBytes);
           long before = volumes.describe(volume).sizeBytes();
           long after = FileSystemSizes.dataVolumeBytes(quotaBytes);
           long available = volumes.availableBytes(volumes.poolOf(volume));

@@ -20,6 +20,18 @@ final class FileSystemSizes {
     }
   }
 
+  /** Only for a new quota, so that a file system that has a larger one keeps working. */
+  static void checkQuotaWithoutBucket(String name, long quotaBytes) {
+    ByteSize limit = new ByteSize(SharedFileSystem.MAX_QUOTA_WITHOUT_BUCKET_BYTES);
+    if (quotaBytes > limit.bytes()) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "file system %s can't have %s: the limit without a bucket is %s"
+              .formatted(name, new ByteSize(quotaBytes).toExact(), limit.toExact()),
+          "ask for at most " + limit.toArgument() + ", or create a file system with --s3");
+    }
+  }
+
   static long dataVolumeBytes(long quotaBytes) {
     return roundUp(quotaBytes + Math.ceilDiv(quotaBytes, 4) + SharedFileSystem.DATA_SLACK_BYTES);
   }
