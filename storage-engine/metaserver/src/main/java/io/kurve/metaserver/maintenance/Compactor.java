@@ -7,6 +7,7 @@ import io.kurve.fsprotocol.SliceStore;
 import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.fsprotocol.v1.SliceIdRange;
+import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.Block;
 import io.kurve.metaserver.records.Blocks;
@@ -43,6 +44,7 @@ final class Compactor {
   private final SliceStore slices;
   private final EventLoop loop;
   private final RandomSource random;
+  private final TaskLimit compactions;
   private final BooleanSupplier spaceIsShort;
 
   /**
@@ -59,11 +61,13 @@ final class Compactor {
       SliceStore slices,
       EventLoop loop,
       RandomSource random,
+      TaskLimit compactions,
       BooleanSupplier spaceIsShort) {
     this.namespace = namespace;
     this.slices = slices;
     this.loop = loop;
     this.random = random;
+    this.compactions = compactions;
     this.spaceIsShort = spaceIsShort;
   }
 
@@ -89,8 +93,18 @@ final class Compactor {
         .transact(this::choose)
         .thenCompose(block ->
             block
-                .map(found -> compact(found, Map.of()))
+                .map(found -> compactInTurn(found))
                 .orElse(CompletableFuture.completedStage(false)));
+  }
+
+  /** A copy holds up to five slices in the heap. */
+  private CompletionStage<Boolean> compactInTurn(Block block) {
+    return compactions.run(
+        () -> compact(block, Map.of()),
+        () ->
+            LOG.warn(
+                "The compaction of inode {} has stalled, so another begins beside it",
+                block.inode()));
   }
 
   private Optional<Block> choose(Records records) {

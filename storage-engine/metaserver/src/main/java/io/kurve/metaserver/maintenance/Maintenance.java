@@ -6,6 +6,7 @@ import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.fsprotocol.ManagedSlices;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
+import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.namespace.Errno;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.Block;
@@ -42,12 +43,13 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
       Optional<Ownership> ownership,
       EventLoop loop,
       RandomSource random,
+      TaskLimit compactions,
       BooleanSupplier spaceIsShort) {
     this.namespace = namespace;
     this.slices = slices;
     this.ownership = ownership;
     this.loop = loop;
-    Compactor copier = new Compactor(namespace, slices, loop, random, spaceIsShort);
+    Compactor copier = new Compactor(namespace, slices, loop, random, compactions, spaceIsShort);
     Chore collecting =
         new Chore(
             "collection", loop, PAUSE, new Collector(namespace, slices, ownership, loop)::step);
@@ -87,18 +89,30 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
       ManagedSlices slices,
       Ownership ownership,
       EventLoop loop,
-      RandomSource random) {
+      RandomSource random,
+      TaskLimit compactions) {
     Maintenance maintenance =
-        new Maintenance(namespace, slices, Optional.of(ownership), loop, random, () -> false);
+        new Maintenance(
+            namespace, slices, Optional.of(ownership), loop, random, compactions, () -> false);
     loop.execute(maintenance::start);
     return maintenance;
   }
 
   public static Maintenance onVolume(
-      Namespace namespace, VolumeSlices slices, EventLoop loop, RandomSource random) {
+      Namespace namespace,
+      VolumeSlices slices,
+      EventLoop loop,
+      RandomSource random,
+      TaskLimit compactions) {
     Maintenance maintenance =
         new Maintenance(
-            namespace, slices.withReserve(), Optional.empty(), loop, random, slices::isShort);
+            namespace,
+            slices.withReserve(),
+            Optional.empty(),
+            loop,
+            random,
+            compactions,
+            slices::isShort);
     loop.execute(() -> {
       slices.whenShort(() -> {
         maintenance.collection.wake();

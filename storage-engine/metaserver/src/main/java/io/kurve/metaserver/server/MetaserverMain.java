@@ -11,7 +11,8 @@ import io.kurve.core.option.Syntax;
 import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.fsprotocol.net.MetaserverEndpoint;
-import io.kurve.metaserver.tree.PageCache;
+import io.kurve.metaserver.memory.TaskLimit;
+import io.kurve.metaserver.tree.StoreMemory;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
 import io.kurve.protocol.data.DataServer;
@@ -74,13 +75,16 @@ public final class MetaserverMain {
     CollectorRegistry registry = new CollectorRegistry();
     String name = "metaserver-" + UUID.randomUUID();
     MdsClient mds = new MdsClient(line.get(MDS), identity, MdsClientConfig.defaults());
+    ThreadEventLoop loop = new ThreadEventLoop("file-systems", faults).start();
     Resources resources =
         new Resources(
             cluster,
             mds.metaservers(),
             new KurveClient(identity, name, mds.metadata(), registry, faults, 1, tracer),
-            new ThreadEventLoop("file-systems", faults).start(),
-            new PageCache(Runtime.getRuntime().maxMemory() / 4),
+            loop,
+            StoreMemory.forHeap(loop, Runtime.getRuntime().maxMemory()),
+            new TaskLimit(loop),
+            new TaskLimit(loop),
             faults);
     Assignments assignments = new Assignments(resources, registry);
     DataServer server =

@@ -55,6 +55,7 @@ final class OpenFileSystem implements AutoCloseable {
 
   private final EventLoop loop;
   private final Parts parts;
+  private final SharedFileSystem opened;
   private final Deque<Runnable> closers;
 
   // Only the heartbeat's thread uses these.
@@ -63,11 +64,13 @@ final class OpenFileSystem implements AutoCloseable {
   private CompletableFuture<?> refresh = CompletableFuture.completedFuture(true);
   private long quotaBytes;
 
-  private OpenFileSystem(EventLoop loop, Parts parts, Deque<Runnable> closers, long quotaBytes) {
+  private OpenFileSystem(
+      EventLoop loop, Parts parts, Deque<Runnable> closers, SharedFileSystem opened) {
     this.loop = loop;
     this.parts = parts;
     this.closers = closers;
-    this.quotaBytes = quotaBytes;
+    this.opened = opened;
+    this.quotaBytes = opened.quotaBytes();
   }
 
   /** Formats a blank metadata volume only while the file system is being created. */
@@ -76,7 +79,7 @@ final class OpenFileSystem implements AutoCloseable {
     Deque<Runnable> closers = new ArrayDeque<>();
     try {
       Parts parts = new Opening(resources, id, record, attempt, closers).parts();
-      return new OpenFileSystem(resources.loop(), parts, closers, record.quotaBytes());
+      return new OpenFileSystem(resources.loop(), parts, closers, record);
     } catch (KurveException e) {
       closers.forEach(Runnable::run);
       throw e;
@@ -112,7 +115,9 @@ final class OpenFileSystem implements AutoCloseable {
       Namespace namespace = namespace(tree);
       if (data.isPresent()) {
         VolumeSlices slices = attempt.await(VolumeSlices.open(loop, data.get(), tree));
-        Maintenance maintenance = Maintenance.onVolume(namespace, slices, loop, new SystemRandom());
+        Maintenance maintenance =
+            Maintenance.onVolume(
+                namespace, slices, loop, new SystemRandom(), resources.volumeCompactions());
         closers.push(maintenance::close);
         return new Parts(tree, namespace, maintenance, slices, data);
       }
@@ -120,7 +125,12 @@ final class OpenFileSystem implements AutoCloseable {
       BucketSlices slices = new BucketSlices(bucket.objects(), bucket.prefix());
       Maintenance maintenance =
           Maintenance.onBucket(
-              namespace, slices, ownership(namespace, bucket), loop, new SystemRandom());
+              namespace,
+              slices,
+              ownership(namespace, bucket),
+              loop,
+              new SystemRandom(),
+              resources.bucketCompactions());
       closers.push(maintenance::close);
       return new Parts(tree, namespace, maintenance, slices, data);
     }
@@ -182,7 +192,7 @@ final class OpenFileSystem implements AutoCloseable {
                           .mds()
                           .growMetadataVolume(id, bytes)
                           .thenCompose(_ -> volume.refresh()),
-                  resources.pages(),
+                  resources.memory(),
                   RecordCopy.of(record)));
       closers.push(() -> awaitClose("the journal of " + record.name(), onLoop(loop, tree::close)));
       return tree;
@@ -260,7 +270,10 @@ final class OpenFileSystem implements AutoCloseable {
         usage.getUsage().getUsedBytes(),
         usage.getUsage().getInodes(),
         all,
-        parts.maintenance().problem());
+        parts
+            .maintenance()
+            .problem()
+            .or(() -> HeldSpace.problem(opened, all, parts.namespace()::blocksWrites)));
   }
 
   @Override

@@ -5,13 +5,19 @@ import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.MetaserverRegistry;
 import io.kurve.core.time.EventLoop;
-import io.kurve.metaserver.tree.PageCache;
+import io.kurve.metaserver.memory.TaskLimit;
+import io.kurve.metaserver.tree.StoreMemory;
 
-/** What all file systems of a metaserver share. */
+/**
+ * What all file systems of a metaserver share. Compactions have two limits, so that an outage of S3
+ * does not delay file systems on volumes.
+ */
 record Resources(
     ClusterId cluster,
     MetaserverRegistry mds,
     KurveClient volumes,
     EventLoop loop,
-    PageCache pages,
+    StoreMemory memory,
+    TaskLimit volumeCompactions,
+    TaskLimit bucketCompactions,
     FaultHandler faults) {}

@@ -1,6 +1,7 @@
 package io.kurve.metaserver.tree;
 
 import io.kurve.core.time.EventLoop;
+import io.kurve.metaserver.memory.MemtableBudget;
 import io.kurve.metaserver.store.Overlay;
 import io.kurve.metaserver.store.SortedView;
 import java.time.Duration;
@@ -25,6 +26,7 @@ final class Contents {
   private final Checkpoint.Parts parts;
   private final Journal journal;
   private final int checkpointKeys;
+  private final MemtableBudget.Account heap;
   private final Runnable afterCheckpoint;
   private Superblock superblock;
   private byte[] record;
@@ -37,15 +39,18 @@ final class Contents {
       Journal journal,
       Recovery.Found found,
       int checkpointKeys,
+      MemtableBudget.Account heap,
       Runnable afterCheckpoint) {
     this.parts = parts;
     this.journal = journal;
     this.checkpointKeys = checkpointKeys;
+    this.heap = heap;
     this.afterCheckpoint = afterCheckpoint;
     this.superblock = found.superblock();
     this.record = superblock.record();
     this.active = found.replay().writes();
     parts.lifetime().atEnd(this::cancelTimer);
+    parts.lifetime().atEnd(() -> heap.set(0));
   }
 
   SortedView view(PageReader reader) {
@@ -68,22 +73,35 @@ final class Contents {
 
   /** If not, a checkpoint must end first. */
   boolean accepts(byte[] encodedWrites) {
-    return active.writes().size() < 2 * checkpointKeys && journal.hasSpaceFor(encodedWrites.length);
+    return active.writes().size() < 2 * checkpointKeys
+        && heap.acceptsWrites()
+        && journal.hasSpaceFor(encodedWrites.length);
   }
 
   void apply(Map<byte[], Optional<byte[]>> writes, byte[] encodedWrites) {
     writes.forEach(active::write);
     journal.append(encodedWrites);
+    accountHeap();
     checkpointIfDue();
   }
 
   void setRecord(byte[] newRecord) {
     record = newRecord;
+    accountHeap();
     checkpointIfDue();
+  }
+
+  boolean isCheckpointing() {
+    return checkpoint != null;
+  }
+
+  private void accountHeap() {
+    heap.set(active.heapBytes() + (checkpoint == null ? 0 : checkpoint.memtable().heapBytes()));
   }
 
   private void checkpointIfDue() {
     if (journal.needsCheckpoint()
+        || heap.needsCheckpoint()
         || active.writes().size() >= checkpointKeys
         || !Arrays.equals(record, superblock.record())) {
       startCheckpoint();
@@ -118,6 +136,7 @@ final class Contents {
                 () -> {
                   superblock = started.published();
                   checkpoint = null;
+                  accountHeap();
                   journal.trim(superblock.replayFrom());
                   afterCheckpoint.run();
                   checkpointIfDue();

@@ -17,6 +17,9 @@ import java.util.TreeMap;
 final class Memtable {
   private static final char DELETION = 0xffff;
 
+  /** A map entry, an Optional, two array headers, and about the key of a deletion. */
+  private static final int ENTRY_HEAP_BYTES = 128;
+
   private final NavigableMap<byte[], Optional<byte[]>> writes =
       new TreeMap<>(Arrays::compareUnsigned);
   private Puts puts = Puts.NONE;
@@ -86,6 +89,10 @@ final class Memtable {
 
   NavigableMap<byte[], Optional<byte[]>> writes() {
     return writes;
+  }
+
+  long heapBytes() {
+    return puts.bytes() + (long) writes.size() * ENTRY_HEAP_BYTES;
   }
 
   Puts puts() {

@@ -4,6 +4,7 @@ import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.time.EventLoop;
+import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.store.BufferedTransaction;
 import io.kurve.metaserver.store.KeyValueStore;
 import io.kurve.metaserver.store.Transaction;
@@ -65,6 +66,11 @@ public final class TreeStore implements KeyValueStore {
   private final Deque<Call<?>> waitingForSpace = new ArrayDeque<>();
   private final Deque<Call<?>> waitingToLoad = new ArrayDeque<>();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
+  private final CompletableFuture<TreeStore> started = new CompletableFuture<>();
+
+  /** The next start waits for this, so that replayed memtables do not pile up. */
+  private final CompletableFuture<Boolean> replayFitsHeap = new CompletableFuture<>();
+
   private int loadingOperations;
   private boolean closing;
 
@@ -72,12 +78,12 @@ public final class TreeStore implements KeyValueStore {
       EventLoop loop,
       LoopVolume volume,
       VolumeGrowth growth,
-      PageCache cache,
+      StoreMemory memory,
       Tuning tuning,
       Recovery.Found found) {
     this.loop = loop;
     this.lifetime = new Lifetime(volume.name());
-    this.pages = new Pages(volume, found.superblock().layout(), cache);
+    this.pages = new Pages(volume, found.superblock().layout(), memory.pages());
     this.answers = new Answers(loop, volume, lifetime);
     this.journal = new Journal(loop, volume, lifetime, answers, found);
     this.space = new Space(loop, volume, found, growth, lifetime, this::retryWaitingForSpace);
@@ -87,7 +93,12 @@ public final class TreeStore implements KeyValueStore {
             journal,
             found,
             tuning.checkpointKeys(),
-            this::retryWaitingForSpace);
+            memory.memtables().newAccount(),
+            () -> {
+              replayFitsHeap.complete(true);
+              retryWaitingForSpace();
+            });
+    lifetime.atEnd(() -> replayFitsHeap.complete(true));
     lifetime.atEnd(pages::close);
     lifetime.atEnd(this::failUnanswered);
   }
@@ -98,35 +109,60 @@ public final class TreeStore implements KeyValueStore {
    * <b>all</b> volumes of the file system are attached, and the predecessor is fenced from them.
    *
    * @param record the file system's record, of which the superblocks keep a copy
-   * @return ends on the loop; fails with BAD_STORE or DATA_LOST if the volume is damaged
+   * @return ends on the loop; fails with BAD_STORE or DATA_LOST if the volume is damaged, and with
+   *     UNAVAILABLE if it stalls while other stores wait to start. Abort the volume after a failure
    */
   public static CompletionStage<TreeStore> open(
-      EventLoop loop, BlockVolume volume, VolumeGrowth growth, PageCache cache, byte[] record) {
-    return open(loop, volume, growth, cache, record, Tuning.DEFAULT);
+      EventLoop loop, BlockVolume volume, VolumeGrowth growth, StoreMemory memory, byte[] record) {
+    return open(loop, volume, growth, memory, record, Tuning.DEFAULT);
   }
 
   static CompletionStage<TreeStore> open(
       EventLoop loop,
       BlockVolume blockVolume,
       VolumeGrowth growth,
-      PageCache cache,
+      StoreMemory memory,
       byte[] record,
       Tuning tuning) {
     LoopVolume volume = new LoopVolume(loop, blockVolume);
+    CompletableFuture<Recovery.Found> recovered = new CompletableFuture<>();
     return CompletableFuture.supplyAsync(loop::nanoTime, loop)
         .thenComposeAsync(
-            fencedNanos ->
-                new Recovery(volume)
-                    .recover(new Layout(tuning.journalBlocks()), checked(record))
-                    .thenCompose(found ->
-                        new TreeStore(loop, volume, growth, cache, tuning, found)
-                            .start(
-                                volume,
-                                record,
-                                found.replay().closed()
-                                    ? fencedNanos
-                                    : fencedNanos + Answers.SUCCESSOR_WAIT.toNanos())),
+            fencedNanos -> {
+              CompletionStage<TreeStore> created =
+                  recovered.thenApply(found -> {
+                    TreeStore store = new TreeStore(loop, volume, growth, memory, tuning, found);
+                    store.start(
+                        volume,
+                        record,
+                        found.replay().closed()
+                            ? fencedNanos
+                            : fencedNanos + Answers.SUCCESSOR_WAIT.toNanos());
+                    return store;
+                  });
+              var _ =
+                  memory
+                      .starts()
+                      .run(
+                          () ->
+                              new Recovery(volume)
+                                  .recover(new Layout(tuning.journalBlocks()), checked(record))
+                                  .thenAccept(recovered::complete)
+                                  .thenCompose(_ -> created)
+                                  .thenCompose(store -> store.replayFitsHeap),
+                          () -> recovered.completeExceptionally(stalled(volume)))
+                      .exceptionally(recovered::completeExceptionally);
+              return created.thenCompose(store -> store.started);
+            },
             loop);
+  }
+
+  private static KurveException stalled(LoopVolume volume) {
+    return new KurveException(
+        ErrorCode.UNAVAILABLE,
+        "metadata volume '%s' was not read within %d s, so other file systems start first"
+            .formatted(volume.name(), TaskLimit.STALL_TIME.toSeconds()),
+        "if this lasts, see `kurve cluster status`");
   }
 
   /** The copy of the file system's record; empty if the volume is blank. Writes nothing. */
@@ -136,8 +172,8 @@ public final class TreeStore implements KeyValueStore {
         .thenApply(found -> found.map(Superblock::record));
   }
 
-  private CompletionStage<TreeStore> start(LoopVolume volume, byte[] record, long notBeforeNanos) {
-    CompletableFuture<TreeStore> started = new CompletableFuture<>();
+  private void start(LoopVolume volume, byte[] record, long notBeforeNanos) {
+
     var unused = lifetime.ended().thenAccept(started::completeExceptionally);
     var unusedFence =
         volume
@@ -150,13 +186,15 @@ public final class TreeStore implements KeyValueStore {
                         "no action is needed: the MDS assigns the file system again")));
     // Before the frame below, which may need the space that a checkpoint frees.
     contents.setRecord(record);
+    if (!contents.isCheckpointing()) {
+      replayFitsHeap.complete(true);
+    }
     lifetime.after(
         journal.append(Frame.Kind.OPENED),
         () -> {
           Duration wait = Duration.ofNanos(Math.max(0, notBeforeNanos - loop.nanoTime()));
           var unusedTimer = loop.schedule(wait, () -> started.complete(this));
         });
-    return started;
   }
 
   /** Replaces the copy of the file system's record, in the background. */

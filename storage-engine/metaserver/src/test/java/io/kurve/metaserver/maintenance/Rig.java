@@ -28,6 +28,7 @@ import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.fsprotocol.v1.SliceIdRange;
 import io.kurve.fsprotocol.v1.Slot;
+import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.slices.VolumeSlices;
 import io.kurve.metaserver.store.BufferedTransaction;
@@ -99,10 +100,12 @@ final class Rig {
       volumes.attach(data.get());
       VolumeSlices onVolume = await(VolumeSlices.open(loop, data.get(), new FillingStore()));
       slices = onVolume;
-      maintenance = Maintenance.onVolume(namespace, onVolume, loop, random);
+      maintenance = Maintenance.onVolume(namespace, onVolume, loop, random, new TaskLimit(loop));
     } else {
       slices = new BucketSlices(objects, "fs/");
-      maintenance = Maintenance.onBucket(namespace, new HeldPuts(), ownership, loop, random);
+      maintenance =
+          Maintenance.onBucket(
+              namespace, new HeldPuts(), ownership, loop, random, new TaskLimit(loop));
     }
   }
 

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.metaserver.memory.MemtableBudget;
+import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.store.KeyValueStore;
 import io.kurve.metaserver.store.Transaction;
 import io.kurve.metaserver.volume.LoopVolume;
@@ -61,7 +63,8 @@ public final class StoreRig {
   }
 
   CompletionStage<TreeStore> beginOpen() {
-    return TreeStore.open(loop, volume, this::grow, cache, RECORD, tuning);
+    StoreMemory memory = new StoreMemory(cache, new MemtableBudget(64 << 20), new TaskLimit(loop));
+    return TreeStore.open(loop, volume, this::grow, memory, RECORD, tuning);
   }
 
   public TreeStore open() {

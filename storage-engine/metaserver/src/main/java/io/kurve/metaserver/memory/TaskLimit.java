@@ -1,0 +1,74 @@
+package io.kurve.metaserver.memory;
+
+import io.kurve.core.time.EventLoop;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Runs a few tasks at a time, in the order of arrival. A task that stalls while others wait loses
+ * its place, so that one file system cannot stop the others. A file system queues one task at a
+ * time. Calls and completions are on the loop.
+ */
+public final class TaskLimit {
+  public static final int MAX_RUNNING = 8;
+  public static final Duration STALL_TIME = Duration.ofSeconds(30);
+
+  private final EventLoop loop;
+  private final Deque<Task> waiting = new ArrayDeque<>();
+  private final Map<Task, EventLoop.Timer> running = new HashMap<>();
+
+  private record Task(CompletableFuture<Boolean> admitted, Runnable whenDisplaced) {}
+
+  public TaskLimit(EventLoop loop) {
+    this.loop = loop;
+  }
+
+  /**
+   * @param whenDisplaced runs if the work loses its place; the work itself is not stopped
+   */
+  public <T> CompletionStage<T> run(Supplier<CompletionStage<T>> work, Runnable whenDisplaced) {
+    Task task = new Task(new CompletableFuture<>(), whenDisplaced);
+    waiting.add(task);
+    admitNext();
+    return task.admitted()
+        .thenCompose(_ -> work.get())
+        .whenCompleteAsync((_, _) -> release(task), loop);
+  }
+
+  private void admitNext() {
+    if (running.size() < MAX_RUNNING && !waiting.isEmpty()) {
+      Task task = waiting.remove();
+      watch(task);
+      task.admitted().complete(true);
+    }
+  }
+
+  private void watch(Task task) {
+    running.put(
+        task,
+        loop.schedule(
+            STALL_TIME,
+            () -> {
+              if (waiting.isEmpty()) {
+                watch(task);
+              } else {
+                task.whenDisplaced().run();
+                release(task);
+              }
+            }));
+  }
+
+  private void release(Task task) {
+    EventLoop.Timer timer = running.remove(task);
+    if (timer != null) {
+      timer.cancel();
+      admitNext();
+    }
+  }
+}
