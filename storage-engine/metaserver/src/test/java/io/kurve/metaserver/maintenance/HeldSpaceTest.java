@@ -157,7 +157,7 @@ final class HeldSpaceTest {
   }
 
   @Test
-  void f9AHostInModeBackIsOnlyNamedUntilItReturns() {
+  void aHostInModeBackIsOnlyNamedUntilItReturns() {
     Hosts back = new Hosts(CacheMode.BACK);
     back.writeAndRemove();
     back.pass(600);
