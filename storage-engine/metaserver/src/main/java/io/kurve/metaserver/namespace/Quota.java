@@ -8,7 +8,10 @@ import io.kurve.metaserver.records.v1.SessionRecord;
 
 /** Keeps the used bytes and the sessions' credit within the quota (F20). */
 record Quota(Records records, long limitBytes) {
-  /** One grant takes at most this fraction of the free bytes, so that others can still write. */
+  /**
+   * One grant takes at most this fraction of the free bytes, divided by the number of other
+   * sessions that may write. Unused credit must not crowd out their writes.
+   */
   private static final int GRANT_DIVISOR = 4;
 
   Usage usage() {
@@ -28,7 +31,9 @@ record Quota(Records records, long limitBytes) {
   }
 
   FileReply.Builder reserve(SessionRecord session, long bytes) {
-    long grantable = free() / GRANT_DIVISOR / FileLimits.PAGE_BYTES * FileLimits.PAGE_BYTES;
+    long writers = records.sessions().stream().filter(one -> !one.getReadOnly()).count();
+    long share = free() / GRANT_DIVISOR / Math.max(1, writers - 1);
+    long grantable = share / FileLimits.PAGE_BYTES * FileLimits.PAGE_BYTES;
     long change = Math.clamp(bytes, -session.getCreditBytes(), grantable);
     if (bytes < 0) {
       records.transaction().useReserve();

@@ -24,8 +24,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class NamespaceTest {
@@ -297,6 +299,44 @@ class NamespaceTest {
 
     rig.neededReserve = ReserveUse.FOR_WRITES;
     assertThat(rig.call(commit).getErrno()).isZero();
+    assertThat(rig.read(file)).containsExactly(7);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 750", "false, 300"})
+  void theCreditOfFiftyMountsLeavesSpaceForWrites(boolean mountedFirst, long freeMebibytes) {
+    if (mountedFirst) {
+      IntStream.range(0, 50).forEach(host -> rig.openSession("host-" + host));
+    }
+    long granted = 0;
+    for (int host = 0; host < 50; host++) {
+      rig.session = rig.openSession("host-" + host);
+      long credit = reserve(64 << 20).getCredit();
+      assertThat(credit).isGreaterThan(1 << 20);
+      granted += credit;
+    }
+
+    assertThat((1L << 30) - granted).isGreaterThan(freeMebibytes << 20);
+  }
+
+  @Test
+  void readsAndRenewalsWorkInAFullStoreWhileASessionLeavesAndReturns() {
+    long file = rig.make(Rig.ROOT, "f", Inode.REGULAR);
+    rig.write(file, 0, new byte[] {7});
+    long other = rig.openSession("other");
+    rig.neededReserve = ReserveUse.ALL;
+
+    for (int second = 0; second < 90; second += 3) {
+      rig.loop.advance(Duration.ofSeconds(3));
+      assertThat(rig.call(rig.request().setSession(other).setRenew(Renew.newBuilder())).getErrno())
+          .isZero();
+    }
+
+    assertThat(
+            rig.await(rig.namespace.transact(records -> records.session(rig.session)))
+                .orElseThrow()
+                .getAbsent())
+        .isTrue();
     assertThat(rig.read(file)).containsExactly(7);
   }
 }
