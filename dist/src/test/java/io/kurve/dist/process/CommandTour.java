@@ -18,9 +18,13 @@ final class CommandTour {
   /**
    * @param printed a word that the text output must contain
    */
-  private record Step(String command, int exit, String printed) {}
+  record Step(String command, int exit, String printed) {}
 
-  private static final List<Step> STEPS =
+  /** The keys that are null until a metaserver's next heartbeat. */
+  private static final String REPORTED_LATER = "fs .*/(used_bytes|inodes|metaserver)";
+
+  /** The commands of every release. */
+  static final List<Step> VOLUMES =
       List.of(
           new Step("playground status", 0, "chunkserver-1"),
           new Step("cluster status", 0, ""),
@@ -49,19 +53,67 @@ final class CommandTour {
               "bench --op randwrite --seconds 1 --warm-up 0 --volume-size 16MiB", 0, "randwrite"),
           new Step("bench --op read --seconds 1 --warm-up 0 --volume-size 16MiB", 0, "read"));
 
+  /** The commands that came after {@link Release#FIRST}. */
+  static List<Step> laterFeatures(String bucket, Path mountPoint) {
+    String s3 = " --s3 " + bucket;
+    return List.of(
+        new Step("cluster upgrade", 0, "format"),
+        new Step("scrub status", 0, ""),
+        new Step("pool create tour", 0, "tour"),
+        new Step("pool set tour --failure-domain server", 0, "tour"),
+        new Step("pool list", 0, "default"),
+        new Step("pool remove tour", 0, "tour"),
+        new Step("snapshot create demo@tour", 0, "tour"),
+        new Step("snapshot list", 0, "tour"),
+        new Step("snapshot info demo@tour", 0, "tour"),
+        new Step("snapshot info demo@nobody", 3, "nobody"),
+        new Step("snapshot diff demo@tour", 0, ""),
+        new Step("snapshot rollback demo@tour", 5, "demo"),
+        new Step("volume create tour --from demo@tour", 0, "tour"),
+        new Step("volume flatten tour", 0, "tour"),
+        new Step("volume delete tour", 0, "tour"),
+        new Step("backup create demo@tour --label by=tour" + s3, 0, "tour"),
+        new Step("backup list" + s3, 0, "tour"),
+        new Step("backup verify demo@tour" + s3, 0, "tour"),
+        new Step("backup verify demo@nobody" + s3, 3, "nobody"),
+        new Step("backup restore demo@tour restored" + s3, 0, "restored"),
+        new Step("backup prune --label by=tour --keep 1" + s3, 0, ""),
+        new Step("backup delete demo@tour" + s3, 0, "tour"),
+        new Step("volume delete restored", 0, "restored"),
+        new Step("snapshot delete demo@tour", 0, "tour"),
+        new Step("fs create tour --size 16MiB" + s3, 0, "tour"),
+        new Step("fs create tour --size 32MiB" + s3, 4, "tour"),
+        new Step("fs resize tour --size 32MiB", 0, "tour"),
+        new Step("fs mount tour " + mountPoint, 0, "tour"),
+        new Step("fs warmup " + mountPoint, 0, ""),
+        new Step("fs check tour", 0, "tour"),
+        new Step("fs adopt tour", 0, "tour"),
+        new Step("fs info tour", 0, "tour"),
+        new Step("fs info nobody", 3, "nobody"),
+        new Step("fs list", 0, "tour"),
+        new Step("fs unmount " + mountPoint, 0, ""),
+        new Step("fs evict tour --host nobody", 0, ""),
+        new Step("fs delete tour --force --retention 1h", 0, "tour"),
+        new Step("fs restore tour --as renamed", 0, "renamed"),
+        new Step("fs delete renamed --force --retention 1h", 0, "renamed"),
+        new Step("fs purge renamed", 0, "renamed"));
+  }
+
+  private final List<Step> steps;
   private final TestPlayground playground;
   private final Path root;
 
   /**
    * @param root of the built source tree whose command line runs
    */
-  CommandTour(TestPlayground playground, Path root) {
+  CommandTour(TestPlayground playground, Path root, List<Step> steps) {
+    this.steps = steps;
     this.playground = playground;
     this.root = root;
   }
 
   void runWithText() throws Exception {
-    for (Step step : STEPS) {
+    for (Step step : steps) {
       Result result = run(step, "");
       assertThat(step.exit() == 0 ? result.out() : result.err())
           .as(step.command())
@@ -73,7 +125,7 @@ final class CommandTour {
   /** What each step printed. */
   List<JsonNode> runWithJson() throws Exception {
     List<JsonNode> printed = new ArrayList<>();
-    for (Step step : STEPS) {
+    for (Step step : steps) {
       JsonNode object = new ObjectMapper().readTree(run(step, " -o json").out());
       assertThat(object.path("errors").asLong()).as("I/O errors of %s", step.command()).isZero();
       printed.add(object);
@@ -84,8 +136,8 @@ final class CommandTour {
   /** Asserts that each step prints the error code and all JSON keys that it printed before. */
   void runWithJsonLike(List<JsonNode> before) throws Exception {
     List<JsonNode> now = runWithJson();
-    for (int i = 0; i < STEPS.size(); i++) {
-      String command = STEPS.get(i).command();
+    for (int i = 0; i < steps.size(); i++) {
+      String command = steps.get(i).command();
       assertThat(now.get(i).at("/error/code"))
           .as(command)
           .isEqualTo(before.get(i).at("/error/code"));
@@ -100,6 +152,10 @@ final class CommandTour {
   }
 
   private static void assertKeysKept(String path, JsonNode before, JsonNode now) {
+    assertThat(now.isMissingNode()).as("%s is missing", path).isFalse();
+    if (before.isNull() || (now.isNull() && path.matches(REPORTED_LATER))) {
+      return;
+    }
     assertThat(now.getNodeType()).as(path).isEqualTo(before.getNodeType());
     for (Map.Entry<String, JsonNode> field : before.properties()) {
       assertKeysKept(path + "/" + field.getKey(), field.getValue(), now.path(field.getKey()));

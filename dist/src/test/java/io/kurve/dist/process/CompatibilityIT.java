@@ -1,10 +1,12 @@
 package io.kurve.dist.process;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kurve.testkit.object.S3TestServer;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -31,13 +33,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(value = 1, unit = TimeUnit.HOURS) // the first test builds the release
 final class CompatibilityIT {
   private static final String RELEASES = "io.kurve.dist.process.Release#all";
+  private static final String LATER_RELEASES = "io.kurve.dist.process.Release#afterTheFirst";
   private static final int MIB = 1 << 20;
   private static final List<String> CHUNKSERVERS =
       List.of("chunkserver-1", "chunkserver-2", "chunkserver-3");
   private static final List<String> SERVERS =
       Stream.concat(Stream.of("mds-1"), CHUNKSERVERS.stream()).toList();
-  private static final Release OF_FORMAT_ONE =
-      new Release("d82261be0ffaa241b165dbe32dd46d6fa2f513fe");
 
   private final SplittableRandom random = new SplittableRandom(1);
 
@@ -75,9 +76,105 @@ final class CompatibilityIT {
     upgrade(release.build(), "etcd-1/data", "--etcd");
   }
 
+  @ParameterizedTest
+  @MethodSource(LATER_RELEASES)
+  void snapshotsClonesBackupsAndFileSystemsAreUpgradedAfterACrash(Release release)
+      throws Exception {
+    Path old = release.build();
+    try (S3TestServer s3 = S3TestServer.start(folder);
+        TestPlayground playground = upWithSpace(old)) {
+      String bucket = s3.createBucket("data");
+      ReleasedSnapshots snapshots = new ReleasedSnapshots(playground, old, bucket + "/backups");
+      ReleasedFileSystems fileSystems = new ReleasedFileSystems(playground, old);
+      snapshots.create();
+      fileSystems.create(bucket + "/files");
+      playground.kurveOf(old, "playground", "down").ok();
+      playground.kurveOf(old, "playground", "up", "--yes").ok();
+      snapshots.changeAfterTheCheckpoint();
+      fileSystems.changeAfterTheCheckpoint();
+      Set<String> oldMetrics = metrics(playground.status());
+      fileSystems.crashWithPendingUploads();
+
+      playground.upAgain();
+
+      playground.awaitWhole();
+      fileSystems.assertCompleteAndUsable();
+      snapshots.assertCompleteAndUsable();
+      assertThat(metrics(playground.status())).containsAll(oldMetrics);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource(LATER_RELEASES)
+  void theCommandsOfLaterFeaturesKeepTheirKeysAndExitCodes(Release release) throws Exception {
+    Path old = release.build();
+    try (S3TestServer s3 = S3TestServer.start(folder);
+        TestPlayground playground = upWithSpace(old)) {
+      DeviceImage.write(Path.of("/dev/kurve/demo"), 0, "data".repeat(1024).getBytes(US_ASCII));
+      List<CommandTour.Step> steps =
+          CommandTour.laterFeatures(s3.createBucket("data"), folder.resolve("mount"));
+      CommandTour oldCommands = new CommandTour(playground, old, steps);
+      List<JsonNode> oldOutput = oldCommands.runWithJson();
+      playground.kurveOf(old, "playground", "down").ok();
+
+      playground.upAgain();
+
+      oldCommands.runWithJsonLike(oldOutput);
+      CommandTour newCommands = new CommandTour(playground, Shell.ROOT, steps);
+      newCommands.runWithJsonLike(oldOutput);
+      newCommands.runWithText();
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource(LATER_RELEASES)
+  void oldAndNewMountsShareFilesThroughAnOldOrNewMetaserver(Release release) throws Exception {
+    Path old = release.build();
+    try (TestPlayground playground = upWithSpace(old)) {
+      MixedMounts mounts = new MixedMounts(playground, old);
+      // A keeper starts hosts of its own build.
+      restart(playground, Shell.ROOT, "keeper-2");
+      Deadline.await(
+          "the new keeper holds the mount",
+          () -> playground.log("host-2").contains("reconnected to a keeper"));
+      mounts.during(() -> playground.kill9("host-2"));
+      assertRuns(playground, Shell.ROOT, "host-2");
+      mounts.during(() -> restart(playground, Shell.ROOT, "metaserver-1"));
+      mounts.remount();
+      mounts.during(() -> restart(playground, Shell.ROOT, "mds-1"));
+      mounts.during(() -> restart(playground, old, "metaserver-1"));
+      mounts.remount();
+      mounts.during(() -> restart(playground, Shell.ROOT, "metaserver-1"));
+      assertRuns(playground, old, "host-1");
+    }
+  }
+
+  private TestPlayground upWithSpace(Path old) throws Exception {
+    return TestPlayground.upWithBuild(
+        old, folder, "--size", "32MiB", "--disk-size", "2GiB", "--hosts", "2");
+  }
+
+  private static void restart(TestPlayground playground, Path build, String server)
+      throws Exception {
+    playground.kill9(server);
+    start(playground, build, server);
+  }
+
+  private static void start(TestPlayground playground, Path build, String server) throws Exception {
+    playground.kurveOf(build, "playground", "up", "--yes").ok();
+    assertRuns(playground, build, server);
+    playground.awaitHealth("ok");
+  }
+
+  private static void assertRuns(TestPlayground playground, Path build, String server)
+      throws Exception {
+    assertThat(TestPlayground.commandLine(playground.handle(server).pid()))
+        .contains(build.toRealPath() + "/dist/");
+  }
+
   @Test
   void rule50TheOldReleaseCanBePutBackUntilTheFormatIsRaised() throws Exception {
-    Path old = OF_FORMAT_ONE.build();
+    Path old = Release.FIRST.build();
     try (TestPlayground playground = upWithData(old);
         SteadyFio _ = SteadyFio.gentle("/dev/kurve/demo")) {
       replace(playground, Shell.ROOT, List.of("mds-1", "chunkserver-1"));
@@ -97,7 +194,7 @@ final class CompatibilityIT {
 
   @Test
   void rule50VolumesOfTheOldReleaseAreSnapshottedAfterARollingUpgradeUnderIo() throws Exception {
-    try (TestPlayground playground = upWithData(OF_FORMAT_ONE.build());
+    try (TestPlayground playground = upWithData(Release.FIRST.build());
         SteadyFio _ = SteadyFio.gentle("/dev/kurve/demo")) {
       replace(playground, Shell.ROOT, SERVERS);
       assertThat(playground.json("cluster", "upgrade").get("previous_format").asInt()).isEqualTo(1);
@@ -118,7 +215,7 @@ final class CompatibilityIT {
 
   @Test
   void rule50TheOldReleaseRefusesAnUpgradedClusterAndHarmsNothing() throws Exception {
-    Path old = OF_FORMAT_ONE.build();
+    Path old = Release.FIRST.build();
     try (TestPlayground playground = upWithData(old)) {
       for (String server : SERVERS) {
         playground.kill9(server);
@@ -164,10 +261,7 @@ final class CompatibilityIT {
     for (String server : servers) {
       playground.kill9(server);
       write("data", 512 * random.nextInt(47 * MIB / 512), 512 * random.nextInt(1, 2048));
-      playground.kurveOf(build, "playground", "up", "--yes").ok();
-      assertThat(TestPlayground.commandLine(playground.handle(server).pid()))
-          .contains(build.toRealPath() + "/dist/");
-      playground.awaitHealth("ok");
+      start(playground, build, server);
     }
   }
 
@@ -194,7 +288,7 @@ final class CompatibilityIT {
             .toArray(String[]::new);
     try (TestPlayground playground = TestPlayground.upWithBuild(old, folder, shape)) {
       OldCluster before = new OldCluster(playground, old);
-      CommandTour oldCommands = new CommandTour(playground, old);
+      CommandTour oldCommands = new CommandTour(playground, old, CommandTour.VOLUMES);
       List<JsonNode> oldOutput = oldCommands.runWithJson();
       Set<String> oldMetrics = metrics(before.json("playground", "status"));
       before.fill();
@@ -206,7 +300,7 @@ final class CompatibilityIT {
       assertAllData(playground);
       oldCommands.runWithJsonLike(oldOutput);
       oldCommands.runWithText();
-      new CommandTour(playground, Shell.ROOT).runWithJsonLike(oldOutput);
+      new CommandTour(playground, Shell.ROOT, CommandTour.VOLUMES).runWithJsonLike(oldOutput);
       assertThat(metrics(playground.status())).containsAll(oldMetrics);
 
       // Back to the moment of the crash, but with the export instead of the metadata store.
@@ -284,15 +378,9 @@ final class CompatibilityIT {
       // These two chunks are new, so only the WAL says that they exist.
       write("large-blocks", 20 * MIB, MIB);
       write("demo", 48 * MIB - 512, 512);
-      // The keeper comes before its host in this list, so it starts no replacement.
-      servers.forEach(ProcessHandle::destroyForcibly);
-      for (ProcessHandle server : servers) {
-        server.onExit().get();
-      }
+      TestPlayground.kill9(servers);
       json("metadata", "export", export.toString());
-      for (ProcessHandle process : etcd) {
-        TestPlayground.kill9(process);
-      }
+      TestPlayground.kill9(etcd);
 
       List<JsonNode> stores = new ArrayList<>();
       for (String chunkserver : CHUNKSERVERS) {

@@ -11,6 +11,13 @@ record Release(String commit) {
   /** The first build compiles everything and may have to download its libraries. */
   private static final Duration BUILD_HANG = Duration.ofMinutes(40);
 
+  /** Has format 1, and neither snapshots, backups, pools nor file systems. */
+  static final Release FIRST = new Release("d82261be0ffaa241b165dbe32dd46d6fa2f513fe");
+
+  static List<Release> afterTheFirst() throws IOException {
+    return all().stream().filter(release -> !release.equals(FIRST)).toList();
+  }
+
   static List<Release> all() throws IOException {
     return Files.readAllLines(Path.of("src/test/resources/releases.txt")).stream()
         .filter(line -> !line.isBlank() && !line.startsWith("#"))

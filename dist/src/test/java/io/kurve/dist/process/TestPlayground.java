@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kurve.cli.KurveCli;
 import io.kurve.dist.process.Shell.Result;
+import io.kurve.testkit.object.S3TestServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -57,7 +58,7 @@ final class TestPlayground implements AutoCloseable {
    * @param root of the built source tree whose launcher and servers run
    */
   static TestPlayground upWithBuild(Path root, Path folder, String... options) throws Exception {
-    return make(root, folder, Map.of(), options);
+    return make(root, folder, S3TestServer.KEYS, options);
   }
 
   private static TestPlayground make(
@@ -73,15 +74,21 @@ final class TestPlayground implements AutoCloseable {
   }
 
   private void runUp(Path root, Map<String, String> variables, String... options) throws Exception {
+    List<String> command = launcher(root, variables);
+    command.addAll(List.of("playground", "up", "--yes"));
+    command.addAll(List.of(here(options)));
+    Shell.run(command.toArray(String[]::new)).ok();
+  }
+
+  private static List<String> launcher(Path root, Map<String, String> variables) {
     List<String> command = new ArrayList<>(List.of("env"));
-    // The servers must not get the keys or certificates of whoever runs the tests.
+    // Kurve must not get the keys or certificates of whoever runs the tests.
     System.getenv().keySet().stream()
         .filter(name -> name.startsWith("AWS_"))
         .forEach(name -> command.add("--unset=" + name));
     variables.forEach((name, value) -> command.add(name + "=" + value));
-    command.addAll(List.of(root.resolve("kurve").toString(), "playground", "up", "--yes"));
-    command.addAll(List.of(here(options)));
-    Shell.run(command.toArray(String[]::new)).ok();
+    command.add(root.resolve("kurve").toString());
+    return command;
   }
 
   Path directory() {
@@ -104,7 +111,7 @@ final class TestPlayground implements AutoCloseable {
   /** The same with the command line of another built source tree. */
   Result kurveOf(Path root, String... arguments) throws Exception {
     return Shell.run(
-        Stream.concat(Stream.of(root.resolve("kurve").toString()), Stream.of(here(arguments)))
+        Stream.concat(launcher(root, Map.of()).stream(), Stream.of(here(arguments)))
             .toArray(String[]::new));
   }
 
@@ -198,6 +205,14 @@ final class TestPlayground implements AutoCloseable {
     process.onExit().get();
   }
 
+  /** Kills all at once. A keeper must come before its host, or it starts a replacement. */
+  static void kill9(List<ProcessHandle> processes) throws Exception {
+    processes.forEach(ProcessHandle::destroyForcibly);
+    for (ProcessHandle process : processes) {
+      process.onExit().get();
+    }
+  }
+
   /** Sends a signal: STOP, CONT. */
   static void signal(ProcessHandle process, String signal) throws Exception {
     Shell.run("kill", "-" + signal, Long.toString(process.pid())).ok();
@@ -264,6 +279,24 @@ final class TestPlayground implements AutoCloseable {
 
   void unmount() throws Exception {
     Shell.run("umount", mountPoint.toString()).ok();
+  }
+
+  /** The folder of a volume host's disk cache. */
+  Path cache(String host) throws IOException {
+    try (Stream<Path> clusters = Files.list(directory.resolve(host).resolve("run/cache"))) {
+      return clusters.filter(Files::isDirectory).findFirst().orElseThrow();
+    }
+  }
+
+  /** The files with data that a volume host could not commit. */
+  List<Path> lostFiles(String host) throws IOException {
+    Path lost = cache(host).resolve("lost");
+    if (Files.notExists(lost)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.walk(lost)) {
+      return files.filter(Files::isRegularFile).toList();
+    }
   }
 
   String log(String process) throws IOException {
