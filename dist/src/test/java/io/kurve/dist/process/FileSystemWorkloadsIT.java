@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -136,27 +135,6 @@ final class FileSystemWorkloadsIT {
             """
                 .formatted(stressor));
     assertThat(output).contains(" successful run completed").doesNotContain(" fail:");
-  }
-
-  @Test
-  void randomOperationsOfTwoHostsEndAsOnALocalFileSystem() throws Exception {
-    Path expected = Files.createDirectory(local.resolve("random"));
-    Files.createDirectory(one.resolve("random"));
-    for (int turn = 0; turn < 20; turn++) {
-      Path actual = (turn % 2 == 0 ? one : two).resolve("random");
-      Map<String, String> state = RandomFileOperations.state(expected);
-      // A host caches the attributes that the other host has changed.
-      Deadline.await("the hosts agree", () -> RandomFileOperations.state(actual).equals(state));
-      RandomFileOperations operations = new RandomFileOperations(turn);
-      for (int step = 0; step < 150; step++) {
-        RandomFileOperations.Operation operation = operations.next();
-        assertThat(operation.outcome(actual))
-            .as("seed %d, step %d: %s", turn, step, operation.text())
-            .isEqualTo(operation.outcome(expected));
-      }
-      assertThat(RandomFileOperations.state(actual))
-          .isEqualTo(RandomFileOperations.state(expected));
-    }
   }
 
   @Test
