@@ -126,21 +126,23 @@ public final class VolumeSnapshots {
    * may not reach. Kubernetes never asks the driver for that size again (ADR 137).
    */
   public void correctRestoreSizes() {
-    for (GenericKubernetesResource content : OptionalKinds.list(kind(CONTENT)).orElse(List.of())) {
-      long shown =
-          Optional.<Number>ofNullable(content.get("status", "restoreSize")).orElse(0).longValue();
-      long wanted = ClaimSizes.smallestRequestFor(shown);
-      if (text(content, "spec", "driver").equals(VolumeHandle.CSI_DRIVER) && wanted < shown) {
-        // The content comes last, so that an interrupted correction is repeated.
-        snapshotOf(content)
-            .ifPresent(snapshot ->
-                setRestoreSize(
-                    kind(SNAPSHOT)
-                        .inNamespace(snapshot.getMetadata().getNamespace())
-                        .resource(snapshot),
-                    "\"" + wanted + "\""));
-        setRestoreSize(kind(CONTENT).resource(content), Long.toString(wanted));
-      }
+    OptionalKinds.stream(kind(CONTENT))
+        .orElseGet(Stream::empty)
+        .filter(content -> text(content, "spec", "driver").equals(VolumeHandle.CSI_DRIVER))
+        .forEach(this::correctRestoreSize);
+  }
+
+  private void correctRestoreSize(GenericKubernetesResource content) {
+    long shown =
+        Optional.<Number>ofNullable(content.get("status", "restoreSize")).orElse(0).longValue();
+    long wanted = ClaimSizes.smallestRequestFor(shown);
+    if (wanted < shown) {
+      var snapshots = kind(SNAPSHOT).inNamespace(reference(content, "namespace"));
+      snapshotOf(content)
+          .ifPresent(
+              snapshot -> setRestoreSize(snapshots.resource(snapshot), "\"" + wanted + "\""));
+      // The content comes last, so that an interrupted correction is repeated.
+      setRestoreSize(kind(CONTENT).resource(content), Long.toString(wanted));
     }
   }
 

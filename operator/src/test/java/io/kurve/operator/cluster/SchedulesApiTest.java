@@ -15,9 +15,11 @@ import io.kurve.operator.api.KurveSchedule.ClaimState;
 import io.kurve.operator.api.KurveSchedule.ClaimStatus;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.VolumeSnapshots;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -289,6 +291,29 @@ class SchedulesApiTest extends BackupFixture {
                 }));
   }
 
+  @Test
+  void theRoundedRestoreSizeOfAnEarlierReleaseIsCorrected() {
+    VolumeSnapshots snapshots = new VolumeSnapshots(world.admin);
+    snapshots.correctRestoreSizes();
+    defineSnapshots();
+    claim("data", handle("7"), "yes");
+    schedule("keepSnapshots: 1");
+    run();
+    snapshots.correctRestoreSizes();
+    GenericKubernetesResource content = objects("VolumeSnapshotContent").getFirst();
+    assertThat(content.getAdditionalProperties()).doesNotContainKey("status");
+    content.setAdditionalProperty("status", Map.of("restoreSize", 112 << 20, "readyToUse", true));
+    world.admin.resource(content).updateStatus();
+
+    snapshots.correctRestoreSizes();
+    snapshots.correctRestoreSizes();
+
+    assertThat(objects("VolumeSnapshotContent").getFirst().getAdditionalProperties())
+        .containsEntry("status", Map.of("restoreSize", 100663297, "readyToUse", true));
+    assertThat(objects("VolumeSnapshot").getFirst().getAdditionalProperties())
+        .containsEntry("status", Map.of("restoreSize", "100663297"));
+  }
+
   @AfterEach
   void removeSnapshotDefinitions() {
     for (String kind : SNAPSHOT_KINDS) {
@@ -306,7 +331,7 @@ class SchedulesApiTest extends BackupFixture {
   private void defineSnapshots() {
     for (String kind : SNAPSHOT_KINDS) {
       world.create(
-          "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: %s, annotations: {api-approved.kubernetes.io: unapproved}}, spec: {group: snapshot.storage.k8s.io, scope: %s, names: {kind: %s, plural: %s}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}"
+          "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: %s, annotations: {api-approved.kubernetes.io: unapproved}}, spec: {group: snapshot.storage.k8s.io, scope: %s, names: {kind: %s, plural: %s}, versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}"
               .formatted(
                   definitionOf(kind),
                   kind.endsWith("Content") ? "Cluster" : "Namespaced",
