@@ -382,6 +382,12 @@ spec:
                       pattern: "^https?://([A-Za-z0-9][-.A-Za-z0-9]*|\\[[0-9A-Fa-f:.]+\\\
                         ])(:[0-9]{1,5})?/?$"
                       type: "string"
+                    kmsKeyId:
+                      description: "The KMS key for server-side encryption. Alone,\
+                        \ it implies aws:kms."
+                      maxLength: 2048
+                      pattern: "^[!-~]+$"
+                      type: "string"
                     name:
                       description: "The name for the StorageClass parameter objectStore."
                       maxLength: 63
@@ -402,6 +408,12 @@ spec:
                       description: "The region for signatures. Defaults to us-east-1."
                       pattern: "^[-A-Za-z0-9_]{1,63}$"
                       type: "string"
+                    serverSideEncryption:
+                      description: "The server-side encryption that uploads ask for:\
+                        \ AES256, aws:kms or aws:kms:dsse."
+                      maxLength: 12
+                      pattern: "^(AES256|aws:kms|aws:kms:dsse)$"
+                      type: "string"
                     style:
                       default: "Path"
                       description: "Whether requests name the bucket in the path or\
@@ -418,6 +430,9 @@ spec:
                   x-kubernetes-validations:
                   - message: "caSecret needs an endpoint that starts with https://"
                     rule: "!has(self.caSecret) || self.endpoint.startsWith('https://')"
+                  - message: "kmsKeyId can't be used with AES256"
+                    rule: "!has(self.kmsKeyId) || !has(self.serverSideEncryption)\
+                      \ || self.serverSideEncryption != 'AES256'"
                 maxItems: 32
                 type: "array"
                 x-kubernetes-validations:

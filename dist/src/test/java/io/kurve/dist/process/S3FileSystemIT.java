@@ -38,10 +38,10 @@ class S3FileSystemIT {
 
   private final Random random = new Random(1);
   private Path folder;
-  private S3TestServer server;
+  S3TestServer server;
   private FaultyS3 proxy;
   private S3ObjectStore bucket;
-  private TestPlayground playground;
+  TestPlayground playground;
 
   /** Its prefix is its name. */
   private record Mounted(String name, Path one, Path two) {}

@@ -14,6 +14,10 @@ import org.jspecify.annotations.Nullable;
 @ValidationRule(
     value = "!has(self.caSecret) || self.endpoint.startsWith('https://')",
     message = "caSecret needs an endpoint that starts with https://")
+@ValidationRule(
+    value =
+        "!has(self.kmsKeyId) || !has(self.serverSideEncryption) || self.serverSideEncryption != 'AES256'",
+    message = "kmsKeyId can't be used with AES256")
 public record ObjectStoreSpec(
     @JsonPropertyDescription("The name for the StorageClass parameter objectStore.")
         @Required
@@ -52,7 +56,16 @@ public record ObjectStoreSpec(
         @Nullable String credentialsSecret,
     @JsonPropertyDescription("A Secret whose ca.crt verifies the server.")
         @Pattern(Forms.OBJECT_NAME)
-        @Nullable String caSecret) {
+        @Nullable String caSecret,
+    @JsonPropertyDescription(
+            "The server-side encryption that uploads ask for: AES256, aws:kms or aws:kms:dsse.")
+        @Pattern("^(AES256|aws:kms|aws:kms:dsse)$")
+        @Size(max = 12)
+        @Nullable String serverSideEncryption,
+    @JsonPropertyDescription("The KMS key for server-side encryption. Alone, it implies aws:kms.")
+        @Pattern("^[!-~]+$")
+        @Size(max = 2048)
+        @Nullable String kmsKeyId) {
 
   /** Begins the name of the operator's copy of a store that is no longer in the spec. */
   public static final String REMOVED = "removed-";

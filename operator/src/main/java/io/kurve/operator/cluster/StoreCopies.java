@@ -131,6 +131,10 @@ final class StoreCopies {
     if (keys.isPresent() && ca.isPresent()) {
       Map<String, String> all = new TreeMap<>(keys.get());
       all.putAll(ca.get());
+      Optional.ofNullable(store.serverSideEncryption())
+          .ifPresent(method -> all.put("KURVE_S3_SSE", method));
+      Optional.ofNullable(store.kmsKeyId())
+          .ifPresent(key -> all.put("KURVE_S3_SSE_KMS_KEY_ID", key));
       offered.add(new StoreCopy(store.name(), bucket, all));
     }
   }

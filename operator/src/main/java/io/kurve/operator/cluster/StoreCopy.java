@@ -3,6 +3,7 @@ package io.kurve.operator.cluster;
 import io.kurve.core.object.Bucket;
 import io.kurve.operator.api.ObjectStoreSpec;
 import io.kurve.operator.kubernetes.Owned;
+import java.net.URL;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -10,7 +11,7 @@ import java.util.TreeMap;
 /**
  * One object store as the servers read it: the files {@code NAME.url} and {@code NAME.KEY}.
  *
- * @param secrets keys and certificates, by KEY
+ * @param secrets keys, certificates and encryption settings, by KEY
  */
 record StoreCopy(String name, Bucket bucket, Map<String, String> secrets) {
   private static final String URL = ".url";

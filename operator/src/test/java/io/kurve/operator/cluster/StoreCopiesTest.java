@@ -32,7 +32,16 @@ class StoreCopiesTest {
             "private"));
     ObjectStoreSpec store =
         new ObjectStoreSpec(
-            "a", "https://s3:9000/", "b", "/x/y/", "eu", ObjectStoreSpec.Style.Host, "all", "all");
+            "a",
+            "https://s3:9000/",
+            "b",
+            "/x/y/",
+            "eu",
+            ObjectStoreSpec.Style.Host,
+            "all",
+            "all",
+            "aws:kms",
+            "alias/k");
 
     List<StoreCopy> offered = copies(List.of(), store).offered();
 
@@ -47,6 +56,10 @@ class StoreCopiesTest {
                 "key",
                 "a.AWS_SESSION_TOKEN",
                 "token",
+                "a.KURVE_S3_SSE",
+                "aws:kms",
+                "a.KURVE_S3_SSE_KMS_KEY_ID",
+                "alias/k",
                 "a.ca.crt",
                 "BEGIN CERTIFICATE"));
     assertThat(StoreCopy.fromFiles(StoreCopy.toFiles(offered))).isEqualTo(offered);
@@ -88,6 +101,6 @@ class StoreCopiesTest {
 
   private static ObjectStoreSpec store(String name, String endpoint) {
     return new ObjectStoreSpec(
-        name, endpoint, "b", null, null, ObjectStoreSpec.Style.Path, "keys", null);
+        name, endpoint, "b", null, null, ObjectStoreSpec.Style.Path, "keys", null, null, null);
   }
 }

@@ -158,7 +158,7 @@ final class FakeConnections implements Connections, Connections.Cluster {
             FileSystems.class.getClassLoader(),
             new Class<?>[] {FileSystems.class},
             (_, method, _) -> {
-              if (!Set.of("listFileSystems", "cacheNotices").contains(method.getName())) {
+              if (!Set.of("listFileSystems", "fileSystemNotices").contains(method.getName())) {
                 throw new UnsupportedOperationException("file systems are tested on a real MDS");
               }
               return CompletableFuture.completedFuture(List.of());

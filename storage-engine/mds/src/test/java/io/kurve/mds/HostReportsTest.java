@@ -13,6 +13,7 @@ import io.kurve.core.metadata.HostReport.LostWrites;
 import io.kurve.core.metadata.HostReport.StoreWait;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.object.Bucket;
+import java.net.URL;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -106,16 +107,16 @@ final class HostReportsTest {
         Map.of(),
         Map.of());
     assertThat(status().health()).isEqualTo(Health.OK);
-    assertThat(cluster.await(files.cacheNotices(Optional.of("home"))))
+    assertThat(cluster.await(files.fileSystemNotices(Optional.of("home"))))
         .singleElement()
         .asString()
         .contains("cache is off on host a", "48 GiB", "--cache-free-percent", "cacheFreePercent");
-    assertThat(cluster.await(files.cacheNotices(Optional.of("other")))).isEmpty();
+    assertThat(cluster.await(files.fileSystemNotices(Optional.of("other")))).isEmpty();
 
     report(
         "a", Optional.of(new CacheOff(0, 1 << 30, 0, true, List.of("home"))), Map.of(), Map.of());
     assertThat(onlyReason("CACHE_DISK_FULL").object()).isEqualTo("a");
-    assertThat(cluster.await(files.cacheNotices(Optional.empty())))
+    assertThat(cluster.await(files.fileSystemNotices(Optional.empty())))
         .singleElement()
         .asString()
         .contains("--cache-free-size");

@@ -1,5 +1,6 @@
 package io.kurve.objectstore;
 
+import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.object.Bucket;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,32 +26,42 @@ record LifecycleRules(Bucket bucket, String prefix, List<LifecycleRule> rules) {
     return "GLACIER".equals(storageClass) || "DEEP_ARCHIVE".equals(storageClass);
   }
 
-  List<String> warnings(boolean versioned) {
+  List<Reason> warnings(boolean versioned) {
     // Kurve's objects have no tags.
     List<LifecycleRule> enabled =
         rules.stream()
             .filter(rule -> rule.status() == ExpirationStatus.ENABLED && !needsTags(rule))
             .toList();
-    List<String> warnings = new ArrayList<>();
+    List<Reason> warnings = new ArrayList<>();
     enabled.stream()
         .filter(rule -> prefix.startsWith(prefixOf(rule)) || prefixOf(rule).startsWith(prefix))
         .filter(rule -> expires(rule) || archives(rule))
         .findFirst()
         .ifPresent(rule ->
             warnings.add(
-                "lifecycle rule '%s' of bucket %s %s objects in %s that are still in use — remove the rule, or limit it to other prefixes"
-                    .formatted(
-                        Objects.requireNonNullElse(rule.id(), ""),
-                        bucket.name(),
-                        expires(rule) ? "deletes" : "archives",
-                        prefix)));
+                new Reason(
+                    "BUCKET_LIFECYCLE",
+                    bucket.name(),
+                    "lifecycle rule '%s' of bucket %s %s objects in %s that are still in use"
+                        .formatted(
+                            Objects.requireNonNullElse(rule.id(), ""),
+                            bucket.name(),
+                            expires(rule) ? "deletes" : "archives",
+                            prefix),
+                    "remove the rule, or limit it to other prefixes")));
     if (versioned
         && enabled.stream()
             .noneMatch(rule ->
                 prefix.startsWith(prefixOf(rule)) && rule.noncurrentVersionExpiration() != null)) {
       warnings.add(
-          "bucket %s has versioning, so deleted and replaced objects keep their space — unless it has one, add a lifecycle rule that expires only noncurrent versions and delete markers: %s"
-              .formatted(bucket.name(), noncurrentRule()));
+          new Reason(
+              "BUCKET_VERSIONED",
+              bucket.name(),
+              "bucket "
+                  + bucket.name()
+                  + " has versioning, so deleted and replaced objects keep their space",
+              "unless the bucket has one, add a lifecycle rule that expires only noncurrent versions and delete markers: "
+                  + noncurrentRule()));
     }
     return warnings;
   }

@@ -1,20 +1,17 @@
 package io.kurve.objectstore;
 
+import io.kurve.core.failure.ExceptionNames;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.regex.Pattern;
 
 /** Puts what a library or a server says into one line without the names of Java classes. */
 final class PlainWords {
   private static final int MAX_CHARACTERS = 300;
   private static final int MAX_CAUSES = 20;
-  private static final Pattern JAVA_TERMS =
-      Pattern.compile(
-          "(?:[a-z]\\w*\\.)+[A-Z][\\w$]*(?:Exception|Error)\\b:?|\\(SDK Attempt Count: \\d+\\)");
 
   private PlainWords() {}
 
@@ -40,9 +37,8 @@ final class PlainWords {
   }
 
   static String oneLine(String text) {
-    return JAVA_TERMS
-        .matcher(text.substring(0, Math.min(text.length(), MAX_CHARACTERS)))
-        .replaceAll("")
+    return ExceptionNames.toWords(text.substring(0, Math.min(text.length(), MAX_CHARACTERS)))
+        .replaceAll("\\(SDK Attempt Count: \\d+\\)", "")
         .replaceAll("[\\s\\p{Cntrl}]+", " ")
         .strip();
   }

@@ -3,6 +3,7 @@ package io.kurve.objectstore;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.object.Bucket;
 import io.kurve.core.object.InspectableStore;
 import io.kurve.objectstore.S3Failures.Verb;
@@ -231,7 +232,7 @@ public final class S3ObjectStore implements InspectableStore, AutoCloseable {
    * The bucket's settings that harm the objects below the prefix, each with its remedy. Versioning
    * shows only after a PUT. Never fails.
    */
-  public CompletionStage<List<String>> warnings(String prefix) {
+  public CompletionStage<List<Reason>> warnings(String prefix) {
     return run(
             Verb.GET,
             "?lifecycle",

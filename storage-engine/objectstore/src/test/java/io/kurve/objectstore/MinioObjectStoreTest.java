@@ -76,7 +76,7 @@ final class MinioObjectStoreTest extends S3ObjectStoreTest {
             Bucket.parse(server.createBucket("versions") + "/p"), S3TestServer.KEYS)) {
       server.mc("", "version", "enable", "test/versions");
       await(store.put("p/k/a", ByteBuffer.allocate(1)));
-      String warning = await(store.warnings("p/k/")).getFirst();
+      String warning = await(store.warnings("p/k/")).getFirst().cure();
 
       server.mc(
           "{\"Rules\":[" + warning.substring(warning.indexOf('{')) + "]}",

@@ -75,7 +75,7 @@ class S3FailuresTest {
             new CertificateException("no such name"),
             "use a host name",
             new IOException("java.net.SocketException: Broken pipe"),
-            "failed: Broken pipe")
+            "Broken pipe")
         .forEach((cause, words) ->
             assertThat(explain("GET a", new IOException(cause)))
                 .contains(words)
@@ -87,5 +87,14 @@ class S3FailuresTest {
     Bucket bucket = Bucket.parse("https://s3.dualstack.eu-west-1.amazonaws.com/b");
     assertThat(S3Settings.read(bucket, Map.of("AWS_REGION", "us-east-2")).region(bucket).id())
         .isEqualTo("eu-west-1");
+  }
+
+  @Test
+  void theCodeDecidesWhetherTheKeysAreToBlame() {
+    assertThat(fault("PUT a", answer(400, "ExpiredToken")))
+        .map(BucketFault::kind)
+        .contains(Kind.DENIED);
+    assertThat(fault("GET a", answer(403, "InvalidObjectState"))).isEmpty();
+    assertThat(fault("GET a", answer(403, "RequestTimeTooSkewed"))).isEmpty();
   }
 }

@@ -57,7 +57,9 @@ final class BackupBucket implements AutoCloseable {
 
   /** About the bucket's versioning and lifecycle rules. Call it after the command's writes. */
   List<String> warnings() {
-    return Stages.await(store.warnings(bucket.prefix() + Repository.FOLDER));
+    return Stages.await(store.warnings(bucket.prefix() + Repository.FOLDER)).stream()
+        .map(warning -> warning.text() + " — " + warning.cure())
+        .toList();
   }
 
   String urlOf(String key) {

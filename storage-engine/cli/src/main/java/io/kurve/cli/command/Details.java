@@ -88,13 +88,13 @@ final class Details {
                 () -> servers.scrubbing().scrubStatus().thenApply(ScrubStatus::notices),
                 List.<Reason>of())
             .orElse(List.of());
-    return Stream.concat(ofScrub.stream(), cacheNotices(Optional.empty()).stream()).toList();
+    return Stream.concat(ofScrub.stream(), fileSystemNotices(Optional.empty()).stream()).toList();
   }
 
-  List<Reason> cacheNotices(Optional<String> fileSystem) {
+  List<Reason> fileSystemNotices(Optional<String> fileSystem) {
     return ask(
-            "the state of the disk caches",
-            () -> servers.fileSystems().cacheNotices(fileSystem),
+            "the notices about file systems",
+            () -> servers.fileSystems().fileSystemNotices(fileSystem),
             List.<Reason>of())
         .orElse(List.of());
   }

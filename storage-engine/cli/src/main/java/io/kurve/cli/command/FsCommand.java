@@ -100,7 +100,12 @@ public final class FsCommand {
             cacheMode(cacheMode),
             Optional.empty(),
             pool.existing(() -> session.connections().cluster(cluster.cluster())));
-    return show(output, create(fileSystems(cluster), wanted), "is created");
+    SharedFileSystem created = create(fileSystems(cluster), wanted);
+    created.report().stream()
+        .flatMap(report -> report.notices().stream())
+        .forEach(notice ->
+            session.console().progress("warning: " + notice.text() + " — " + notice.cure()));
+    return show(output, created, "is created");
   }
 
   /** Trying a bucket that is slow or unreachable takes longer than one call to the MDS may. */
@@ -163,7 +168,8 @@ public final class FsCommand {
     SharedFileSystem found = named(cluster, name);
     Details details =
         new Details(session.connections().cluster(cluster.cluster()), session.console());
-    FileSystemView view = FileSystemView.of(found, details.cacheNotices(Optional.of(found.name())));
+    FileSystemView view =
+        FileSystemView.of(found, details.fileSystemNotices(Optional.of(found.name())));
     session.console().result(output.json(), view, view::details);
     return 0;
   }

@@ -85,11 +85,11 @@ public interface FileSystems {
   }
 
   /**
-   * One notice for each host whose disk cache is off.
+   * One notice for each host whose disk cache is off, and for each harmful setting of a bucket.
    *
-   * @param fileSystem selects the hosts that mount it
+   * @param fileSystem selects its bucket and the hosts that mount it
    */
-  default CompletionStage<List<Reason>> cacheNotices(Optional<String> fileSystem) {
+  default CompletionStage<List<Reason>> fileSystemNotices(Optional<String> fileSystem) {
     return withoutHostReports();
   }
 

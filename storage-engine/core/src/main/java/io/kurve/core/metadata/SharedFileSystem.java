@@ -1,6 +1,7 @@
 package io.kurve.core.metadata;
 
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.object.Bucket;
 import java.time.Duration;
 import java.time.Instant;
@@ -113,16 +114,32 @@ public record SharedFileSystem(
    *
    * @param serving whether the file system is open; if not, the usage and sessions mean nothing
    * @param problem what keeps the file system from working fully, in one line
+   * @param notices about harmful settings of its bucket
    */
   public record Report(
       boolean serving,
       long usedBytes,
       long inodes,
       List<Session> sessions,
-      Optional<String> problem) {
+      Optional<String> problem,
+      List<Reason> notices) {
 
     public Report {
       sessions = List.copyOf(sessions);
+      notices = List.copyOf(notices);
+    }
+
+    public Report(
+        boolean serving,
+        long usedBytes,
+        long inodes,
+        List<Session> sessions,
+        Optional<String> problem) {
+      this(serving, usedBytes, inodes, sessions, problem, List.of());
+    }
+
+    public Report withNotices(List<Reason> found) {
+      return new Report(serving, usedBytes, inodes, sessions, problem, found);
     }
 
     /** Of a file system that is being formatted, opened or purged, or that cannot be opened. */

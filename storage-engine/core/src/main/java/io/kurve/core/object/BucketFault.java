@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 public record BucketFault(Kind kind, String url) {
   private static final Pattern MESSAGE =
       Pattern.compile(
-          "S3 at (?<url>https?://\\S+): [A-Z]+ \\S* (?:failed: |was answered with (?<status>\\d{3}))");
+          "S3 at (?<url>https?://\\S+): [A-Z]+ \\S* (?:failed: |was answered with (?<status>\\d{3}) ?(?<code>\\w*))");
 
   public enum Kind {
     /** The server does not answer, or fails. */
@@ -32,7 +32,13 @@ public record BucketFault(Kind kind, String url) {
     if (status == null || status.startsWith("5")) {
       return Optional.of(new BucketFault(Kind.UNAVAILABLE, found.group("url")));
     }
-    return status.equals("401") || status.equals("403")
+    boolean denied =
+        switch (found.group("code")) {
+          case "ExpiredToken", "InvalidToken" -> true;
+          case "InvalidObjectState", "RequestTimeTooSkewed" -> false;
+          default -> status.equals("401") || status.equals("403");
+        };
+    return denied
         ? Optional.of(new BucketFault(Kind.DENIED, found.group("url")))
         : Optional.empty();
   }

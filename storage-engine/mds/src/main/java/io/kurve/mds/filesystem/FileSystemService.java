@@ -170,8 +170,8 @@ public final class FileSystemService implements FileSystems {
   }
 
   @Override
-  public CompletionStage<List<Reason>> cacheNotices(Optional<String> fileSystem) {
-    return context.gate().read(() -> new HostFaults(views.hosts()).cacheNotices(fileSystem));
+  public CompletionStage<List<Reason>> fileSystemNotices(Optional<String> fileSystem) {
+    return context.gate().read(() -> views.notices(table, fileSystem));
   }
 
   private Decision<Boolean> decideCreate(String requestId, NewFileSystem wanted) {

@@ -1,12 +1,15 @@
 package io.kurve.mds.filesystem;
 
 import io.kurve.core.failure.ExceptionNames;
+import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.mds.volume.BackingVolumes;
 import io.kurve.mds.volume.Binned;
 import io.kurve.mds.volume.RecycleBin;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** File systems as callers see them: the record, its volumes, and what servers report. */
 public record FileSystemViews(
@@ -41,7 +44,21 @@ public record FileSystemViews(
         last.usedBytes(),
         last.inodes(),
         last.sessions(),
-        problem(record, last).map(ExceptionNames::toWords));
+        problem(record, last).map(ExceptionNames::toWords),
+        last.notices());
+  }
+
+  /** File systems that share a bucket share its notices. */
+  List<Reason> notices(FileSystemTable table, Optional<String> fileSystem) {
+    Stream<Reason> ofBuckets =
+        table.all().stream()
+            .filter(record ->
+                record.phase().hasName() && fileSystem.map(record.name()::equals).orElse(true))
+            .flatMap(record -> assignments.report(record).stream())
+            .flatMap(report -> report.notices().stream())
+            .distinct();
+    return Stream.concat(new HostFaults(hosts).cacheNotices(fileSystem).stream(), ofBuckets)
+        .toList();
   }
 
   /** The most urgent one; the cluster's status has all. */

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +30,9 @@ final class AssignedFileSystem {
   private final Resources resources;
   private final AssignmentId id;
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+  private final BucketNotices notices = new BucketNotices();
+  private final AtomicReference<CompletableFuture<Boolean>> nextReport =
+      new AtomicReference<>(new CompletableFuture<>());
   private volatile SharedFileSystem record;
   private volatile boolean stopped;
 
@@ -75,9 +79,12 @@ final class AssignedFileSystem {
 
   /** Never fails. */
   CompletableFuture<Report> report() {
+    nextReport.getAndSet(new CompletableFuture<>()).complete(true);
+    served.flatMap(OpenFileSystem::bucket).ifPresent(notices::refreshIfDue);
     return served
         .map(OpenFileSystem::report)
-        .orElseGet(() -> CompletableFuture.completedFuture(Report.notServing(problem)));
+        .orElseGet(() -> CompletableFuture.completedFuture(Report.notServing(problem)))
+        .thenApply(report -> report.withNotices(notices.known()));
   }
 
   void stop() {
@@ -128,9 +135,11 @@ final class AssignedFileSystem {
     }
     try (OpenFileSystem open = OpenFileSystem.open(resources, id, opening, attempt)) {
       if (creating) {
+        awaitNoticesReported(attempt);
         attempt.await(resources.mds().creationSucceeded(id));
       }
       problem = Optional.empty();
+      notices.opened();
       served = Optional.of(open);
       LOG.info("file system {} is served", opening.name());
       try {
@@ -138,6 +147,13 @@ final class AssignedFileSystem {
       } finally {
         served = Optional.empty();
       }
+    }
+  }
+
+  /** So that the creator sees them. A heartbeat has ended when the next one asks for a report. */
+  private void awaitNoticesReported(Attempt attempt) {
+    if (!notices.known().isEmpty()) {
+      var _ = attempt.await(nextReport.get().thenCompose(_ -> nextReport.get()));
     }
   }
 
@@ -149,6 +165,7 @@ final class AssignedFileSystem {
       try (BucketPrefix prefix =
           BucketPrefix.of(resources.cluster(), opening, opening.bucket().get())) {
         prefix.probe(attempt);
+        notices.update(attempt.await(prefix.notices()));
       } catch (KurveException e) {
         if (keysMayCome) {
           throw e;

@@ -4,13 +4,16 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
 import io.kurve.fsprotocol.BucketSlices;
 import io.kurve.objectstore.S3ObjectStore;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** A file system's part of its bucket. */
 record BucketPrefix(S3ObjectStore objects, String prefix) implements AutoCloseable {
@@ -44,6 +47,11 @@ record BucketPrefix(S3ObjectStore objects, String prefix) implements AutoCloseab
           "the bucket returned other bytes for " + key + " than were stored",
           "check the S3 endpoint");
     }
+  }
+
+  /** Judges the cluster's folder, so that all file systems in the bucket give the same notices. */
+  CompletionStage<List<Reason>> notices() {
+    return objects.warnings(prefix.replaceFirst("[^/]+/$", ""));
   }
 
   @Override

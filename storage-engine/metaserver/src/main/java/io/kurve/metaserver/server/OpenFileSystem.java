@@ -51,7 +51,8 @@ final class OpenFileSystem implements AutoCloseable {
       Namespace namespace,
       Maintenance maintenance,
       SliceStore slices,
-      Optional<BlockVolume> dataVolume) {}
+      Optional<BlockVolume> dataVolume,
+      Optional<BucketPrefix> bucket) {}
 
   private final EventLoop loop;
   private final Parts parts;
@@ -119,7 +120,7 @@ final class OpenFileSystem implements AutoCloseable {
             Maintenance.onVolume(
                 namespace, slices, loop, new SystemRandom(), resources.volumeCompactions());
         closers.push(maintenance::close);
-        return new Parts(tree, namespace, maintenance, slices, data);
+        return new Parts(tree, namespace, maintenance, slices, data, Optional.empty());
       }
       BucketPrefix bucket = bucket();
       BucketSlices slices = new BucketSlices(bucket.objects(), bucket.prefix());
@@ -132,7 +133,7 @@ final class OpenFileSystem implements AutoCloseable {
               new SystemRandom(),
               resources.bucketCompactions());
       closers.push(maintenance::close);
-      return new Parts(tree, namespace, maintenance, slices, data);
+      return new Parts(tree, namespace, maintenance, slices, data, Optional.of(bucket));
     }
 
     private Namespace namespace(TreeStore tree) {
@@ -201,6 +202,10 @@ final class OpenFileSystem implements AutoCloseable {
 
   FileMetadata metadata() {
     return parts.maintenance();
+  }
+
+  Optional<BucketPrefix> bucket() {
+    return parts.bucket();
   }
 
   SliceStore slices() {

@@ -8,10 +8,10 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.protocol.convert.FileSystemMessages;
 import io.kurve.protocol.convert.HostReportMessages;
 import io.kurve.protocol.convert.PlaceMessages;
-import io.kurve.protocol.v1.CacheNoticesRequest;
 import io.kurve.protocol.v1.CreateFileSystemRequest;
 import io.kurve.protocol.v1.DeleteFileSystemRequest;
 import io.kurve.protocol.v1.FileSystemName;
+import io.kurve.protocol.v1.FileSystemNoticesRequest;
 import io.kurve.protocol.v1.FileSystemRef;
 import io.kurve.protocol.v1.FileSystemsGrpc;
 import io.kurve.protocol.v1.Nothing;
@@ -174,19 +174,20 @@ record FileSystemMethods(Caller mds) implements FileSystems {
     return REPORT_HOST.call(mds, HostReportMessages.report(report));
   }
 
-  private static final Rpc<FileSystems, CacheNoticesRequest, List<Reason>> CACHE_NOTICES =
-      Rpc.of(
-          FileSystemsGrpc.getCacheNoticesMethod(),
-          (service, request) ->
-              service.cacheNotices(
-                  Optional.of(request.getFileSystem()).filter(name -> !name.isEmpty())),
-          HostReportMessages::notices,
-          HostReportMessages::notices);
+  private static final Rpc<FileSystems, FileSystemNoticesRequest, List<Reason>>
+      FILE_SYSTEM_NOTICES =
+          Rpc.of(
+              FileSystemsGrpc.getFileSystemNoticesMethod(),
+              (service, request) ->
+                  service.fileSystemNotices(
+                      Optional.of(request.getFileSystem()).filter(name -> !name.isEmpty())),
+              HostReportMessages::notices,
+              HostReportMessages::notices);
 
   @Override
-  public CompletionStage<List<Reason>> cacheNotices(Optional<String> fileSystem) {
-    return CACHE_NOTICES.call(
-        mds, CacheNoticesRequest.newBuilder().setFileSystem(fileSystem.orElse("")).build());
+  public CompletionStage<List<Reason>> fileSystemNotices(Optional<String> fileSystem) {
+    return FILE_SYSTEM_NOTICES.call(
+        mds, FileSystemNoticesRequest.newBuilder().setFileSystem(fileSystem.orElse("")).build());
   }
 
   static final MdsMethods.Service<FileSystems> TABLE =
@@ -205,6 +206,6 @@ record FileSystemMethods(Caller mds) implements FileSystems {
               PURGE_FILE_SYSTEM.requires(Precondition.READY),
               LOCATE.requires(Precondition.READY),
               REPORT_HOST.requires(Precondition.LEADER),
-              CACHE_NOTICES.requires(Precondition.LEADER),
+              FILE_SYSTEM_NOTICES.requires(Precondition.LEADER),
               RECOVER_FILE_SYSTEM.requires(Precondition.READY)));
 }

@@ -207,6 +207,9 @@ public final class FileSystemMessages {
               .setUnresponsiveMillis(session.unresponsive().toMillis()));
     }
     report.problem().ifPresent(record::setProblem);
+    if (!report.notices().isEmpty()) {
+      record.setNotices(HostReportMessages.notices(report.notices()));
+    }
     return record.build();
   }
 
@@ -220,7 +223,8 @@ public final class FileSystemMessages {
                 new Session(
                     one.getId(), one.getHost(), Duration.ofMillis(one.getUnresponsiveMillis())))
             .toList(),
-        optional(record.hasProblem(), record.getProblem()));
+        optional(record.hasProblem(), record.getProblem()),
+        HostReportMessages.notices(record.getNotices()));
   }
 
   private static CacheMode cacheMode(SharedFileSystem.CacheMode mode) {

@@ -65,6 +65,14 @@ class FileSystemCallsTest extends ControlFixture {
           Map.of("old", new LostWrites(4, 5)));
   private static final Heartbeat HEARTBEAT =
       new Heartbeat(SERVER, Map.of(ASSIGNMENT, REPORT), true);
+  private static final Heartbeat WITH_NOTICE =
+      new Heartbeat(
+          SERVER,
+          Map.of(
+              ASSIGNMENT,
+              REPORT.withNotices(
+                  List.of(new Reason("BUCKET_VERSIONED", "b", "grows", "add a rule")))),
+          true);
   private static final SharedFileSystem SERVED =
       new SharedFileSystem(
           40,
@@ -155,15 +163,21 @@ class FileSystemCallsTest extends ControlFixture {
     get(files.reportHost(unanswered));
     assertAnswers(
         List.of(new Reason("CACHE_OFF", "h", "off", "free")),
-        () -> files.cacheNotices(Optional.of("home")));
-    assertAnswers(List.of(), () -> files.cacheNotices(Optional.empty()));
+        () -> files.fileSystemNotices(Optional.of("home")));
+    assertAnswers(List.of(), () -> files.fileSystemNotices(Optional.empty()));
 
     assertThat(fake.fileSystems.calls)
         .containsExactly(
             List.of("reportHost", HOST_REPORT),
             List.of("reportHost", unanswered),
-            List.of("cacheNotices", Optional.of("home")),
-            List.of("cacheNotices", Optional.empty()));
+            List.of("fileSystemNotices", Optional.of("home")),
+            List.of("fileSystemNotices", Optional.empty()));
+  }
+
+  @Test
+  void aHeartbeatKeepsItsNotices() {
+    assertThat(FileSystemMessages.heartbeat(FileSystemMessages.heartbeat(WITH_NOTICE)))
+        .isEqualTo(WITH_NOTICE);
   }
 
   @TestFactory
@@ -174,6 +188,7 @@ class FileSystemCallsTest extends ControlFixture {
         golden("file-system-list", FileSystemMessages.fileSystems(List.of(SERVED, DELETED))),
         golden("host-report", HostReportMessages.report(HOST_REPORT)),
         golden("metaserver-heartbeat", FileSystemMessages.heartbeat(HEARTBEAT)),
+        golden("bucket-notices", FileSystemMessages.heartbeat(WITH_NOTICE)),
         golden("assignments", FileSystemMessages.assignments(List.of(new Assignment(3, SERVED)))));
   }
 
