@@ -114,6 +114,21 @@ class MountHostTest {
   }
 
   @Test
+  void aFileThatIsOpenForAppendingCanBeMappedShared() throws Exception {
+    shell(
+        """
+        for offset in 0 4; do
+          xfs_io -f -a -c 'pwrite -q -S 0x61 0 3' -c 'mmap -rw 0 4096' \\
+            -c "mwrite -S 0x62 $offset 1" -c 'pwrite -q -S 0x63 0 1' -c 'msync -s 0 4096' "$0/f"
+        done
+        """);
+    get(host.unmount(path.toString(), false));
+    get(host.mount("files", path.toString(), true));
+
+    assertThat(path.resolve("f")).hasContent("baacbaac");
+  }
+
+  @Test
   void anIdmappedMountStoresThePodsOwnIdsAndEnforcesPermissions() throws Exception {
     IdmappedMount.run(
         path,
