@@ -57,7 +57,10 @@ final class ComparedMount implements AutoCloseable {
   private void compare(Syscall call, Function<SyscallRunner, String> outcome) {
     String expected = outcome.apply(local);
     String actual = outcome.apply(mounted);
-    if (!actual.equals(expected)) {
+    // Both errors apply if a file is renamed onto its own ancestor. The kernel chooses the second
+    // only if it knows the ancestors of an open folder, which another host may have moved.
+    boolean bothApply = actual.equals("EISDIR") && expected.equals("ENOTEMPTY");
+    if (!actual.equals(expected) && !bothApply) {
       throw new AssertionError(
           "%s: %s%n     Kurve: %s%n     local: %s".formatted(host, call, actual, expected));
     }

@@ -175,6 +175,35 @@ final class TwoHostsIT {
   }
 
   @Test
+  void hostsTakeTurnsToMoveAFolder() throws Exception {
+    assertThat(
+            script(
+                """
+                mkdir -p "$A"/{new/job/part,running,done}
+                move() { perl -e 'rename $ARGV[0], $ARGV[1] or die $!' "$@"; } # mv would stat first
+                move "$B/new/job" "$B/running/job"
+                move "$A/running/job" "$A/done/job"
+                cd "$A/done/job/part"; move "$A/done/job" "$A/new/job"; ls "$A/new/job"; env pwd -P
+                """))
+        .startsWith("part\n")
+        .endsWith("/new/job/part\n");
+  }
+
+  @Test
+  void aReaderFollowsAGrowingLogOnBothHosts() throws Exception {
+    assertThat(
+            script(
+                """
+                exec 3>>"$A/log"
+                for line in $(seq 5000); do echo "$line" >&3; done & writer=$!
+                follow() { until cat; ! kill -0 $writer 2>/dev/null; do :; done; sync "$A/log"; flock -s 0; cat; }
+                for mount in "$A" "$B"; do follow <"$mount/log" | cmp - <(seq 5000) && echo same & done
+                wait
+                """))
+        .isEqualTo("same\nsame\n");
+  }
+
+  @Test
   void appendsThroughOpenDescriptorsNeedNoLock() throws Exception {
     script(
         """

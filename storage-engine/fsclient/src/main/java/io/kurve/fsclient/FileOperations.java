@@ -104,6 +104,9 @@ public interface FileOperations {
 
   Opened open(long request, long inode, int flags);
 
+  /** Whether this mount has the file open with O_APPEND. */
+  boolean hasAppender(long inode);
+
   /** Fills the buffer up to its limit or the end of the file, and moves its position. */
   void read(long inode, long offset, ByteBuffer into);
 

@@ -43,6 +43,9 @@ final class FileState {
   /** The handles whose reads update the access time. */
   int readers;
 
+  /** The handles with O_APPEND. */
+  int appenders;
+
   private final SequencedMap<Long, ChunkMap> maps = new LinkedHashMap<>();
   private Attributes committed = Attributes.newBuilder().setDataVersion(NO_VERSION).build();
   private final long session;

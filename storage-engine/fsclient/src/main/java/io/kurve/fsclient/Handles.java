@@ -90,6 +90,7 @@ final class Handles {
       if (open.isPresent()) {
         ledger.record(LogEntry.newBuilder().setReleased(handle));
         file.handles--;
+        file.appenders -= open.get().getAppends() ? 1 : 0;
         file.readers -= open.get().getUpdatesAccessTime() ? 1 : 0;
         count.decrementAndGet();
         inodes.unpin(file);
@@ -105,6 +106,7 @@ final class Handles {
                 .setHandle(request)
                 .setInode(reply.getInode())
                 .setWritable(Posix.writes(flags))
+                .setAppends(Posix.appends(flags))
                 .setUpdatesAccessTime(Posix.updatesAccessTime(flags));
         ledger.record(LogEntry.newBuilder().setOpened(handle));
         hold(handle.build());
@@ -118,6 +120,7 @@ final class Handles {
   private void hold(Handle handle) {
     FileState file = inodes.pin(handle.getInode());
     file.handles++;
+    file.appenders += handle.getAppends() ? 1 : 0;
     file.readers += handle.getUpdatesAccessTime() ? 1 : 0;
     count.incrementAndGet();
   }

@@ -61,6 +61,10 @@ record MountFolder(Path cache, String mountId) {
     }
     long inode = slice.origin().getInode();
     Path target = Folders.create(lost(cache).resolve(mountId + "-inode-" + inode));
+    // A predecessor has moved the slice, and ended before it could log that.
+    if (Files.exists(target.resolve(Long.toString(slice.number())))) {
+      return;
+    }
     StringBuilder lines = new StringBuilder("# " + fileSystem + ": " + why + "\n");
     for (Extent extent : slice.extents()) {
       lines.append(slice.number()).append(' ').append(extent.getSliceOffset()).append(' ');

@@ -223,6 +223,11 @@ final class MountedFiles implements FileOperations {
   }
 
   @Override
+  public boolean hasAppender(long inode) {
+    return inodes.test(inode, file -> file.appenders > 0);
+  }
+
+  @Override
   public void read(long inode, long offset, ByteBuffer into) {
     int start = into.position();
     runOnFile("read", inode, file -> reads.read(file, offset, into));

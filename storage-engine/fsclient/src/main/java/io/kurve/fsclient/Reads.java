@@ -3,6 +3,7 @@ package io.kurve.fsclient;
 import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.CHECKSUM_BYTES;
 import static io.kurve.fsprotocol.FileLimits.CHUNK_BYTES;
+import static io.kurve.fsprotocol.FileLimits.PAGE_BYTES;
 
 import io.kurve.fsprotocol.v1.ChunkMap;
 import io.kurve.fsprotocol.v1.FileRequest;
@@ -45,12 +46,32 @@ final class Reads {
     this.slices = new SliceReader(mount);
   }
 
+  /**
+   * The kernel pads a short reply with zeros, and shows them to the reader if an append has
+   * extended the file meanwhile. So the read continues until it has all answered appends, or the
+   * end of its last page.
+   */
   void read(FileState file, long offset, ByteBuffer into) {
+    long end;
     synchronized (ledger) {
-      if (file.hasAppendsBelow(offset + into.remaining())) {
-        uploads.drain(file);
-      }
+      end = Math.min(offset + into.remaining(), Math.ceilDiv(file.size(), PAGE_BYTES) * PAGE_BYTES);
     }
+    long origin = offset - into.position();
+    boolean extended;
+    do {
+      synchronized (ledger) {
+        if (file.hasAppendsBelow(origin + into.limit())) {
+          uploads.drain(file);
+        }
+      }
+      readPlaced(file, origin + into.position(), into);
+      synchronized (ledger) {
+        extended = origin + into.position() < Math.min(end, file.size());
+      }
+    } while (extended);
+  }
+
+  private void readPlaced(FileState file, long offset, ByteBuffer into) {
     // A handle that bypasses the kernel's pages would otherwise never see other mounts' writes.
     inodes.attributes(file.inode);
     readAhead(file, offset, into.remaining());

@@ -352,13 +352,19 @@ final class Uploads {
     if (slice.logged.isTentative()) {
       return;
     }
-    try {
-      lifetime.inFolder(() -> {
-        mount.folder().keepAsLost(slice.logged, mount.settings().fileSystem(), why);
-        return true;
-      });
-    } catch (IOException e) {
-      throw Folders.failure(mount.folder().path(), e);
+    // A full disk must not fail the mount, whose other files can still be committed.
+    for (Backoff backoff = Backoff.afterFailure(); ; lifetime.pause(backoff.next())) {
+      try {
+        lifetime.inFolder(() -> {
+          mount.folder().keepAsLost(slice.logged, mount.settings().fileSystem(), why);
+          return true;
+        });
+        noteOutcome(slice, Optional.empty());
+        return;
+      } catch (IOException e) {
+        noteOutcome(slice, Optional.of(Folders.failure(mount.folder().path(), e).oneLine()));
+        mount.cache().clear();
+      }
     }
   }
 

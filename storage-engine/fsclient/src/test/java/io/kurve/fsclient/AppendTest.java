@@ -152,6 +152,22 @@ final class AppendTest {
   }
 
   @Test
+  void aReadIncludesAnAppendThatIsAnsweredWhileItWaits() {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      TestHost host = fs.mount("a");
+      Open log = log(host);
+      CompletableFuture<Boolean> stored = new CompletableFuture<>();
+      fs.slices.delay = _ -> stored;
+      host.write(log, 0, new byte[] {1});
+      CompletableFuture<byte[]> read = inBackground(() -> host.read(log, 0, 4096));
+      await("the upload", () -> fs.slices.puts.get() == 1);
+      host.write(log, 0, new byte[] {2});
+      stored.complete(true);
+      assertThat(read.join()).containsExactly(1, 2);
+    }
+  }
+
+  @Test
   void aPositionedWriteFollowsPendingAppends() {
     try (TestFileSystem fs = new TestFileSystem(root)) {
       TestHost host = fs.mount("a");

@@ -11,6 +11,8 @@ import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.SetAttributes;
 import io.kurve.fsprotocol.v1.Time;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -82,6 +84,23 @@ final class CoherenceTest {
       host.intercept = _ -> Optional.empty();
       host.save("f", bytes(2, 2));
       assertThat(host.load("f")).isEqualTo(bytes(2, 2));
+    }
+  }
+
+  @Test
+  void aSuccessorKeepsWhatItsPredecessorHasMovedToLost() throws IOException {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      TestHost host = fs.mount("a");
+      Open file = host.create("f");
+      fs.slices.delay = _ -> new CompletableFuture<>();
+      host.write(file, 0, bytes(1, 3));
+      host.kill();
+      Path saved =
+          Files.createDirectories(root.resolve("a/lost/a-inode-" + file.inode())).resolve("1");
+      Files.move(host.pendingFolder().resolve("1"), saved);
+
+      assertThat(errno(() -> host.fsync(file))).isEqualTo(Errno.EIO);
+      assertThat(saved).hasBinaryContent(bytes(1, 3));
     }
   }
 

@@ -3,11 +3,13 @@ package io.kurve.fsclient;
 import com.google.protobuf.ByteString;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.fsprotocol.SliceStore;
+import io.kurve.fsprotocol.ManagedSlices;
 import io.kurve.fsprotocol.v1.SliceId;
 import java.nio.ByteBuffer;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -19,7 +21,7 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** Slices in memory, with the faults of a bucket. */
-final class FaultySlices implements SliceStore {
+final class FaultySlices implements ManagedSlices {
   final Map<SliceId, byte[]> objects = new ConcurrentHashMap<>();
 
   /** Ids that were offered with two contents (F8). */
@@ -66,6 +68,22 @@ final class FaultySlices implements SliceStore {
     int from = Math.min(offset, served.length);
     return CompletableFuture.completedFuture(
         ByteBuffer.wrap(served, from, Math.min(length, served.length - from)));
+  }
+
+  @Override
+  public CompletionStage<Void> delete(SliceId slice) {
+    return CompletableFuture.runAsync(() -> objects.remove(slice), Runnable::run);
+  }
+
+  @Override
+  public CompletionStage<List<SliceId>> list(Optional<SliceId> after, int limit) {
+    long from = after.map(SliceId::getId).orElse(0L);
+    return CompletableFuture.completedStage(
+        objects.keySet().stream()
+            .filter(id -> id.getId() > from)
+            .sorted(Comparator.comparingLong(SliceId::getId))
+            .limit(limit)
+            .toList());
   }
 
   private static <T> CompletionStage<T> failure(ErrorCode code) {

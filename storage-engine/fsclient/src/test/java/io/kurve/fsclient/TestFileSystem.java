@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.time.ThreadEventLoop;
-import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
+import io.kurve.metaserver.maintenance.Maintenance;
+import io.kurve.metaserver.maintenance.Ownership;
+import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.store.MemoryStore;
 import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.kurve.testkit.log.Conditions;
+import io.kurve.testkit.object.InMemoryObjectStore;
 import io.kurve.testkit.time.SeededRandom;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,7 +33,7 @@ final class TestFileSystem implements AutoCloseable {
 
   final FaultySlices slices = new FaultySlices();
   final TestClock clock;
-  final FileMetadata namespace;
+  final Namespace namespace;
   private final Path root;
   private final HaltingFaultHandler faults = new HaltingFaultHandler();
   private final ThreadEventLoop loop = new ThreadEventLoop("test", faults).start();
@@ -60,6 +63,20 @@ final class TestFileSystem implements AutoCloseable {
   TestHost mount(String name, CacheMode mode, long cacheBytes) {
     hosts.add(new TestHost(this, name, root.resolve(name), mode, cacheBytes));
     return hosts.getLast();
+  }
+
+  /** Without compaction, a block takes only 64 commits. */
+  void startCompaction() {
+    SeededRandom random = new SeededRandom(2);
+    Ownership.Prefix prefix = new Ownership.Prefix("files", new InMemoryObjectStore(), "fs/");
+    loop.execute(() ->
+        Maintenance.onBucket(
+            namespace,
+            slices,
+            new Ownership(namespace, prefix, loop, random),
+            loop,
+            random,
+            new TaskLimit(loop)));
   }
 
   FileReply administer(FileRequest.Builder request) {

@@ -92,7 +92,7 @@ final class WriteLogTest {
   @Test
   void theFieldsForAppendsAndAccessTimesAreStable() {
     Origin origin = Origin.newBuilder().setAppend(true).setPosition(300).build();
-    Handle handle = Handle.newBuilder().setUpdatesAccessTime(true).build();
+    Handle handle = Handle.newBuilder().setUpdatesAccessTime(true).setAppends(true).build();
     new GoldenFile(WriteLogTest.class, "write-log-appends-v1.hex")
         .assertWrites(origin.toByteString().concat(handle.toByteString()).toByteArray());
   }

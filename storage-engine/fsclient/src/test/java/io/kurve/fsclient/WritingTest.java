@@ -258,6 +258,7 @@ final class WritingTest {
   void appendsOfManyThreadsAreWholeAndComplete() {
     try (TestFileSystem fs = new TestFileSystem(root)) {
       TestHost host = fs.mount("a");
+      fs.startCompaction();
       host.save("log", new byte[0]);
       List<CompletableFuture<Boolean>> writers = new ArrayList<>();
       for (int thread = 0; thread < 8; thread++) {
@@ -276,9 +277,7 @@ final class WritingTest {
     Open file = host.open("log", O_RDWR | O_APPEND);
     for (int number = first; number < first + 50; number++) {
       host.write(file, 0, ByteBuffer.allocate(Integer.BYTES).putInt(number).array());
-      // Each read commits a slice, and nothing compacts them here.
-      long seen = number % 25 == 12 ? host.read(file, 0, MIB).length : host.size(file);
-      assertThat(seen).isGreaterThan((long) (number - first) * Integer.BYTES);
+      assertThat(host.read(file, 0, MIB).length).isGreaterThan((number - first) * Integer.BYTES);
       if (number % 25 == 0) {
         host.fsync(file);
       }

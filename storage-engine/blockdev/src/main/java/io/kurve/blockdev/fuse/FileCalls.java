@@ -1,6 +1,7 @@
 package io.kurve.blockdev.fuse;
 
 import com.google.protobuf.ByteString;
+import io.kurve.blockdev.fuse.DirectoryNodes.Place;
 import io.kurve.blockdev.posix.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations;
@@ -43,6 +44,7 @@ import java.util.function.Supplier;
  * </pre>
  */
 final class FileCalls {
+  private static final int S_IFMT = 0170000;
   private static final int S_IFDIR = 0040000;
   private static final int S_IFLNK = 0120000;
   private static final int PERMISSIONS = 07777;
@@ -62,6 +64,7 @@ final class FileCalls {
   private static final int WRITE_CACHE = 1;
   private static final int WRITE_KILL_SUIDGID = 1 << 2;
   private static final int LK_FLOCK = 1;
+  private static final int RENAME_EXCHANGE = 2;
 
   private static final ByteString CAPABILITY = ByteString.copyFromUtf8("security.capability");
   private static final ByteString SYSTEM_PREFIX = ByteString.copyFromUtf8("system.");
@@ -69,6 +72,7 @@ final class FileCalls {
   private final FileOperations files;
   private final LongConsumer invalidateAttributes;
   private final KernelAttributes cached;
+  private final DirectoryNodes nodes;
   private final OpenFlags openFlags = OpenFlags.ofKernel(System.getProperty("os.version"));
 
   /**
@@ -78,6 +82,7 @@ final class FileCalls {
   FileCalls(FileOperations files, LongConsumer invalidateAttributes) {
     this.files = files;
     this.invalidateAttributes = invalidateAttributes;
+    this.nodes = new DirectoryNodes(invalidateAttributes);
     this.cached = new KernelAttributes(files.inodesInUse(), invalidateAttributes);
   }
 
@@ -101,9 +106,10 @@ final class FileCalls {
     long inode = request.inode();
     long number = request.number();
     return switch (request.opcode()) {
-      case FuseWire.LOOKUP -> entry(() -> files.lookup(inode, request.name(0)));
+      case FuseWire.LOOKUP -> lookup(request);
       case FuseWire.GETATTR -> getAttributes(request);
-      case FuseWire.SETATTR -> attributes(() -> files.setAttributes(number, change(request)));
+      case FuseWire.SETATTR ->
+          attributes(request, () -> files.setAttributes(number, change(request)));
       case FuseWire.READLINK -> files.readLink(inode).toByteArray();
       case FuseWire.SYMLINK -> symlink(request);
       case FuseWire.MKNOD ->
@@ -177,20 +183,32 @@ final class FileCalls {
     }
   }
 
-  private byte[] entry(Supplier<Attributes> call) {
-    long ticket = cached.ticket();
-    Attributes file = call.get();
-    return FileReplies.entry(file, isCacheable(file, ticket));
+  private byte[] lookup(KernelRequest request) {
+    ByteString name = request.name(0);
+    return entry(request, name, () -> files.lookup(request.inode(), name));
   }
 
-  private byte[] attributes(Supplier<Attributes> call) {
+  private byte[] entry(KernelRequest request, ByteString name, Supplier<Attributes> call) {
     long ticket = cached.ticket();
+    long moves = nodes.ticket();
     Attributes file = call.get();
-    return FileReplies.attributes(file, isCacheable(file, ticket));
+    long node =
+        nodes.found(
+            new Place(request.node(), name),
+            file.getInode(),
+            (file.getMode() & S_IFMT) == S_IFDIR,
+            moves);
+    return FileReplies.entry(node, file, isCacheable(node, file, ticket));
   }
 
-  private boolean isCacheable(Attributes file, long ticket) {
-    return !files.awaitsRead(file) && cached.admit(file.getInode(), ticket);
+  private byte[] attributes(KernelRequest request, Supplier<Attributes> call) {
+    long ticket = cached.ticket();
+    Attributes file = call.get();
+    return FileReplies.attributes(file, isCacheable(request.node(), file, ticket));
+  }
+
+  private boolean isCacheable(long node, Attributes file, long ticket) {
+    return !nodes.hasSeveralNodes(node) && !files.awaitsRead(file) && cached.admit(node, ticket);
   }
 
   /** The kernel names a handle when it asks on behalf of read(2) or lseek(2), never of stat(2). */
@@ -201,7 +219,7 @@ final class FileCalls {
         return FileReplies.attributes(altered.get(), false);
       }
     }
-    return attributes(() -> files.getAttributes(request.inode()));
+    return attributes(request, () -> files.getAttributes(request.inode()));
   }
 
   private static byte[] done(Runnable call) {
@@ -219,7 +237,7 @@ final class FileCalls {
   }
 
   private byte[] make(KernelRequest request, Make.Builder file) {
-    return entry(() -> files.make(request.number(), file.build()));
+    return entry(request, file.getName(), () -> files.make(request.number(), file.build()));
   }
 
   private byte[] symlink(KernelRequest request) {
@@ -233,7 +251,7 @@ final class FileCalls {
             .setInode(request.u64(0))
             .setParent(request.inode())
             .setName(request.name(8));
-    return entry(() -> files.link(request.number(), link.build()));
+    return entry(request, link.getName(), () -> files.link(request.number(), link.build()));
   }
 
   private void remove(KernelRequest request) {
@@ -248,15 +266,20 @@ final class FileCalls {
 
   private void rename(KernelRequest request, int namesOffset, int flags) {
     ByteString name = request.name(namesOffset);
-    files.rename(
-        request.number(),
+    Place to = new Place(request.u64(0), request.name(namesOffset + name.size() + 1));
+    Rename rename =
         Rename.newBuilder()
             .setParent(request.inode())
             .setName(name)
-            .setNewParent(request.u64(0))
-            .setNewName(request.name(namesOffset + name.size() + 1))
+            .setNewParent(DirectoryNodes.inodeOf(to.parentNode()))
+            .setNewName(to.name())
             .setFlags(flags)
-            .build());
+            .build();
+    nodes.rename(
+        new Place(request.node(), name),
+        to,
+        (flags & RENAME_EXCHANGE) != 0,
+        () -> files.rename(request.number(), rename));
   }
 
   private byte[] create(KernelRequest request) {
@@ -266,7 +289,8 @@ final class FileCalls {
             request.number(),
             newFile(request, 16, request.u32(4)).build(),
             openFlags.effective(request.u32(0)));
-    return FileReplies.created(file, isCacheable(file.attributes(), ticket));
+    return FileReplies.created(
+        file, isCacheable(file.attributes().getInode(), file.attributes(), ticket));
   }
 
   /** The kernel drops the pages of a file that has changed, but would keep its size (rule F12). */
@@ -276,7 +300,11 @@ final class FileCalls {
     if (!file.keepPages() || files.awaitsRead(file.attributes())) {
       invalidateAttributes.accept(request.inode());
     }
-    return FileReplies.opened(file);
+    // The kernel does not keep a cached last page in step with direct appends.
+    boolean direct =
+        file.direct() || (openFlags.kernelMapsDirectFiles() && files.hasAppender(request.inode()));
+    return FileReplies.opened(
+        new Opened(file.handle(), file.attributes(), file.keepPages(), direct));
   }
 
   private void fallocate(KernelRequest request) {

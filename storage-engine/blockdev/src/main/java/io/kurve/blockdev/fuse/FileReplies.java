@@ -41,8 +41,8 @@ final class FileReplies {
   }
 
   /** fuse_entry_out */
-  static byte[] entry(Attributes file, boolean cacheable) {
-    return putEntry(body(FuseWire.ENTRY_OUT_BYTES), file, cacheable).array();
+  static byte[] entry(long node, Attributes file, boolean cacheable) {
+    return putEntry(body(FuseWire.ENTRY_OUT_BYTES), node, file, cacheable).array();
   }
 
   /** fuse_attr_out */
@@ -65,7 +65,9 @@ final class FileReplies {
   /** fuse_entry_out and fuse_open_out */
   static byte[] created(Opened file, boolean cacheable) {
     ByteBuffer body = body(FuseWire.ENTRY_OUT_BYTES + FuseWire.OPEN_OUT_BYTES);
-    return putOpened(putEntry(body, file.attributes(), cacheable), file).array();
+    return putOpened(
+            putEntry(body, file.attributes().getInode(), file.attributes(), cacheable), file)
+        .array();
   }
 
   /**
@@ -149,8 +151,9 @@ final class FileReplies {
     return ByteBuffer.allocate(bytes).order(ByteOrder.nativeOrder());
   }
 
-  private static ByteBuffer putEntry(ByteBuffer body, Attributes file, boolean cacheable) {
-    body.putLong(file.getInode())
+  private static ByteBuffer putEntry(
+      ByteBuffer body, long node, Attributes file, boolean cacheable) {
+    body.putLong(node)
         .putLong(0) // the generation: inode numbers are never reused
         .putLong(0) // the name's lifetime
         .putLong(cacheable ? VALID_SECONDS : 0)

@@ -32,8 +32,11 @@ record KernelRequest(MemorySegment bytes) {
     return FuseWire.requestNumber(unique());
   }
 
-  /** Node ids are inode numbers. */
   long inode() {
+    return DirectoryNodes.inodeOf(node());
+  }
+
+  long node() {
     return FuseWire.node(bytes);
   }
 
