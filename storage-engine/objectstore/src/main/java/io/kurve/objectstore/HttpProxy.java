@@ -29,18 +29,29 @@ record HttpProxy(String variable, URI address, Optional<String> login) {
 
   /** Empty for a direct connection. */
   static Optional<HttpProxy> of(Bucket bucket, Function<String, Optional<String>> variables) {
-    URI endpoint = bucket.endpoint();
-    String host = (bucket.hostStyle() ? bucket.name() + "." : "") + endpoint.getHost();
-    if (spelling("no_proxy", variables)
-        .flatMap(variables)
-        .filter(list -> new NoProxy(list).matches(host, endpoint.getPort()))
-        .isPresent()) {
+    if (isExempt(bucket, variables)) {
       return Optional.empty();
     }
-    return spelling(endpoint.getScheme() + "_proxy", variables)
+    return spelling(bucket.endpoint().getScheme() + "_proxy", variables)
         .map(name -> parse(name, variables).orElseThrow(() -> unusable(name)))
         // ALL_PROXY often names a SOCKS proxy that is meant for other programs.
         .or(() -> spelling("all_proxy", variables).flatMap(name -> parse(name, variables)));
+  }
+
+  /** Whether the connection is direct only because HTTP_PROXY does not apply to https. */
+  static boolean isOnlyForHttp(Bucket bucket, Function<String, Optional<String>> variables) {
+    return spelling("http_proxy", variables).isPresent()
+        && !isExempt(bucket, variables)
+        && of(bucket, variables).isEmpty();
+  }
+
+  private static boolean isExempt(Bucket bucket, Function<String, Optional<String>> variables) {
+    URI endpoint = bucket.endpoint();
+    String host = (bucket.hostStyle() ? bucket.name() + "." : "") + endpoint.getHost();
+    return spelling("no_proxy", variables)
+        .flatMap(variables)
+        .filter(list -> new NoProxy(list).matches(host, endpoint.getPort()))
+        .isPresent();
   }
 
   private static Optional<String> spelling(

@@ -267,6 +267,9 @@ record S3Failures(Bucket bucket, S3Settings settings, Verb verb, String key) {
   }
 
   private String proxyRemedy() {
+    if (settings.hasProxyOnlyForHttp(bucket)) {
+      return "; HTTP_PROXY does not apply to https://, so set HTTPS_PROXY if the server needs the proxy";
+    }
     return settings.proxy(bucket).isPresent()
         ? "; check the proxy, or add the server to NO_PROXY"
         : "";

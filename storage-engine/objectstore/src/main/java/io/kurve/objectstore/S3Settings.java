@@ -118,6 +118,10 @@ record S3Settings(
     return HttpProxy.of(bucket, this::variable);
   }
 
+  boolean hasProxyOnlyForHttp(Bucket bucket) {
+    return HttpProxy.isOnlyForHttp(bucket, this::variable);
+  }
+
   /** Adds the headers for server-side encryption, if that is configured. */
   void encrypt(PutObjectRequest.Builder request) {
     Map<String, String> source =

@@ -16,6 +16,8 @@ import java.security.cert.CertificateExpiredException;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
@@ -96,5 +98,27 @@ class S3FailuresTest {
         .contains(Kind.DENIED);
     assertThat(fault("GET a", answer(403, "InvalidObjectState"))).isEmpty();
     assertThat(fault("GET a", answer(403, "RequestTimeTooSkewed"))).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "https,HTTP_PROXY,other,true",
+    "https,http_proxy,other,true",
+    "https,HTTP_PROXY,s3.test,false",
+    "http,HTTP_PROXY,other,false",
+    "https,UNRELATED,other,false"
+  })
+  void aProxyThatIsSetOnlyForHttpIsPointedOut(
+      String scheme, String variable, String exempt, boolean expected) {
+    Bucket bucket = Bucket.parse(scheme + "://s3.test/files");
+    S3Settings settings =
+        S3Settings.read(bucket, Map.of(variable, "proxy.test:3128", "NO_PROXY", exempt));
+
+    String remedy =
+        new S3Failures(bucket, settings, S3Failures.Verb.GET, "a")
+            .of(new SocketTimeoutException())
+            .cure();
+
+    assertThat(remedy.contains("set HTTPS_PROXY")).isEqualTo(expected);
   }
 }
