@@ -123,7 +123,7 @@ final class ClaimTrace {
                         found.text("/status/size"),
                         found.reason().equals("AsWanted") ? found.message() : found.reason()))
             .orElse("no KurveVolume shows it; the operator may be behind, or the volume deleted"));
-    Set<String> nodes = attachments(volume);
+    Set<String> nodes = attachments(handle);
     mirror.ifPresent(found -> mirror(found, nodes));
     pods.stream().map(Resource::node).filter(node -> !node.isEmpty()).forEach(nodes::add);
     nodes.forEach(node -> node(node, volume));
@@ -172,12 +172,8 @@ final class ClaimTrace {
   }
 
   /** Returns their nodes. */
-  private Set<String> attachments(Resource volume) {
-    List<Resource> attachments =
-        inventory
-            .all("VolumeAttachment")
-            .filter(one -> one.text("/spec/source/persistentVolumeName").equals(volume.name()))
-            .toList();
+  private Set<String> attachments(String handle) {
+    List<Resource> attachments = inventory.attachmentsOf(handle);
     if (attachments.isEmpty()) {
       findings.step("attachment", "-", "not attached");
     }

@@ -39,6 +39,7 @@ final class Inventory {
   private final Map<String, Map<String, Resource>> byKind = new HashMap<>();
   private final Set<String> volumeNames = new HashSet<>();
   private final Set<String> handles = new HashSet<>();
+  private final Map<String, String> handleByVolume = new HashMap<>();
   private final List<MdsAnswers> answers = new ArrayList<>();
 
   private Inventory(String kurveNamespace, String claimNamespace) {
@@ -84,12 +85,13 @@ final class Inventory {
   }
 
   private void add(Resource object) {
+    if (object.text("/spec/csi/driver").equals(DRIVER)) {
+      handleByVolume.put(object.name(), object.text("/spec/csi/volumeHandle"));
+    }
     boolean wanted =
         switch (object.kind()) {
           case "PersistentVolume" -> volumeNames.contains(object.name());
-          case "VolumeAttachment" ->
-              named("PersistentVolume", object.text("/spec/source/persistentVolumeName"))
-                  .isPresent();
+          case "VolumeAttachment" -> handles.contains(handleOf(object));
           case "KurveVolume" ->
               handles.contains(object.text("/status/handle"))
                   || object.reason().equals("FileSystemFailed");
@@ -107,6 +109,15 @@ final class Inventory {
         handles.add(object.text("/spec/csi/volumeHandle"));
       }
     }
+  }
+
+  /** An attachment names only the first of the handle's PersistentVolumes to reach its node. */
+  List<Resource> attachmentsOf(String handle) {
+    return all("VolumeAttachment").filter(one -> handleOf(one).equals(handle)).toList();
+  }
+
+  private String handleOf(Resource attachment) {
+    return handleByVolume.getOrDefault(attachment.text("/spec/source/persistentVolumeName"), "");
   }
 
   String kurveNamespace() {

@@ -26,20 +26,28 @@ record SpaceCauses(MdsAnswers answers, String pool) {
             new Cause(
                 "the claim asks for %s, and pool %s has %s free"
                     .formatted(size, pool, new ByteSize(free)),
-                REMEDY + purgeHint()));
+                REMEDY + purgeHint(size, free)));
   }
 
-  private String purgeHint() {
+  /** A purge cannot be undone, so a volume is named only if that makes the claim fit. */
+  private String purgeHint(String size, long free) {
+    long deleted =
+        answers.deletedVolumes(pool).mapToLong(volume -> volume.number("/size_bytes")).sum();
+    if (exceeds(size, free + deleted)) {
+      return "";
+    }
     return answers
         .deletedVolumes(pool)
         .max(Comparator.comparingLong(volume -> volume.number("/size_bytes")))
+        .filter(largest -> !exceeds(size, free + largest.number("/size_bytes")))
         .map(largest ->
             "; `kurve volume list --deleted` shows the recycle bin, and `kurve volume purge %s --id %d` permanently destroys its largest volume (%s)"
                 .formatted(
                     ShellWord.of(largest.text("/name")),
                     largest.number("/id"),
                     new ByteSize(largest.number("/size_bytes"))))
-        .orElse("");
+        .orElse(
+            "; `kurve volume list --deleted` shows the recycle bin, where only several volumes together hold enough space");
   }
 
   private static boolean exceeds(String quantity, long bytes) {

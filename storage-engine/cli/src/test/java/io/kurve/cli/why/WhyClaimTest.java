@@ -26,7 +26,7 @@ class WhyClaimTest extends KubernetesFixture {
   private void poolHasFree(long bytes) {
     mdsAlsoLists("{pools: [{name: default, available_bytes: " + bytes + "}]}");
     mdsAlsoLists(
-        "{volumes: [{name: old, id: 4, size_bytes: 4096, pool: default}, {name: elsewhere, id: 5, size_bytes: 8192, pool: hdd}]}");
+        "{volumes: [{name: old, id: 4, size_bytes: 1073741824, pool: default}, {name: small, id: 6, size_bytes: 536870912, pool: default}, {name: elsewhere, id: 5, size_bytes: 8589934592, pool: hdd}]}");
   }
 
   @ParameterizedTest
@@ -293,5 +293,29 @@ class WhyClaimTest extends KubernetesFixture {
     assertThatThrownBy(() -> Why.everything(new ByteArrayInputStream(cut), "sys"))
         .isInstanceOf(KurveException.class)
         .hasMessageContaining("incomplete");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2Gi,true,true", "2049Mi,false,true", "3Gi,false,false"})
+  void aPurgeIsSuggestedOnlyIfTheClaimThenFits(String size, boolean purge, boolean bin)
+      throws IOException {
+    change(CLAIM, "{spec: {resources: {requests: {storage: " + size + "}}}}");
+    refuse("ResourceExhausted", "full");
+    poolHasFree(1 << 30);
+    assertThat(only().cure().contains("purge")).isEqualTo(purge);
+    assertThat(only().cure().contains("recycle bin")).isEqualTo(bin);
+  }
+
+  @Test
+  void anAttachmentThroughAnotherPersistentVolumeIsFoundByItsHandle() throws IOException {
+    add("PersistentVolume", "twin", "{spec: {csi: {driver: csi.kurve.io, volumeHandle: 'c1:7'}}}");
+    add(
+        "VolumeAttachment",
+        "csi-2",
+        "{spec: {nodeName: node2, source: {persistentVolumeName: twin}}, status: {attachError: {message: refused}}}");
+    assertThat(only().text()).startsWith("the attach on node2 fails");
+
+    change("PersistentVolume/twin", "{spec: {csi: {volumeHandle: 'c1:8'}}}");
+    assertThat(why("pvc/data").problems()).isEmpty();
   }
 }
