@@ -49,6 +49,13 @@ final class ClaimManifest {
       Pattern.compile(
           "(pv|volume|volume\\.alpha|volume\\.beta)\\.kubernetes\\.io/(?!storage-class$).*");
 
+  /** By these, Argo CD, Flux, kapp and kubectl find the objects that they may prune. */
+  private static final Pattern TRACKING =
+      Pattern.compile(
+          "app\\.kubernetes\\.io/instance|argocd\\.argoproj\\.io/(instance|tracking-id|installation-id)"
+              + "|(kustomize|helm)\\.toolkit\\.fluxcd\\.io/(name|namespace)"
+              + "|kapp\\.k14s\\.io/(app|association|identity)|applyset\\.kubernetes\\.io/part-of");
+
   private record Field(String parent, String key, JsonNode value) {
 
     boolean isKept() {
@@ -126,6 +133,16 @@ final class ClaimManifest {
             claim.at(parent).properties().stream()
                 .map(field -> new Field(parent, field.getKey(), field.getValue())))
         .filter(Field::isKept);
+  }
+
+  /** For a copy in another namespace, which the original's deployment tool must not prune. */
+  ClaimManifest withoutTracking() {
+    ObjectNode kept =
+        JsonNodeFactory.instance.objectNode().put(OMITTED, stored.path(OMITTED).asInt());
+    fields(stored)
+        .filter(field -> !TRACKING.matcher(field.key()).matches())
+        .forEach(field -> field.addTo(kept));
+    return new ClaimManifest(kept);
   }
 
   Optional<String> requestedSize() {

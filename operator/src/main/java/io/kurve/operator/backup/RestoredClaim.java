@@ -45,7 +45,11 @@ final class RestoredClaim {
     this.client = client;
     this.target = RestoreTarget.of(restore);
     this.backup = backup;
-    this.original = ClaimManifest.of(backup);
+    ClaimManifest stored = ClaimManifest.of(backup);
+    this.original =
+        target.namespace().equals(RestoreStep.sourceNamespace(restore))
+            ? stored
+            : stored.withoutTracking();
     this.keepsName = target.claim().equals(restore.getSpec().source().claim());
     this.requestedSize =
         givenSize(restore)

@@ -52,6 +52,10 @@ class ClaimManifestTest {
   }
 
   private PersistentVolumeClaim restore(Map<String, String> labels) {
+    return restore(read(labels));
+  }
+
+  private PersistentVolumeClaim restore(ClaimManifest manifest) {
     ObjectNode bare =
         JsonNodeFactory.instance
             .objectNode()
@@ -59,7 +63,7 @@ class ClaimManifestTest {
             .put("kind", "PersistentVolumeClaim");
     bare.putObject("metadata").put("namespace", "rescue");
     bare.putObject("spec").put("storageClassName", "new");
-    return json.convertValue(read(labels).complete(bare), PersistentVolumeClaim.class);
+    return json.convertValue(manifest.complete(bare), PersistentVolumeClaim.class);
   }
 
   @Test
@@ -131,5 +135,19 @@ class ClaimManifestTest {
             .collect(Collectors.toMap(label -> label[0], label -> label[1]));
 
     assertThat(restore(labels)).isEqualTo(restore(ClaimManifest.backupLabels(claim)));
+  }
+
+  @Test
+  void aCopyInAnotherNamespaceLosesOnlyWhatToolsPruneBy() {
+    claim.getMetadata().getAnnotations().put("argocd.argoproj.io/sync-options", "Prune=false");
+    PersistentVolumeClaim untracked = restore(ClaimManifest.backupLabels(claim));
+    claim.getMetadata().getLabels().put("app.kubernetes.io/instance", "shop");
+    claim.getMetadata().getLabels().put("kustomize.toolkit.fluxcd.io/name", "shop");
+    claim.getMetadata().getAnnotations().put("argocd.argoproj.io/tracking-id", "shop");
+    ClaimManifest tracked = read(ClaimManifest.backupLabels(claim));
+
+    assertThat(restore(tracked.withoutTracking())).isEqualTo(untracked);
+    assertThat(restore(tracked).getMetadata().getLabels())
+        .isEqualTo(claim.getMetadata().getLabels());
   }
 }
