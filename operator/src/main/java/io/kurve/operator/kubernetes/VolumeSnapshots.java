@@ -22,9 +22,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Kubernetes' VolumeSnapshots and their contents. A cluster may lack their definitions. */
 public final class VolumeSnapshots {
+  private static final Logger LOG = LoggerFactory.getLogger(VolumeSnapshots.class);
+
   private static final String GROUP = "snapshot.storage.k8s.io";
   private static final String SNAPSHOT = "VolumeSnapshot";
   private static final String CONTENT = "VolumeSnapshotContent";
@@ -129,7 +133,17 @@ public final class VolumeSnapshots {
     OptionalKinds.stream(kind(CONTENT))
         .orElseGet(Stream::empty)
         .filter(content -> text(content, "spec", "driver").equals(VolumeHandle.CSI_DRIVER))
-        .forEach(this::correctRestoreSize);
+        .forEach(content -> {
+          try {
+            correctRestoreSize(content);
+          } catch (KubernetesClientException e) {
+            LOG.warn(
+                "the restoreSize of {} {} is left for the next attempt: {}",
+                CONTENT,
+                Owned.name(content),
+                e.getMessage());
+          }
+        });
   }
 
   private void correctRestoreSize(GenericKubernetesResource content) {
