@@ -123,6 +123,7 @@ spec:
                       - "AsWanted"
                       - "BackedUp"
                       - "BackupFailed"
+                      - "BackupWarning"
                       - "ClusterNotReady"
                       - "Degraded"
                       - "DiskFailed"

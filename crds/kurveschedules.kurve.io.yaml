@@ -198,6 +198,7 @@ spec:
                       - "AsWanted"
                       - "BackedUp"
                       - "BackupFailed"
+                      - "BackupWarning"
                       - "ClusterNotReady"
                       - "Degraded"
                       - "DiskFailed"

@@ -1226,6 +1226,7 @@ spec:
                       - "AsWanted"
                       - "BackedUp"
                       - "BackupFailed"
+                      - "BackupWarning"
                       - "ClusterNotReady"
                       - "Degraded"
                       - "DiskFailed"

@@ -112,6 +112,7 @@ spec:
                       - "AsWanted"
                       - "BackedUp"
                       - "BackupFailed"
+                      - "BackupWarning"
                       - "ClusterNotReady"
                       - "Degraded"
                       - "DiskFailed"

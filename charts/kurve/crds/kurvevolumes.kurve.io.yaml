@@ -107,6 +107,7 @@ spec:
                       - "AsWanted"
                       - "BackedUp"
                       - "BackupFailed"
+                      - "BackupWarning"
                       - "ClusterNotReady"
                       - "Degraded"
                       - "DiskFailed"

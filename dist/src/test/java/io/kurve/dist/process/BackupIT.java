@@ -238,6 +238,11 @@ class BackupIT {
     assertFails(8, object + " does not match", "backup", "restore", "demo@a", "copy", key);
     await(bucket.delete(object));
     assertFails(8, object + " is missing", "backup", "verify", "demo@a", key);
+    assertThat(json("backup", "list").findValuesAsText("state")).containsExactly("damaged");
+    Path warnings = folder.resolve("warnings");
+    variables.put("KURVE_WARNINGS_FILE", warnings.toString());
+    run("backup", "create", "demo@a", key).ok();
+    assertThat(warnings).content().contains("cannot be restored");
 
     long half = playground.json("cluster", "status").get("capacity_bytes").asLong() / 2;
     playground.json("volume", "create", "large", "--size", Long.toString(half));

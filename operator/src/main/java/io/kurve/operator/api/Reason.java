@@ -69,6 +69,7 @@ public enum Reason {
   SnapshotNotPublished(true),
   BackedUp(false),
   BackupFailed(true),
+  BackupWarning(true),
   NotBackedUp(true),
   RetentionFailed(true),
   MetadataCopyFailed(true),

@@ -28,7 +28,8 @@ record FoundBackup(
 
   /** Why a restore with this Secret, or without one, is certain to fail. */
   Optional<String> obstacle(@Nullable String keySecret) {
-    if (!state.equals("complete")) {
+    // A damaged backup is chosen only if there is no other, and may have been repaired.
+    if (!state.equals("complete") && !state.equals("damaged")) {
       return Optional.of(
           "backup %s is %s%s — create a new restore with an earlier source.asOf"
               .formatted(name, state, problem == null ? "" : ": " + problem));

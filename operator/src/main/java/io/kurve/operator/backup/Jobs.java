@@ -86,11 +86,24 @@ final class Jobs {
 
   /** Whether any pod of a sequence has completed the first command. */
   boolean hasReachedCheck(Job job) {
+    return firstCommandSuccesses(job).findAny().isPresent();
+  }
+
+  /** Of a sequence's first command, in all pods: a repetition may have nothing to warn of. */
+  List<String> warnings(Job job) {
+    return firstCommandSuccesses(job)
+        .flatMap(end -> Stream.ofNullable(end.getMessage()))
+        .flatMap(String::lines)
+        .distinct()
+        .toList();
+  }
+
+  private Stream<ContainerStateTerminated> firstCommandSuccesses(Job job) {
     return pods(job).stream()
         .flatMap(pod -> pod.getStatus().getInitContainerStatuses().stream())
         .filter(container -> container.getName().equals(JobManifests.FIRST))
         .flatMap(Jobs::ends)
-        .anyMatch(end -> end.getExitCode() == 0);
+        .filter(end -> end.getExitCode() == 0);
   }
 
   /** Whether any pod of a sequence has completed all other commands. */

@@ -60,7 +60,14 @@ public final class JobManifests {
     ObjectNode job = job(first);
     ObjectNode main = mainContainer(job);
     ArrayNode steps = job.withArray("/spec/template/spec/initContainers");
-    steps.add(main.deepCopy().put("name", FIRST));
+    ObjectNode firstStep = main.deepCopy().put("name", FIRST);
+    // Not an option, which a cluster's older image would refuse.
+    firstStep
+        .withArray("/env")
+        .addObject()
+        .put("name", "KURVE_WARNINGS_FILE")
+        .put("value", "/dev/termination-log");
+    steps.add(firstStep);
     check.ifPresent(command -> steps.add(mainContainer(job(command)).put("name", CHECK)));
     ArrayNode arguments = main.putArray("args");
     literal(last).forEach(arguments::add);

@@ -2,9 +2,11 @@ package io.kurve.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.Namespace;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.batch.v1.CronJob;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kurve.core.id.VolumeId;
@@ -137,6 +139,27 @@ class SchedulesApiTest extends BackupFixture {
     assertThat(readinessWith("{'namespaces':['" + world.name + "-*']}")).contains("first run");
     run();
     assertThat(readiness().message()).isEqualTo("1 of 1 claim is done");
+  }
+
+  @Test
+  void theWarningsOfASuccessfulBackupBecomeEvents() {
+    claim("data", handle("7"), "yes");
+    schedule(BACKUPS);
+    run();
+    assertThat(podOf(backupJob()).getInitContainers().getFirst().getEnv())
+        .contains(new EnvVar("KURVE_WARNINGS_FILE", "/dev/termination-log", null));
+
+    end(
+        backupJob(),
+        true,
+        "initContainerStatuses: [{name: first, state: {terminated: {exitCode: 0, message: versioned}}}]");
+    world.backupPass();
+
+    assertThat(events("data")).contains("BackedUp", "BackupWarning");
+    assertThat(world.admin.v1().events().inAnyNamespace().list().getItems())
+        .filteredOn(event -> "KurveSchedule".equals(event.getInvolvedObject().getKind()))
+        .map(Event::getMessage)
+        .contains("claim " + tenant + "/data: versioned");
   }
 
   @Test
@@ -292,7 +315,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
-  void theRoundedRestoreSizeOfAnEarlierReleaseIsCorrected() {
+  void theRoundedRestoreSizeOfAnEarlierReleaseIsCorrectedAlsoAfterARefusal() {
     VolumeSnapshots snapshots = new VolumeSnapshots(world.admin);
     snapshots.correctRestoreSizes();
     defineSnapshots();
@@ -304,11 +327,18 @@ class SchedulesApiTest extends BackupFixture {
     assertThat(content.getAdditionalProperties()).doesNotContainKey("status");
     content.setAdditionalProperty("status", Map.of("restoreSize", 112 << 20, "readyToUse", true));
     world.admin.resource(content).updateStatus();
+    // This content is listed first, and its corrected size is below the definition's minimum.
+    content.setMetadata(new ObjectMetaBuilder().withName("0-refused").build());
+    GenericKubernetesResource refused = world.admin.resource(content).create();
+    refused.setAdditionalProperty("status", Map.of("restoreSize", 32 << 20));
+    world.admin.resource(refused).updateStatus();
 
     snapshots.correctRestoreSizes();
     snapshots.correctRestoreSizes();
 
     assertThat(objects("VolumeSnapshotContent").getFirst().getAdditionalProperties())
+        .containsEntry("status", Map.of("restoreSize", 32 << 20));
+    assertThat(objects("VolumeSnapshotContent").getLast().getAdditionalProperties())
         .containsEntry("status", Map.of("restoreSize", 100663297, "readyToUse", true));
     assertThat(objects("VolumeSnapshot").getFirst().getAdditionalProperties())
         .containsEntry("status", Map.of("restoreSize", "100663297"));
@@ -331,12 +361,13 @@ class SchedulesApiTest extends BackupFixture {
   private void defineSnapshots() {
     for (String kind : SNAPSHOT_KINDS) {
       world.create(
-          "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: %s, annotations: {api-approved.kubernetes.io: unapproved}}, spec: {group: snapshot.storage.k8s.io, scope: %s, names: {kind: %s, plural: %s}, versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}"
+          "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: %s, annotations: {api-approved.kubernetes.io: unapproved}}, spec: {group: snapshot.storage.k8s.io, scope: %s, names: {kind: %s, plural: %s}, versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true, properties: {status: {type: object, x-kubernetes-preserve-unknown-fields: true, properties: {restoreSize: {%s}}}}}}}]}}"
               .formatted(
                   definitionOf(kind),
                   kind.endsWith("Content") ? "Cluster" : "Namespaced",
                   kind,
-                  plural(kind)));
+                  plural(kind),
+                  kind.endsWith("Content") ? "type: integer, minimum: 33554432" : "type: string"));
       awaitEstablished(definitionOf(kind));
     }
   }

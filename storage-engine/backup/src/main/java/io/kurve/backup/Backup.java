@@ -10,7 +10,7 @@ import java.util.Optional;
  *
  * @param description empty if the backup's records are unreadable
  * @param totals present if the manifest is readable
- * @param problem why the backup is {@link State#UNREADABLE}
+ * @param problem why the backup is {@link State#UNREADABLE} or {@link State#DAMAGED}
  */
 public record Backup(
     BackupId id,
@@ -25,7 +25,9 @@ public record Backup(
     /** Running or interrupted. */
     INCOMPLETE,
     /** A record is damaged, missing or of a newer format. */
-    UNREADABLE
+    UNREADABLE,
+    /** Finished, but a verification could not read all of its objects. */
+    DAMAGED
   }
 
   /**

@@ -183,7 +183,9 @@ public final class BackupCreator {
           earlier.description().id(),
           id -> {
             Optional<String> problem =
-                new ReuseCheck(repository, request.name().volume()).problem(earlier);
+                isDamaged(id)
+                    ? Optional.of(Catalog.FAILED_VERIFICATION)
+                    : new ReuseCheck(repository, request.name().volume()).problem(earlier);
             if (problem.isPresent() && areIntact(List.of(id))) {
               progress.warn(
                   "backup %s (%s) cannot be restored, so the new backup does not build on it: %s — check that no lifecycle rule expires or archives objects in %s"
@@ -192,6 +194,11 @@ public final class BackupCreator {
             }
             return problem.isEmpty();
           });
+    }
+
+    private boolean isDamaged(BackupId id) {
+      return entries.stream()
+          .anyMatch(entry -> entry.id().equals(id) && entry.has(Catalog.Mark.DAMAGED));
     }
 
     /** The backups of this and earlier snapshots that still exist, newest snapshot first. */

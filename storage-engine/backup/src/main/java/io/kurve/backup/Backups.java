@@ -18,6 +18,8 @@ import java.util.stream.Stream;
 /** What can be done with backups without a cluster. Only {@link #verify} needs the key. */
 public final class Backups {
   private static final int MAX_SWEEPS = 3;
+  private static final Set<Backup.State> PRUNABLE =
+      Set.of(Backup.State.COMPLETE, Backup.State.DAMAGED);
 
   /**
    * @param warnings about backups that were passed over, and garbage that is left for a later run
@@ -71,16 +73,11 @@ public final class Backups {
             .toList());
   }
 
-  /** Reads everything that a restore would read. */
+  /** Reads everything that a restore would read, and sets or clears the state DAMAGED. */
   public Backup verify(Selection selection, Optional<EncryptionKey> key, Progress progress) {
     String holder = repository.newId(Stream.empty()).value();
     try (Download download = new Download(repository, selection, key, holder, progress)) {
-      download.run((_, _) -> {});
-      Optional<KurveException> problem = download.backup().problem();
-      if (problem.isPresent()) {
-        throw problem.get();
-      }
-      return download.backup();
+      return download.verify();
     }
   }
 
@@ -110,7 +107,8 @@ public final class Backups {
 
   /**
    * Of the complete backups with all of the labels, keeps those of the newest snapshots of each
-   * volume of each cluster, and deletes the others unless they are being read.
+   * volume of each cluster, and deletes the others unless they are being read. A damaged backup
+   * does not count, and stays until enough newer ones are complete.
    */
   public Deletion prune(
       Optional<String> volume, Map<String, String> labels, int keep, Duration abandonAfter) {
@@ -125,18 +123,21 @@ public final class Backups {
     List<Catalog.Described> surplus = new ArrayList<>();
     for (Catalog.Described one :
         all.stream()
-            .filter(one ->
-                one.backup().state() == Backup.State.COMPLETE && one.backup().hasLabels(labels))
+            .filter(
+                one -> PRUNABLE.contains(one.backup().state()) && one.backup().hasLabels(labels))
             .sorted(Comparator.comparing(one -> source(one).taken()))
             .toList()
             .reversed()) {
-      if (seen.merge(source(one).cluster() + " " + one.entry().name().volume(), 1, Integer::sum)
-          > keep) {
+      String group = source(one).cluster() + " " + one.entry().name().volume();
+      if (seen.getOrDefault(group, 0) >= keep) {
         surplus.addFirst(one);
+      } else if (one.backup().state() == Backup.State.COMPLETE) {
+        seen.merge(group, 1, Integer::sum);
       }
     }
     List<String> passedOver =
         all.stream()
+            .filter(one -> !surplus.contains(one))
             .map(Catalog.Described::backup)
             .flatMap(backup ->
                 backup

@@ -1,5 +1,6 @@
 package io.kurve.backup;
 
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import java.util.HashSet;
 import java.util.List;
@@ -13,7 +14,8 @@ import java.util.regex.Pattern;
 
 /**
  * The records that say which backups exist: {@code catalog/VOLUME/ID.SNAPSHOT.MARK}. A backup only
- * gains marks, until {@link Sweep} removes them all.
+ * gains marks, until {@link Sweep} removes them all. The exception is {@code damaged}, which a
+ * verification sets and clears.
  *
  * <pre>
  *   start ──► manifest ──► deleted
@@ -21,15 +23,18 @@ import java.util.regex.Pattern;
  * </pre>
  */
 final class Catalog {
+  static final String FAILED_VERIFICATION = "it has failed a verification";
+
   private static final int MAX_RECORD_BYTES = 1 << 20;
   private static final Pattern KEY =
       Pattern.compile(
-          "(?<volume>%s)/(?<id>%s)\\.(?<snapshot>%s)\\.(?<mark>abandoned|deleted|manifest|start)"
+          "(?<volume>%s)/(?<id>%s)\\.(?<snapshot>%s)\\.(?<mark>abandoned|damaged|deleted|manifest|start)"
               .formatted(BackupName.PART, BackupId.PATTERN, BackupName.PART));
 
   /** In the order of a listing: a listing that misses a removed tombstone misses the rest too. */
   enum Mark {
     ABANDONED,
+    DAMAGED,
     DELETED,
     MANIFEST,
     START
@@ -104,6 +109,14 @@ final class Catalog {
     repository.requireDeletable(folder + volume + "/");
   }
 
+  void markDamaged(Entry entry) {
+    repository.put(key(entry, Mark.DAMAGED), new byte[0]);
+  }
+
+  void clearDamaged(Entry entry) {
+    repository.delete(key(entry, Mark.DAMAGED));
+  }
+
   void markDeleted(Entry entry) {
     repository.put(key(entry, Mark.DELETED), new byte[0]);
   }
@@ -124,7 +137,8 @@ final class Catalog {
 
   /** The tombstone goes last, so that an interruption never brings the backup back. */
   void remove(Entry entry) {
-    for (Mark mark : List.of(Mark.MANIFEST, Mark.START, Mark.ABANDONED, Mark.DELETED)) {
+    for (Mark mark :
+        List.of(Mark.MANIFEST, Mark.START, Mark.ABANDONED, Mark.DAMAGED, Mark.DELETED)) {
       if (entry.has(mark)) {
         repository.delete(key(entry, mark));
       }
@@ -176,7 +190,7 @@ final class Catalog {
       Backup backup = readManifest(entry).toBackup();
       // Without its start record, the manifest may be a late write of a deleted backup.
       return entry.has(Mark.START)
-          ? backup
+          ? withDamage(entry, backup)
           : new Backup(
               entry.id(),
               entry.name(),
@@ -196,6 +210,23 @@ final class Catalog {
           Optional.empty(),
           Optional.of(failure));
     }
+  }
+
+  private static Backup withDamage(Entry entry, Backup backup) {
+    if (!entry.has(Mark.DAMAGED)) {
+      return backup;
+    }
+    return new Backup(
+        entry.id(),
+        entry.name(),
+        Backup.State.DAMAGED,
+        backup.description(),
+        backup.totals(),
+        Optional.of(
+            new KurveException(
+                ErrorCode.BAD_STORE,
+                FAILED_VERIFICATION,
+                "repair its objects, and run `kurve backup verify` again")));
   }
 
   /** With its time and labels, a backup whose manifest is damaged still shows as the newest. */

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /**
  * Reads one backup and verifies every object. Its lease keeps the objects from every deletion that
@@ -95,6 +96,37 @@ final class Download implements AutoCloseable {
             failure);
       }
       throw failure;
+    }
+  }
+
+  /** Reads every object, and records in the catalog whether that was possible. */
+  Backup verify() {
+    try {
+      run((_, _) -> {});
+    } catch (KurveException failure) {
+      // An outage or a refusal says nothing about the backup.
+      if (failure.code() == ErrorCode.BAD_STORE) {
+        changeMark(catalog::markDamaged, "cannot be marked as damaged, so prune still counts it");
+      }
+      throw failure;
+    }
+    if (backup().state() == Backup.State.UNREADABLE) {
+      throw backup().problem().orElseThrow();
+    }
+    if (backup().state() == Backup.State.DAMAGED) {
+      changeMark(catalog::clearDamaged, "stays marked as damaged");
+    }
+    return manifest.toBackup();
+  }
+
+  /** A failure is only a warning, because read-only keys must be able to verify. */
+  private void changeMark(Consumer<Catalog.Entry> change, String consequence) {
+    try {
+      change.accept(found.entry());
+    } catch (KurveException failure) {
+      progress.warn(
+          "backup %s (%s) %s: %s"
+              .formatted(backup().name(), backup().id(), consequence, failure.oneLine()));
     }
   }
 

@@ -6,13 +6,13 @@ import io.kurve.backup.BackupId;
 import io.kurve.backup.BackupName;
 import io.kurve.backup.BackupRestorer;
 import io.kurve.backup.Backups;
-import io.kurve.backup.Progress;
 import io.kurve.backup.Selection;
 import io.kurve.cli.Connections;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.mds.volume.VolumeRules;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -147,11 +147,14 @@ public final class BackupCommand {
         new BackupCreator.Request(backupName(snapshot), labels.labels(), key.read(), full);
     try (BackupBucket bucket = options.bucket();
         Connections.BackupClient cluster = connect(options)) {
+      TransferProgress progress = progress("backing up " + snapshot);
       BackupView backup =
-          BackupView.of(
-              new BackupCreator(bucket.repository(), cluster)
-                  .create(request, progress("backing up " + snapshot)));
-      bucket.warnings().forEach(this::warn);
+          BackupView.of(new BackupCreator(bucket.repository(), cluster).create(request, progress));
+      bucket.warnings().forEach(progress::warn);
+      // Only after success: Kubernetes reports a failed command's log only if this file is empty.
+      Optional.ofNullable(System.getenv("KURVE_WARNINGS_FILE"))
+          .map(Path::of)
+          .ifPresent(progress::saveWarnings);
       return show(options, backup, backup.title() + " is complete: " + backup.summary());
     }
   }
@@ -214,7 +217,10 @@ public final class BackupCommand {
 
   @Command(
       name = "verify",
-      description = "Downloads and checks every object of a backup, as a restore would.",
+      description = {
+        "Downloads and checks every object of a backup, as a restore would.",
+        "A backup with a missing or altered object is listed as damaged until it passes."
+      },
       mixinStandardHelpOptions = true)
   int verify(
       @Mixin SelectionOptions backup, @Mixin EncryptionOption key, @Mixin CommonOptions options)
@@ -294,7 +300,7 @@ public final class BackupCommand {
     return session.connections().cluster(options.cluster.cluster()).backupClient();
   }
 
-  private Progress progress(String activity) {
+  private TransferProgress progress(String activity) {
     return new TransferProgress(session.console(), activity);
   }
 

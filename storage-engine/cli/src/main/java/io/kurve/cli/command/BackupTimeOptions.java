@@ -16,10 +16,16 @@ final class BackupTimeOptions {
           "only backups of snapshots taken up to this second, such as 2030-01-31T12:00:00Z")
   @Nullable Instant asOf;
 
-  @Option(names = "--newest", description = "only the finished backup with the newest snapshot")
+  @Option(
+      names = "--newest",
+      description =
+          "only the finished backup with the newest snapshot; a damaged one only if there is no other")
   boolean newest;
 
-  /** A damaged backup can be the newest, so that nobody gets an older one without noticing. */
+  /**
+   * An unreadable backup can be the newest, so that nobody gets an older one without noticing. A
+   * damaged one has been reported by its verification, and is only the last resort.
+   */
   List<BackupView> select(List<BackupView> backups) {
     List<BackupView> inTime = backups.stream().filter(this::isInTime).toList();
     if (!newest) {
@@ -27,7 +33,9 @@ final class BackupTimeOptions {
     }
     return inTime.stream()
         .filter(backup -> !backup.state().equals("incomplete"))
-        .max(Comparator.comparing(backup -> backup.taken().orElse(Instant.MIN)))
+        .max(
+            Comparator.comparing((BackupView backup) -> !backup.state().equals("damaged"))
+                .thenComparing(backup -> backup.taken().orElse(Instant.MIN)))
         .stream()
         .toList();
   }

@@ -3,7 +3,12 @@ package io.kurve.cli.command;
 import io.kurve.backup.Progress;
 import io.kurve.cli.output.Console;
 import io.kurve.core.unit.ByteSize;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Prints a transfer's progress: at its start, at its end, and every two seconds in between. */
 final class TransferProgress implements Progress {
@@ -11,6 +16,7 @@ final class TransferProgress implements Progress {
 
   private final Console console;
   private final String activity;
+  private final List<String> warnings = new ArrayList<>();
   private long printedAtNanos;
   private long printedBytes = -1;
 
@@ -38,7 +44,17 @@ final class TransferProgress implements Progress {
   }
 
   @Override
-  public void warn(String warning) {
+  public synchronized void warn(String warning) {
+    warnings.add(warning);
     console.progress("warning: " + warning);
+  }
+
+  /** Writes one warning per line. A failure to do so does not fail the finished transfer. */
+  synchronized void saveWarnings(Path file) {
+    try {
+      Files.write(file, warnings);
+    } catch (IOException e) {
+      warn("the warnings cannot be written to " + file + ": " + e.getMessage());
+    }
   }
 }

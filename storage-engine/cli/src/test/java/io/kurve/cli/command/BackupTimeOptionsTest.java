@@ -16,12 +16,15 @@ class BackupTimeOptionsTest {
           backup("b", "complete", "2030-01-02T00:00:00.500Z"),
           backup("a", "complete", "2030-01-01T00:00:00Z"),
           backup("c", "unreadable", "2030-01-03T00:00:00Z"),
+          backup("e", "damaged", "2030-01-05T00:00:00Z"),
+          backup("f", "damaged", "2029-06-01T00:00:00Z"),
           backup("d", "incomplete", "2030-01-04T00:00:00Z"));
 
   @ParameterizedTest
   @CsvSource({
     "--newest, c",
-    "--as-of=2030-01-02T00:00:00Z, ba",
+    "--as-of=2030-01-02T00:00:00Z, baf",
+    "--newest --as-of=2029-07-01T00:00:00Z, f",
     "--newest --as-of=2030-01-02T01:00:00+01:00, b",
     "--newest --as-of=2029-01-01T00:00:00Z, ''"
   })
