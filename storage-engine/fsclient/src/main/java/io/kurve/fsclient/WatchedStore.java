@@ -1,5 +1,6 @@
 package io.kurve.fsclient;
 
+import io.kurve.core.failure.BucketFault;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
@@ -81,7 +82,11 @@ final class WatchedStore implements SliceStore {
         failure =
             Optional.of(
                 new HostReport.Failure(
-                    known.code() == ErrorCode.UNAVAILABLE, known.text(), known.cure()));
+                    known.code() == ErrorCode.UNAVAILABLE
+                        ? Optional.of(BucketFault.UNAVAILABLE)
+                        : known.bucketFault(),
+                    known.text(),
+                    known.cure()));
         failureNanos = nanoTime.getAsLong();
       } else {
         restart();

@@ -6,6 +6,7 @@ import static io.kurve.fsclient.TestFileSystem.errno;
 import static io.kurve.fsclient.TestFileSystem.inBackground;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.BucketFault;
 import io.kurve.core.metadata.HostReport;
 import io.kurve.core.metadata.HostReport.LostWrites;
 import io.kurve.core.metadata.HostReport.StoreWait;
@@ -65,7 +66,9 @@ final class HostHealthTest {
       seconds.addAndGet(10);
     }
     assertThat(watched.stall().flatMap(StoreWait::failure))
-        .contains(new HostReport.Failure(true, "the bucket says UNAVAILABLE", ""));
+        .contains(
+            new HostReport.Failure(
+                Optional.of(BucketFault.UNAVAILABLE), "the bucket says UNAVAILABLE", ""));
 
     seconds.addAndGet(10);
     assertThat(watched.stall()).as("after the caller has given up").isEmpty();

@@ -1,6 +1,7 @@
 package io.kurve.mds;
 
 import io.kurve.core.data.ChunkAddress;
+import io.kurve.core.failure.BucketFault;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.MetadataService;
@@ -38,6 +39,7 @@ final class FakeMetaserver {
   List<Assignment> assignments = List.of();
   List<Session> sessions = List.of();
   Optional<String> bucketFailure = Optional.empty();
+  Optional<BucketFault> bucketFault = Optional.empty();
   boolean paused;
   boolean stopping;
   private final TestCluster cluster;
@@ -56,7 +58,9 @@ final class FakeMetaserver {
     }
     Map<AssignmentId, Report> reports = new HashMap<>();
     open.keySet()
-        .forEach(id -> reports.put(id, new Report(true, 4096, 1, sessions, bucketFailure)));
+        .forEach(id ->
+            reports.put(
+                id, new Report(true, 4096, 1, sessions, bucketFailure, bucketFault, List.of())));
     var _ =
         registry()
             .metaserverHeartbeat(new Heartbeat(new Metaserver(name, address), reports, stopping))

@@ -4,6 +4,7 @@ import static io.kurve.mds.TestCluster.GIB;
 import static io.kurve.mds.TestCluster.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.BucketFault;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
@@ -41,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -594,13 +596,16 @@ class FileSystemsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "failed: Connection refused, OBJECT_STORE_UNAVAILABLE",
-    "was answered with 403 SignatureDoesNotMatch, OBJECT_STORE_DENIED",
-    "was answered with 404 NoSuchBucket, FILE_SYSTEM_PROBLEM"
+    "UNAVAILABLE, OBJECT_STORE_UNAVAILABLE",
+    "DENIED, OBJECT_STORE_DENIED",
+    ", FILE_SYSTEM_PROBLEM"
   })
-  void aFailingBucketHasItsOwnReasonWithTheMetaserversRemedy(String answer, String code) {
+  void aFailingBucketHasItsOwnReasonWithTheMetaserversRemedy(
+      @Nullable BucketFault fault, String code) {
     createOnS3();
-    String cause = "collection fails: S3 at http://127.0.0.1:1/files: GET a/owner " + answer;
+    String cause =
+        "collection fails: S3 at http://127.0.0.1:1/files: GET a/owner failed: any wording";
+    first.bucketFault = Optional.ofNullable(fault);
     first.bucketFailure = Optional.of(cause + " — check it");
     cluster.run(A_WHILE);
     assertThat(cluster.await(cluster.mds.services().inspection().status()).reasons())

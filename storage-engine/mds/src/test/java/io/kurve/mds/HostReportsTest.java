@@ -2,6 +2,7 @@ package io.kurve.mds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.BucketFault;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.Health;
 import io.kurve.core.metadata.ClusterInspection.Reason;
@@ -63,12 +64,16 @@ final class HostReportsTest {
     String failure =
         "S3 at " + URL + ": GET a failed: java.net.SocketTimeoutException: Read timed out";
     metaserver.bucketFailure = Optional.of(failure);
+    metaserver.bucketFault = Optional.of(BucketFault.UNAVAILABLE);
     cluster.run(Duration.ofSeconds(2));
     assertThat(onlyReason("OBJECT_STORE_UNAVAILABLE").text())
         .endsWith("failed: socket timeout: Read timed out");
     assertThat(problem()).contains("timed out").doesNotContain("Exception");
 
-    reportWait("a", Optional.of(new HostReport.Failure(true, failure, "start it")));
+    reportWait(
+        "a",
+        Optional.of(
+            new HostReport.Failure(Optional.of(BucketFault.UNAVAILABLE), failure, "start it")));
     assertThat(onlyReason("OBJECT_STORE_UNAVAILABLE").text())
         .contains("host a", "timed out")
         .doesNotContain("Exception");
@@ -80,7 +85,7 @@ final class HostReportsTest {
         "a",
         Optional.of(
             new HostReport.Failure(
-                false, "S3 at " + URL + ": PUT a was answered with 403", "correct the keys")));
+                Optional.of(BucketFault.DENIED), "any wording", "correct the keys")));
     assertThat(onlyReason("OBJECT_STORE_DENIED").cure()).isEqualTo("correct the keys");
   }
 

@@ -1,5 +1,6 @@
 package io.kurve.objectstore;
 
+import io.kurve.core.failure.BucketFault;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.object.Bucket;
@@ -54,8 +55,11 @@ record S3Failures(Bucket bucket, S3Settings settings, Verb verb, String key) {
   KurveException of(Exception failure) {
     return switch (failure) {
       case KurveException known -> known;
-      case AwsServiceException answer -> answered(answer);
-      case Exception other -> unanswered(other);
+      case AwsServiceException answer -> {
+        KurveException error = answered(answer);
+        yield faultOf(answer).map(error::with).orElse(error);
+      }
+      case Exception other -> unanswered(other).with(BucketFault.UNAVAILABLE);
     };
   }
 
@@ -164,6 +168,20 @@ record S3Failures(Bucket bucket, S3Settings settings, Verb verb, String key) {
         (temporary ? "check the S3 server" : remedy(answer))
             + (code.isEmpty() ? proxyRemedy() : ""),
         answer);
+  }
+
+  private static Optional<BucketFault> faultOf(AwsServiceException answer) {
+    int status = answer.statusCode();
+    if (status >= 500) {
+      return Optional.of(BucketFault.UNAVAILABLE);
+    }
+    boolean denied =
+        switch (code(answer)) {
+          case "ExpiredToken", "InvalidToken" -> true;
+          case "InvalidObjectState", "RequestTimeTooSkewed" -> false;
+          default -> status == 401 || status == 403;
+        };
+    return denied ? Optional.of(BucketFault.DENIED) : Optional.empty();
   }
 
   static String code(AwsServiceException answer) {

@@ -2,9 +2,10 @@ package io.kurve.objectstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.BucketFault;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.SharedFileSystem.Problem;
 import io.kurve.core.object.Bucket;
-import io.kurve.core.object.BucketFault;
-import io.kurve.core.object.BucketFault.Kind;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
@@ -21,21 +22,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/** The cluster's status reads the kind of a failure back from its message. */
 class S3FailuresTest {
   private static final String URL = "http://127.0.0.1:8333/files/kurve?region=eu-west-1";
 
   private static Optional<BucketFault> fault(String action, Exception failure) {
-    return BucketFault.in("collection fails: " + explain(action, failure));
+    return Problem.of(explain(action, failure)).during("collection").bucketFault();
   }
 
-  private static String explain(String action, Exception failure) {
+  private static KurveException explain(String action, Exception failure) {
     Bucket bucket = Bucket.parse(URL);
     String[] words = action.split(" ", 2);
     return new S3Failures(
             bucket, S3Settings.read(bucket, Map.of()), S3Failures.Verb.valueOf(words[0]), words[1])
-        .of(failure)
-        .oneLine();
+        .of(failure);
   }
 
   private static Exception answer(int status, String code) {
@@ -47,15 +46,14 @@ class S3FailuresTest {
 
   @Test
   void aServerThatIsDownOrFailsIsUnavailable() {
-    BucketFault unavailable = new BucketFault(Kind.UNAVAILABLE, URL);
+    BucketFault unavailable = BucketFault.UNAVAILABLE;
     assertThat(fault("GET a/owner", new ConnectException("refused"))).contains(unavailable);
     assertThat(fault("LIST ", answer(503, "SlowDown"))).contains(unavailable);
   }
 
   @Test
   void wrongKeysAreDenied() {
-    assertThat(fault("PUT a/b", answer(403, "SignatureDoesNotMatch")))
-        .contains(new BucketFault(Kind.DENIED, URL));
+    assertThat(fault("PUT a/b", answer(403, "SignatureDoesNotMatch"))).contains(BucketFault.DENIED);
   }
 
   @Test
@@ -79,7 +77,7 @@ class S3FailuresTest {
             new IOException("java.net.SocketException: Broken pipe"),
             "Broken pipe")
         .forEach((cause, words) ->
-            assertThat(explain("GET a", new IOException(cause)))
+            assertThat(explain("GET a", new IOException(cause)).oneLine())
                 .contains(words)
                 .doesNotContain("Exception", "java."));
   }
@@ -93,9 +91,8 @@ class S3FailuresTest {
 
   @Test
   void theCodeDecidesWhetherTheKeysAreToBlame() {
-    assertThat(fault("PUT a", answer(400, "ExpiredToken")))
-        .map(BucketFault::kind)
-        .contains(Kind.DENIED);
+    assertThat(fault("PUT a", answer(400, "ExpiredToken"))).contains(BucketFault.DENIED);
+
     assertThat(fault("GET a", answer(403, "InvalidObjectState"))).isEmpty();
     assertThat(fault("GET a", answer(403, "RequestTimeTooSkewed"))).isEmpty();
   }

@@ -20,13 +20,20 @@ public final class KurveException extends RuntimeException {
   private final ErrorCode code;
   private final String cure;
   private final transient @Nullable HostAndPort leader;
+  private final @Nullable BucketFault bucketFault;
 
   public KurveException(ErrorCode code, String message, String cure) {
     this(code, message, cure, null);
   }
 
   public KurveException(ErrorCode code, String message, String cure, @Nullable Throwable cause) {
-    this(code, message, cure, cause, null);
+    this(
+        code,
+        message,
+        cure,
+        cause,
+        null,
+        cause instanceof KurveException known ? known.bucketFault : null);
   }
 
   private KurveException(
@@ -34,11 +41,13 @@ public final class KurveException extends RuntimeException {
       String message,
       String cure,
       @Nullable Throwable cause,
-      @Nullable HostAndPort leader) {
+      @Nullable HostAndPort leader,
+      @Nullable BucketFault bucketFault) {
     super(message, cause);
     this.code = code;
     this.cure = cure;
     this.leader = leader;
+    this.bucketFault = bucketFault;
   }
 
   /**
@@ -46,7 +55,16 @@ public final class KurveException extends RuntimeException {
    */
   public static KurveException notLeader(
       String message, String cure, Optional<HostAndPort> leader) {
-    return new KurveException(ErrorCode.NOT_LEADER, message, cure, null, leader.orElse(null));
+    return new KurveException(ErrorCode.NOT_LEADER, message, cure, null, leader.orElse(null), null);
+  }
+
+  /** An error that has the result as its cause has the same fault. */
+  public KurveException with(BucketFault fault) {
+    return new KurveException(code, text(), cure, getCause(), leader, fault);
+  }
+
+  public Optional<BucketFault> bucketFault() {
+    return Optional.ofNullable(bucketFault);
   }
 
   public ErrorCode code() {

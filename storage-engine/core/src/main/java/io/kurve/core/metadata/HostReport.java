@@ -1,5 +1,6 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.failure.BucketFault;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -55,9 +56,9 @@ public record HostReport(
   public record StoreWait(Duration duration, Optional<Failure> failure) {}
 
   /**
-   * @param unavailable false if the store has refused the request
+   * @param fault empty if the store has refused the request, but not because of the keys
    */
-  public record Failure(boolean unavailable, String text, String remedy) {}
+  public record Failure(Optional<BucketFault> fault, String text, String remedy) {}
 
   /** Data in the folder {@code lost/}. */
   public record LostWrites(int files, long bytes) {

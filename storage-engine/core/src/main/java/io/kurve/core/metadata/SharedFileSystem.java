@@ -1,5 +1,7 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.failure.BucketFault;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.object.Bucket;
@@ -109,11 +111,23 @@ public record SharedFileSystem(
    */
   public record Metaserver(String name, HostAndPort address) {}
 
+  /** A failure as a metaserver reports it. The line has the cause and the remedy. */
+  public record Problem(String line, Optional<BucketFault> bucketFault) {
+    public static Problem of(KurveException failure) {
+      return new Problem(failure.oneLine(), failure.bucketFault());
+    }
+
+    public Problem during(String work) {
+      return new Problem(work + " fails: " + line, bucketFault);
+    }
+  }
+
   /**
    * What a metaserver says about a file system. The MDS shows this and does not store it.
    *
    * @param serving whether the file system is open; if not, the usage and sessions mean nothing
    * @param problem what keeps the file system from working fully, in one line
+   * @param bucketFault present if the problem is one; an earlier release reports none
    * @param notices about harmful settings of its bucket
    */
   public record Report(
@@ -122,6 +136,7 @@ public record SharedFileSystem(
       long inodes,
       List<Session> sessions,
       Optional<String> problem,
+      Optional<BucketFault> bucketFault,
       List<Reason> notices) {
 
     public Report {
@@ -135,11 +150,26 @@ public record SharedFileSystem(
         long inodes,
         List<Session> sessions,
         Optional<String> problem) {
-      this(serving, usedBytes, inodes, sessions, problem, List.of());
+      this(serving, usedBytes, inodes, sessions, problem, Optional.empty(), List.of());
     }
 
     public Report withNotices(List<Reason> found) {
-      return new Report(serving, usedBytes, inodes, sessions, problem, found);
+      return new Report(serving, usedBytes, inodes, sessions, problem, bucketFault, found);
+    }
+
+    public Report withProblem(Problem found) {
+      return new Report(
+          serving,
+          usedBytes,
+          inodes,
+          sessions,
+          Optional.of(found.line()),
+          found.bucketFault(),
+          notices);
+    }
+
+    public static Report failed(KurveException failure) {
+      return notServing(Optional.empty()).withProblem(Problem.of(failure));
     }
 
     /** Of a file system that is being formatted, opened or purged, or that cannot be opened. */

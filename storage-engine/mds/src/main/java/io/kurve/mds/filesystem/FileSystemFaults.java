@@ -1,8 +1,8 @@
 package io.kurve.mds.filesystem;
 
+import io.kurve.core.failure.BucketFault;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.SharedFileSystem.Report;
-import io.kurve.core.object.BucketFault;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -63,7 +63,8 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments, H
 
   private static Stream<Fault> reported(FileSystemRecord record, Report report) {
     String name = record.name();
-    Stream<Fault> problem = report.problem().stream().map(line -> problem(record, line));
+    Stream<Fault> problem =
+        report.problem().stream().map(line -> problem(record, kindOf(report.bucketFault()), line));
     Stream<Fault> mounts =
         report.sessions().stream()
             .filter(session -> !session.isLive())
@@ -79,11 +80,11 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments, H
   }
 
   /** The metaserver's line has the cause and, after a dash, the remedy. */
-  private static Fault problem(FileSystemRecord record, String line) {
+  private static Fault problem(FileSystemRecord record, Kind kind, String line) {
     String[] parts = line.split(" — ", 2);
     String remedy = parts.length == 2 ? parts[1] : "see the metaserver's log";
     return new Fault(
-        kindOf(line),
+        kind,
         record.name(),
         subject(record) + ": " + parts[0],
         record.phase() instanceof Phase.Emptying
@@ -92,10 +93,10 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments, H
             : remedy);
   }
 
-  static Kind kindOf(String failure) {
-    return BucketFault.in(failure)
+  static Kind kindOf(Optional<BucketFault> reported) {
+    return reported
         .map(fault ->
-            switch (fault.kind()) {
+            switch (fault) {
               case UNAVAILABLE -> Kind.BUCKET_UNAVAILABLE;
               case DENIED -> Kind.BUCKET_DENIED;
             })

@@ -45,6 +45,7 @@ public record FileSystemViews(
         last.inodes(),
         last.sessions(),
         problem(record, last).map(ExceptionNames::toWords),
+        last.bucketFault(),
         last.notices());
   }
 

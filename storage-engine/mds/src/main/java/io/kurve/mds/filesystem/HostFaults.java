@@ -60,10 +60,7 @@ record HostFaults(HostReports reports) {
     Optional<Failure> failure =
         waits.values().stream().flatMap(wait -> wait.failure().stream()).findFirst();
     return new Fault(
-        failure
-            .filter(last -> !last.unavailable())
-            .map(refusal -> FileSystemFaults.kindOf(refusal.text()))
-            .orElse(Kind.BUCKET_UNAVAILABLE),
+        failure.map(last -> FileSystemFaults.kindOf(last.fault())).orElse(Kind.BUCKET_UNAVAILABLE),
         fileSystem,
         "%s waited %d s for bucket %s of file system %s: %s"
             .formatted(

@@ -1,5 +1,6 @@
 package io.kurve.metaserver.maintenance;
 
+import io.kurve.core.metadata.SharedFileSystem.Problem;
 import io.kurve.core.time.EventLoop;
 import io.kurve.metaserver.namespace.Namespace;
 import java.time.Duration;
@@ -20,7 +21,7 @@ final class Chore {
   private final Duration pause;
   private final Supplier<CompletionStage<Boolean>> step;
   private Optional<EventLoop.Timer> timer = Optional.empty();
-  private Optional<String> problem = Optional.empty();
+  private Optional<Problem> problem = Optional.empty();
   private boolean running;
   private boolean wokenMeanwhile;
   private boolean stopped;
@@ -50,7 +51,7 @@ final class Chore {
   }
 
   /** Why the last step failed. */
-  Optional<String> problem() {
+  Optional<Problem> problem() {
     return problem;
   }
 
@@ -70,7 +71,7 @@ final class Chore {
                   boolean wasWorking = problem.isEmpty();
                   problem = Optional.ofNullable(failure).map(why -> describe(name, why));
                   if (wasWorking && !stopped) {
-                    problem.ifPresent(LOG::warn);
+                    problem.map(Problem::line).ifPresent(LOG::warn);
                   }
                   if (failure == null && (more || wokenMeanwhile)) {
                     run();
@@ -81,8 +82,8 @@ final class Chore {
                 loop);
   }
 
-  static String describe(String work, Throwable failure) {
-    return work + " fails: " + Namespace.explained(failure).oneLine();
+  static Problem describe(String work, Throwable failure) {
+    return Problem.of(Namespace.explained(failure)).during(work);
   }
 
   static CompletionStage<Void> all(Stream<? extends CompletionStage<?>> stages) {

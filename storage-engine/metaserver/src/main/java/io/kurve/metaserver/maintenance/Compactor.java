@@ -1,6 +1,7 @@
 package io.kurve.metaserver.maintenance;
 
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.SharedFileSystem.Problem;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.RandomSource;
 import io.kurve.fsprotocol.SliceStore;
@@ -17,6 +18,7 @@ import io.kurve.metaserver.records.Records;
 import io.kurve.metaserver.records.SliceIds;
 import io.kurve.metaserver.records.Table;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -38,7 +40,7 @@ final class Compactor {
   private static final long DAMAGE_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
   private static final int MOST_DAMAGED = 1024;
 
-  private record Damage(long nanos, Set<Slice> slices, String problem) {}
+  private record Damage(long nanos, Set<Slice> slices, Problem problem) {}
 
   private final Namespace namespace;
   private final SliceStore slices;
@@ -83,8 +85,8 @@ final class Compactor {
         .isPresent();
   }
 
-  Optional<String> problem() {
-    return damaged.values().stream().map(Damage::problem).sorted().findFirst();
+  Optional<Problem> problem() {
+    return damaged.values().stream().map(Damage::problem).min(Comparator.comparing(Problem::line));
   }
 
   CompletionStage<Boolean> step() {
@@ -222,8 +224,8 @@ final class Compactor {
         .transact(records -> new Blocks(records).get(block.inode(), block.index()))
         .thenApply(current -> {
           if (current.equals(block)) {
-            String problem = Chore.describe("compaction of inode " + block.inode(), failure);
-            LOG.warn(problem);
+            Problem problem = Chore.describe("compaction of inode " + block.inode(), failure);
+            LOG.warn(problem.line());
             damaged.put(
                 Blocks.candidateKey(block).orElseThrow(),
                 new Damage(loop.nanoTime(), unreadable.keySet(), problem));

@@ -1,5 +1,6 @@
 package io.kurve.metaserver.maintenance;
 
+import io.kurve.core.metadata.SharedFileSystem.Problem;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.RandomSource;
 import io.kurve.fsprotocol.FileMetadata;
@@ -183,7 +184,7 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
   }
 
   /** Why some background work fails. It is tried again without limit. */
-  public Optional<String> problem() {
+  public Optional<Problem> problem() {
     return chores.stream()
         .flatMap(chore -> chore.problem().stream())
         .findFirst()

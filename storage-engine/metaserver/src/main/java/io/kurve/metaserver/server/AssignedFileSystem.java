@@ -40,7 +40,7 @@ final class AssignedFileSystem {
   private volatile CompletableFuture<Boolean> attemptOver = new CompletableFuture<>();
 
   private volatile Optional<OpenFileSystem> served = Optional.empty();
-  private volatile Optional<String> problem = Optional.empty();
+  private volatile Report unserved = Report.notServing(Optional.empty());
 
   private AssignedFileSystem(Resources resources, Assignment assignment) {
     this.resources = resources;
@@ -83,7 +83,7 @@ final class AssignedFileSystem {
     served.flatMap(OpenFileSystem::bucket).ifPresent(notices::refreshIfDue);
     return served
         .map(OpenFileSystem::report)
-        .orElseGet(() -> CompletableFuture.completedFuture(Report.notServing(problem)))
+        .orElseGet(() -> CompletableFuture.completedFuture(unserved))
         .thenApply(report -> report.withNotices(notices.known()));
   }
 
@@ -119,11 +119,11 @@ final class AssignedFileSystem {
   }
 
   private void noteProblem(KurveException failure) {
-    Optional<String> line = Optional.of(failure.oneLine());
-    if (!line.equals(problem)) {
+    Report failed = Report.failed(failure);
+    if (!failed.equals(unserved)) {
       LOG.warn("file system {}: {}", record.name(), failure.oneLine());
     }
-    problem = line;
+    unserved = failed;
   }
 
   private void serve(Attempt attempt) {
@@ -138,7 +138,7 @@ final class AssignedFileSystem {
         awaitNoticesReported(attempt);
         attempt.await(resources.mds().creationSucceeded(id));
       }
-      problem = Optional.empty();
+      unserved = Report.notServing(Optional.empty());
       notices.opened();
       served = Optional.of(open);
       LOG.info("file system {} is served", opening.name());

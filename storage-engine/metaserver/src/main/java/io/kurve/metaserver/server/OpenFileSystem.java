@@ -252,8 +252,7 @@ final class OpenFileSystem implements AutoCloseable {
           ask(FileRequest.newBuilder().setGetUsage(empty))
               .thenCombineAsync(
                   ask(FileRequest.newBuilder().setListSessions(empty)), this::reportOf, loop)
-              .exceptionally(
-                  failure -> Report.notServing(Optional.of(Namespace.explained(failure).oneLine())))
+              .exceptionally(failure -> Report.failed(Namespace.explained(failure)))
               .toCompletableFuture();
     }
     return report;
@@ -270,15 +269,14 @@ final class OpenFileSystem implements AutoCloseable {
                 new SharedFileSystem.Session(
                     one.getId(), one.getHost(), Duration.ofMillis(one.getUnresponsiveMillis())))
             .toList();
-    return new Report(
-        true,
-        usage.getUsage().getUsedBytes(),
-        usage.getUsage().getInodes(),
-        all,
-        parts
-            .maintenance()
-            .problem()
-            .or(() -> HeldSpace.problem(opened, all, parts.namespace()::blocksWrites)));
+    Report report =
+        new Report(
+            true,
+            usage.getUsage().getUsedBytes(),
+            usage.getUsage().getInodes(),
+            all,
+            HeldSpace.problem(opened, all, parts.namespace()::blocksWrites));
+    return parts.maintenance().problem().map(report::withProblem).orElse(report);
   }
 
   @Override

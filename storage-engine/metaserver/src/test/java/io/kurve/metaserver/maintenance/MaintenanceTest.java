@@ -95,7 +95,7 @@ class MaintenanceTest {
     rig.rest();
     assertThat(rig.map(file).getSlicesCount()).isEqualTo(2);
     assertThat(rig.map(other).getSlicesCount()).isEqualTo(1);
-    assertThat(rig.maintenance.problem().orElseThrow()).contains("checksums");
+    assertThat(rig.maintenance.problem().orElseThrow().line()).contains("checksums");
   }
 
   @Test

@@ -49,7 +49,7 @@ final class OwnershipTest {
     copy.skipADay();
     assertThat(objects()).as("the original's objects").containsAllEntriesOf(before);
     assertThat(copy.read(file)).isEqualTo(new byte[9]);
-    assertThat(copy.maintenance.problem().orElseThrow()).contains("`kurve fs adopt files`");
+    assertThat(copy.maintenance.problem().orElseThrow().line()).contains("`kurve fs adopt files`");
     assertThatThrownBy(() -> copy.await(copy.ownership.emptyPrefix()))
         .hasMessageContaining("another copy");
     assertThat(objects()).containsAllEntriesOf(before);

@@ -1,5 +1,6 @@
 package io.kurve.protocol.convert;
 
+import io.kurve.core.failure.BucketFault;
 import io.kurve.core.metadata.FileSystems.NewFileSystem;
 import io.kurve.core.metadata.MetaserverRegistry.Assignment;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
@@ -207,6 +208,8 @@ public final class FileSystemMessages {
               .setUnresponsiveMillis(session.unresponsive().toMillis()));
     }
     report.problem().ifPresent(record::setProblem);
+    record.setBucketUnavailable(report.bucketFault().equals(Optional.of(BucketFault.UNAVAILABLE)));
+    record.setBucketDenied(report.bucketFault().equals(Optional.of(BucketFault.DENIED)));
     if (!report.notices().isEmpty()) {
       record.setNotices(HostReportMessages.notices(report.notices()));
     }
@@ -224,6 +227,8 @@ public final class FileSystemMessages {
                     one.getId(), one.getHost(), Duration.ofMillis(one.getUnresponsiveMillis())))
             .toList(),
         optional(record.hasProblem(), record.getProblem()),
+        optional(record.getBucketUnavailable(), BucketFault.UNAVAILABLE)
+            .or(() -> optional(record.getBucketDenied(), BucketFault.DENIED)),
         HostReportMessages.notices(record.getNotices()));
   }
 

@@ -1,5 +1,6 @@
 package io.kurve.protocol.convert;
 
+import io.kurve.core.failure.BucketFault;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.HostReport;
 import io.kurve.core.metadata.HostReport.CacheOff;
@@ -75,7 +76,8 @@ public final class HostReportMessages {
         .ifPresent(failure ->
             message.setFailure(
                 ReportHostRequest.Failure.newBuilder()
-                    .setUnavailable(failure.unavailable())
+                    .setUnavailable(failure.fault().equals(Optional.of(BucketFault.UNAVAILABLE)))
+                    .setDenied(failure.fault().equals(Optional.of(BucketFault.DENIED)))
                     .setText(failure.text())
                     .setRemedy(failure.remedy())));
     return message.build();
@@ -87,9 +89,15 @@ public final class HostReportMessages {
         Duration.ofMillis(wait.getMillis()),
         wait.hasFailure()
             ? Optional.of(
-                new HostReport.Failure(
-                    failure.getUnavailable(), failure.getText(), failure.getRemedy()))
+                new HostReport.Failure(fault(failure), failure.getText(), failure.getRemedy()))
             : Optional.empty());
+  }
+
+  private static Optional<BucketFault> fault(ReportHostRequest.Failure failure) {
+    if (failure.getUnavailable()) {
+      return Optional.of(BucketFault.UNAVAILABLE);
+    }
+    return failure.getDenied() ? Optional.of(BucketFault.DENIED) : Optional.empty();
   }
 
   private static ReportHostRequest.LostWrites lost(LostWrites lost) {

@@ -3,6 +3,7 @@ package io.kurve.protocol.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
+import io.kurve.core.failure.BucketFault;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.FileSystems;
@@ -40,6 +41,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The calls about file systems arrive as they were made, and their encoding stays as it is. */
 class FileSystemCallsTest extends ControlFixture {
@@ -61,7 +64,9 @@ class FileSystemCallsTest extends ControlFixture {
               "home",
               new StoreWait(
                   Duration.ofSeconds(25),
-                  Optional.of(new HostReport.Failure(true, "down", "start")))),
+                  Optional.of(
+                      new HostReport.Failure(
+                          Optional.of(BucketFault.UNAVAILABLE), "down", "start")))),
           Map.of("old", new LostWrites(4, 5)));
   private static final Heartbeat HEARTBEAT =
       new Heartbeat(SERVER, Map.of(ASSIGNMENT, REPORT), true);
@@ -200,5 +205,20 @@ class FileSystemCallsTest extends ControlFixture {
   private static DynamicTest golden(String name, MessageLite message) {
     GoldenFile golden = new GoldenFile(FileSystemCallsTest.class, "control-" + name + "-v1.hex");
     return DynamicTest.dynamicTest(name, () -> golden.assertWrites(message.toByteArray()));
+  }
+
+  @ParameterizedTest
+  @EnumSource(BucketFault.class)
+  void aBucketFaultTravelsAsACode(BucketFault fault) {
+    Report report = REPORT.withProblem(new SharedFileSystem.Problem("any", Optional.of(fault)));
+    Heartbeat heartbeat = new Heartbeat(SERVER, Map.of(ASSIGNMENT, report), false);
+    StoreWait wait =
+        new StoreWait(
+            Duration.ZERO, Optional.of(new HostReport.Failure(Optional.of(fault), "any", "")));
+    HostReport host = new HostReport("h", "/c", Optional.empty(), Map.of("home", wait), Map.of());
+
+    assertThat(FileSystemMessages.heartbeat(FileSystemMessages.heartbeat(heartbeat)))
+        .isEqualTo(heartbeat);
+    assertThat(HostReportMessages.report(HostReportMessages.report(host))).isEqualTo(host);
   }
 }
