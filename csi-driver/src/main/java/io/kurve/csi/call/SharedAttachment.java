@@ -23,9 +23,7 @@ public record SharedAttachment(Access access, boolean provisioned) {
     /** No access mode allows writing. */
     READ_ONLY_BY_MODE,
     /** An access mode allows writing, but {@code csi.readOnly} is set. */
-    READ_ONLY_BY_FLAG,
-    /** Attached by an earlier release. */
-    UNKNOWN
+    READ_ONLY_BY_FLAG
   }
 
   public static SharedAttachment of(Use use, boolean readOnly, Map<String, String> volumeContext) {
@@ -37,7 +35,7 @@ public record SharedAttachment(Access access, boolean provisioned) {
   /** An earlier release left the context empty, and restricted the node's publication instead. */
   public static SharedAttachment read(Map<String, String> publishContext) {
     return new SharedAttachment(
-        Access.valueOf(publishContext.getOrDefault(ACCESS, Access.UNKNOWN.name())),
+        Access.valueOf(publishContext.getOrDefault(ACCESS, Access.WRITABLE.name())),
         Boolean.parseBoolean(publishContext.get(PROVISIONED)));
   }
 
@@ -58,9 +56,7 @@ public record SharedAttachment(Access access, boolean provisioned) {
    */
   public boolean isReadOnlyFor(Use pod, boolean original, boolean otherVolumeWrites) {
     return switch (access) {
-      // Static PersistentVolumes cannot be told apart, so their first mode decides.
-      case WRITABLE -> pod.readsOnly() && !(provisioned && original);
-      case UNKNOWN -> pod.readsOnly() && otherVolumeWrites;
+      case WRITABLE -> pod.readsOnly() && (provisioned ? !original : otherVolumeWrites);
       case READ_ONLY_BY_MODE -> pod.readsOnly() && (provisioned || !original);
       // The provisioner never sets the flag, but any other PersistentVolume may have it.
       case READ_ONLY_BY_FLAG -> !original;

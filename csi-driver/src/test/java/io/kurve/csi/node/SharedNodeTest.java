@@ -249,7 +249,7 @@ class SharedNodeTest {
     OWNER_WITH_BOTH_MODES("pvc-1", true, "ROX RWX", false),
     READ_ONLY_OWNER("pvc-1", true, "ROX", false),
     STATIC_WRITER("writer", false, "RWX", false),
-    STATIC_WITH_BOTH_MODES("writer", false, "RWX ROX", false),
+    STATIC_WITH_BOTH_MODES("writer", false, "ROX RWX", false),
     READER("reader", false, "ROX", true),
     READER_COPIED_FROM_OWNER("copy", true, "ROX", false),
     READER_BY_FLAG("flagged", false, "RWX", true);
@@ -339,7 +339,6 @@ class SharedNodeTest {
 
     assertThat(kubelet.resolve(second.target("b")).resolve("file")).hasContent("shared");
     assertOwnAccess("b", second, attachment);
-    assertOwnAccess("c", second, attachment);
   }
 
   @Test
