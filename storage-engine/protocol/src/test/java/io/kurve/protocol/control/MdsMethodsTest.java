@@ -58,6 +58,8 @@ class MdsMethodsTest {
                 entry("format", Precondition.LEADER),
                 entry("recover", Precondition.LEADER),
                 entry("scrubStatus", Precondition.LEADER),
+                entry("reportHost", Precondition.LEADER),
+                entry("fileSystemNotices", Precondition.LEADER),
                 entry("register", Precondition.REPORT),
                 entry("heartbeat", Precondition.REPORT),
                 entry("placements", Precondition.CURRENT_METADATA),
