@@ -50,7 +50,9 @@ final class RecoveryTest {
       TestHost host = fs.mount("a");
       Set<Slot> seen = ConcurrentHashMap.newKeySet();
       host.killedDuring =
-          request -> (request.hasCommit() || request.hasMake()) && seen.add(request.getSlot());
+          request ->
+              (request.hasCommit() || request.hasAppend() || request.hasMake())
+                  && seen.add(request.getSlot());
       AtomicInteger answers = new AtomicInteger();
       host.killedBeforeAnswer = () -> answers.incrementAndGet() % 2 == 1;
 

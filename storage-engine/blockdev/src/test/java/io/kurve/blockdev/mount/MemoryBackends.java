@@ -58,6 +58,7 @@ final class MemoryBackends implements Backends {
     if (refusesSessions && request.hasOpenSession()) {
       return CompletableFuture.completedStage(FileReply.newBuilder().setErrno(EUSERS).build());
     }
+    boolean commits = request.hasCommit() || request.hasAppend();
     return namespace
         .call(request)
         .thenApply(reply -> {
@@ -65,13 +66,13 @@ final class MemoryBackends implements Backends {
             refusedOwners.add(request.getLock().getOwner());
             lockRefused.complete(true);
           }
-          if (request.hasCommit() && reply.getErrno() == 0) {
+          if (commits && reply.getErrno() == 0) {
             committed.complete(true);
           }
           return reply;
         })
         .thenCompose(reply ->
-            request.hasCommit()
+            commits
                 ? commitsAnswered.thenApply(_ -> reply)
                 : CompletableFuture.completedStage(reply));
   }
