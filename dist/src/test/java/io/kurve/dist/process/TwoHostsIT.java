@@ -195,7 +195,7 @@ final class TwoHostsIT {
             script(
                 """
                 exec 3>>"$A/log"
-                for line in $(seq 5000); do echo "$line" >&3; done & writer=$!
+                stdbuf -oL seq 5000 >&3 & writer=$!
                 follow() { until cat; ! kill -0 $writer 2>/dev/null; do :; done; sync "$A/log"; flock -s 0; cat; }
                 for mount in "$A" "$B"; do follow <"$mount/log" | cmp - <(seq 5000) && echo same & done
                 wait
