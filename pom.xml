@@ -15,23 +15,29 @@
   </licenses>
 
   <modules>
-    <module>storage-engine/core</module>
-    <module>storage-engine/testkit</module>
-    <module>storage-engine/protocol</module>
-    <module>storage-engine/disruptor</module>
-    <module>storage-engine/consensus</module>
-    <module>storage-engine/metastore</module>
-    <module>storage-engine/chunkserver</module>
-    <module>storage-engine/mds</module>
-    <module>storage-engine/client</module>
-    <module>storage-engine/fsprotocol</module>
-    <module>storage-engine/objectstore</module>
-    <module>storage-engine/backup</module>
-    <module>storage-engine/metaserver</module>
-    <module>storage-engine/fsclient</module>
-    <module>storage-engine/blockdev</module>
-    <module>storage-engine/simulation</module>
-    <module>storage-engine/cli</module>
+    <module>storage-engine/base/core</module>
+    <module>storage-engine/testing/testkit</module>
+    <module>storage-engine/base/protocol</module>
+    <module>storage-engine/base/linux</module>
+    <module>storage-engine/base/telemetry</module>
+    <module>storage-engine/block/jraft-rings</module>
+    <module>storage-engine/block/consensus</module>
+    <module>storage-engine/cluster/metastore</module>
+    <module>storage-engine/block/chunkserver</module>
+    <module>storage-engine/cluster/mds</module>
+    <module>storage-engine/block/client</module>
+    <module>storage-engine/fs/protocol</module>
+    <module>storage-engine/base/objectstore</module>
+    <module>storage-engine/tools/backup</module>
+    <module>storage-engine/fs/metaserver</module>
+    <module>storage-engine/fs/client</module>
+    <module>storage-engine/node/volume-host</module>
+    <module>storage-engine/node/disk-agent</module>
+    <module>storage-engine/testing/simulation</module>
+    <module>storage-engine/tools/admin</module>
+    <module>storage-engine/tools/diagnosis</module>
+    <module>storage-engine/tools/playground</module>
+    <module>storage-engine/tools/cli</module>
     <module>csi-driver</module>
     <module>operator</module>
     <module>dist</module>
@@ -139,7 +145,7 @@
       </dependency>
       <dependency>
         <groupId>io.kurve</groupId>
-        <artifactId>kurve-disruptor</artifactId>
+        <artifactId>kurve-jraft-rings</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -194,12 +200,42 @@
       </dependency>
       <dependency>
         <groupId>io.kurve</groupId>
-        <artifactId>kurve-blockdev</artifactId>
+        <artifactId>kurve-volume-host</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.kurve</groupId>
         <artifactId>kurve-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kurve</groupId>
+        <artifactId>kurve-linux</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kurve</groupId>
+        <artifactId>kurve-telemetry</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kurve</groupId>
+        <artifactId>kurve-disk-agent</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kurve</groupId>
+        <artifactId>kurve-admin</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kurve</groupId>
+        <artifactId>kurve-diagnosis</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kurve</groupId>
+        <artifactId>kurve-playground</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

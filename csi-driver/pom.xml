@@ -20,7 +20,7 @@
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>
-      <artifactId>kurve-blockdev</artifactId>
+      <artifactId>kurve-linux</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>

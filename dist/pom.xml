@@ -32,11 +32,19 @@
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>
-      <artifactId>kurve-blockdev</artifactId>
+      <artifactId>kurve-volume-host</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>
       <artifactId>kurve-cli</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-disk-agent</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-telemetry</artifactId>
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>
@@ -49,28 +57,6 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.opentelemetry</groupId>
-      <artifactId>opentelemetry-sdk-trace</artifactId>
-      <version>${opentelemetry.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.opentelemetry</groupId>
-      <artifactId>opentelemetry-exporter-otlp</artifactId>
-      <version>${opentelemetry.version}</version>
-      <exclusions>
-        <exclusion>
-          <groupId>io.opentelemetry</groupId>
-          <artifactId>opentelemetry-exporter-sender-okhttp</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.opentelemetry</groupId>
-      <artifactId>opentelemetry-exporter-sender-jdk</artifactId>
-      <version>${opentelemetry.version}</version>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.opentelemetry.proto</groupId>

@@ -24,7 +24,7 @@
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>
-      <artifactId>kurve-disruptor</artifactId>
+      <artifactId>kurve-jraft-rings</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
@@ -79,12 +79,42 @@
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>
-      <artifactId>kurve-blockdev</artifactId>
+      <artifactId>kurve-volume-host</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>
       <artifactId>kurve-cli</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-linux</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-telemetry</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-disk-agent</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-admin</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-diagnosis</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-playground</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>

@@ -1,11 +1,11 @@
 package io.kurve.dist;
 
+import io.kurve.admin.ClusterFile;
 import io.kurve.chunkserver.server.ChunkserverMain;
 import io.kurve.chunkserver.server.StoreCreation;
 import io.kurve.chunkserver.store.FormatRequest;
 import io.kurve.chunkserver.store.StoreIdentity;
 import io.kurve.cli.KurveCli;
-import io.kurve.cli.config.ClusterFile;
 import io.kurve.core.disk.Disk;
 import io.kurve.core.disk.FileDisk;
 import io.kurve.core.disk.Preallocation;
@@ -16,6 +16,7 @@ import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.mds.MdsMain;
 import io.kurve.protocol.handshake.ClusterKey;
+import io.kurve.telemetry.Telemetry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

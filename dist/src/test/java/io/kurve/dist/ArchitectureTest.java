@@ -169,7 +169,7 @@ final class ArchitectureTest {
   static final ArchRule openTelemetryStaysBehindItsPort =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.kurve.dist.trace..")
+          .resideOutsideOfPackage("io.kurve.telemetry.trace..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("io.opentelemetry..")
@@ -202,7 +202,12 @@ final class ArchitectureTest {
   static final ArchRule commandLineLibrariesStayInCli =
       noClasses()
           .that()
-          .resideOutsideOfPackages("io.kurve.cli..", "io.kurve.operator..")
+          .resideOutsideOfPackages(
+              "io.kurve.admin..",
+              "io.kurve.cli..",
+              "io.kurve.diagnosis..",
+              "io.kurve.playground..",
+              "io.kurve.operator..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("picocli..", "com.fasterxml..")

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  * <p>The list has them in the form of {@code sha256sum}.
  */
 final class GoldenFilesTest {
-  private static final Path MODULES = Path.of("..", "storage-engine");
+
   private static final Path LIST = Path.of("src/test/resources/golden.sha256");
 
   @Test
@@ -49,12 +49,10 @@ final class GoldenFilesTest {
 
   private static Map<String, String> found() throws IOException, NoSuchAlgorithmException {
     Map<String, String> found = new TreeMap<>();
-    try (Stream<Path> modules = Files.list(MODULES)) {
-      for (Path module : Stream.concat(modules, Stream.of(Path.of("..", "operator"))).toList()) {
-        Path golden = module.resolve("src/test/resources/golden");
-        if (Files.isDirectory(golden)) {
-          found.putAll(in(module.getFileName().toString(), golden));
-        }
+    for (Path module : SourceTree.modules()) {
+      Path golden = module.resolve("src/test/resources/golden");
+      if (Files.isDirectory(golden)) {
+        found.putAll(in(SourceTree.packageOf(module), golden));
       }
     }
     return found;

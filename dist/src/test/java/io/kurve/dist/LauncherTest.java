@@ -42,7 +42,7 @@ final class LauncherTest {
     Files.copy(ROOT.resolve("kurve"), folder.resolve("kurve"));
     Files.createDirectories(folder.resolve("build"));
     Files.copy(ROOT.resolve("build/find-jdk.sh"), folder.resolve("build/find-jdk.sh"));
-    for (String room : List.of("dist", "csi-driver", "operator", "storage-engine/x")) {
+    for (String room : List.of("dist", "csi-driver", "operator", "storage-engine/x/y")) {
       Files.createDirectories(folder.resolve(room + "/src/main"));
       Files.createFile(folder.resolve(room + "/pom.xml"));
     }

@@ -167,11 +167,8 @@ final class SafetyTableTest {
   /** Source text by type name; types that share a name are concatenated. */
   private static Map<String, String> sources() {
     Map<String, String> sources = new TreeMap<>();
-    try (Stream<Path> modules = Files.list(ROOT.resolve("storage-engine"))) {
-      for (Path file :
-          Stream.concat(modules, Stream.of("csi-driver", "operator", "dist").map(ROOT::resolve))
-              .flatMap(SafetyTableTest::java)
-              .toList()) {
+    try {
+      for (Path file : SourceTree.modules().stream().flatMap(SafetyTableTest::java).toList()) {
         String name = file.getFileName().toString();
         sources.merge(
             name.substring(0, name.length() - ".java".length()),

@@ -149,7 +149,7 @@ final class TidyTest {
                 + "|Artifact>(?<fetched>[^:<]+:[^:<]+):"
                 + "|<(?<layout>googleJavaFormat)>");
     Set<String> named = new TreeSet<>();
-    try (Stream<Path> poms = Files.find(ROOT, 3, (path, _) -> path.endsWith("pom.xml"))) {
+    try (Stream<Path> poms = Files.find(ROOT, 4, (path, _) -> path.endsWith("pom.xml"))) {
       for (Path pom : poms.toList()) {
         artifact
             .matcher(Files.readString(pom))
@@ -180,16 +180,11 @@ final class TidyTest {
 
   static List<Path> javaFiles(String kind) throws IOException {
     List<Path> files = new ArrayList<>();
-    try (Stream<Path> modules = Files.list(ROOT.resolve("storage-engine"))) {
-      for (Path room :
-          Stream.concat(modules, Stream.of("csi-driver", "operator", "dist").map(ROOT::resolve))
-              .sorted()
-              .toList()) {
-        Path sources = room.resolve("src").resolve(kind).resolve("java");
-        if (Files.exists(sources)) {
-          try (Stream<Path> tree = Files.walk(sources)) {
-            tree.filter(file -> file.toString().endsWith(".java")).sorted().forEach(files::add);
-          }
+    for (Path room : SourceTree.modules()) {
+      Path sources = room.resolve("src").resolve(kind).resolve("java");
+      if (Files.exists(sources)) {
+        try (Stream<Path> tree = Files.walk(sources)) {
+          tree.filter(file -> file.toString().endsWith(".java")).sorted().forEach(files::add);
         }
       }
     }

@@ -9,9 +9,9 @@ import io.javaoperatorsdk.operator.api.reconciler.MaxReconciliationInterval;
 import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.kurve.operator.api.KurveVolume;
-import io.kurve.operator.cluster.UserVolumes;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
+import io.kurve.operator.volume.UserVolumes;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 

@@ -1,7 +1,5 @@
 package io.kurve.csi.node;
 
-import io.kurve.blockdev.posix.MountTable;
-import io.kurve.blockdev.posix.MountTable.Mount;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.VolumeHandle;
@@ -9,6 +7,8 @@ import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.node.StagedNotes.Note;
+import io.kurve.linux.posix.MountTable;
+import io.kurve.linux.posix.MountTable.Mount;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.kurve.csi.node;
 
-import io.kurve.blockdev.posix.MountTable.Mount;
 import io.kurve.csi.call.Use;
+import io.kurve.linux.posix.MountTable.Mount;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;

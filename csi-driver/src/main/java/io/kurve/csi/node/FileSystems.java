@@ -1,7 +1,6 @@
 package io.kurve.csi.node;
 
 import io.grpc.Status;
-import io.kurve.blockdev.loop.HeldDevice;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.Volume;
 import io.kurve.csi.call.CsiException;
@@ -9,6 +8,7 @@ import io.kurve.csi.call.Use;
 import io.kurve.csi.tool.Mkfs;
 import io.kurve.csi.tool.MountOptions;
 import io.kurve.csi.tool.Programs;
+import io.kurve.linux.loop.HeldDevice;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,9 +1,9 @@
 package io.kurve.csi.node;
 
 import io.grpc.Status;
-import io.kurve.blockdev.posix.MountTable;
-import io.kurve.blockdev.posix.MountTable.Mount;
 import io.kurve.csi.call.CsiException;
+import io.kurve.linux.posix.MountTable;
+import io.kurve.linux.posix.MountTable.Mount;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,6 @@ package io.kurve.csi.node;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.kurve.blockdev.posix.MountTable.Mount;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.MountService.MountState;
@@ -24,6 +23,7 @@ import io.kurve.csi.v1.PodMount;
 import io.kurve.csi.v1.Stage;
 import io.kurve.csi.v1.Statistics;
 import io.kurve.csi.v1.VolumeAtPath;
+import io.kurve.linux.posix.MountTable.Mount;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

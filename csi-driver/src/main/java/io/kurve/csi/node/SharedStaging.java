@@ -1,8 +1,6 @@
 package io.kurve.csi.node;
 
 import io.grpc.Status;
-import io.kurve.blockdev.posix.MountTable;
-import io.kurve.blockdev.posix.MountTable.Mount;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
@@ -15,6 +13,8 @@ import io.kurve.core.metadata.MountService.Mounted;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
+import io.kurve.linux.posix.MountTable;
+import io.kurve.linux.posix.MountTable.Mount;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,6 @@
 package io.kurve.csi.node;
 
 import io.grpc.Status;
-import io.kurve.blockdev.loop.HeldDevice;
-import io.kurve.blockdev.posix.MountTable.Mount;
-import io.kurve.blockdev.posix.Posix;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
@@ -21,6 +18,9 @@ import io.kurve.csi.call.Use;
 import io.kurve.csi.node.StagedNotes.Note;
 import io.kurve.csi.tool.MountOptions;
 import io.kurve.csi.tool.Programs;
+import io.kurve.linux.loop.HeldDevice;
+import io.kurve.linux.posix.MountTable.Mount;
+import io.kurve.linux.posix.Posix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

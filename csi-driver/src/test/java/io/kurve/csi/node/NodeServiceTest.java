@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.kurve.blockdev.posix.MountTable;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.Provisioning.Publication;
@@ -20,6 +19,7 @@ import io.kurve.csi.v1.PodMount;
 import io.kurve.csi.v1.Stage;
 import io.kurve.csi.v1.Statistics;
 import io.kurve.csi.v1.VolumeAtPath;
+import io.kurve.linux.posix.MountTable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

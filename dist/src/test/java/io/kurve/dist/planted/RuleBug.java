@@ -582,10 +582,10 @@ enum RuleBug {
 
   COMMIT_BEFORE_THE_UPLOAD(
       "fsclient",
-      "Uploads",
+      "write/Uploads",
       "lifetime.await(put);",
       "",
-      "WritingTest",
+      "mount/WritingTest",
       "f7ASliceWhosePutHasFailedIsNotCommitted",
       "Expected size: 1 but was: 0"),
 
@@ -600,19 +600,19 @@ enum RuleBug {
 
   FSYNC_WITHOUT_A_COMMIT(
       "fsclient",
-      "MountedFiles",
+      "mount/MountedFiles",
       "case THROUGH -> uploads.drain(file);",
       "case THROUGH -> {}",
-      "WritingTest",
+      "mount/WritingTest",
       "f9WhatWasSyncedOrClosedNeedsNoCache",
       "but was: []"),
 
   PROGRESS_OF_A_WRITE_NOT_REPLAYED(
       "fsclient",
-      "MountState",
+      "cache/MountState",
       "writes.put(entry.getProgress().getRequest(), entry.getProgress());",
       "{}",
-      "RecoveryTest",
+      "mount/RecoveryTest",
       "f10AnAppendThatIsResentToTwoSuccessorsAppliesOnce",
       "Expecting actual: [7, 7]"),
 
@@ -627,19 +627,19 @@ enum RuleBug {
 
   UNLOCK_WITHOUT_A_COMMIT(
       "fsclient",
-      "Locks",
+      "mount/Locks",
       "uploads.drainWithoutLimit(file);",
       "",
-      "SharingTest",
+      "mount/SharingTest",
       "f12ALockSeesWhatWasWrittenUnderTheLastOne",
       "could not find the following elements"),
 
   TRUNCATION_OVERTAKES_PENDING_WRITES(
       "fsclient",
-      "MountedFiles",
+      "mount/MountedFiles",
       "uploads.drain(file);\n      return attributesOf(",
       "return attributesOf(",
-      "WritingTest",
+      "mount/WritingTest",
       "f13TruncatedBytesNeverReturn",
       "but was: [115, -43, 26"),
 
@@ -681,10 +681,10 @@ enum RuleBug {
 
   FETCHED_SLICE_NOT_VERIFIED(
       "fsclient",
-      "SliceReader",
+      "read/SliceReader",
       "parts.matches(content)",
       "true",
-      "ReadingTest",
+      "mount/ReadingTest",
       "f16BadObjectsAreFetchedAgainOrEio",
       "expected: 5 but was: 0"),
 
@@ -708,37 +708,37 @@ enum RuleBug {
 
   SALVAGE_WRITES_OVER_NEWER_DATA(
       "fsclient",
-      "Salvage",
+      "write/Salvage",
       "Writers.isChangedByOthers(file, oldSession, slice.origin().getDataVersion())",
       "false",
-      "RecoveryTest",
+      "mount/RecoveryTest",
       "f19ARebootSkipsWhatIsAppliedAndNeverWritesOverNewerData",
       "but was: [57, 114, 44"),
 
   FEATURE_USED_WITHOUT_AGREEMENT(
       "fsclient",
-      "Session",
+      "session/Session",
       "return features.contains(feature);",
       "return true;",
-      "AppendTest",
+      "mount/AppendTest",
       "f21AppendsContinueAfterAFailoverToAnOlderMetaserver",
       "requests that need a feature"),
 
   PAGES_KEPT_AFTER_A_REWRITE(
       "fsclient",
-      "FileState",
+      "session/FileState",
       "pages.invalidate();",
       "",
-      "CoherenceTest",
+      "mount/CoherenceTest",
       "f22ALockRevealsARewriteOfAnotherFileThatKeptSizeAndTime",
       "the kernel asks before it reads"),
 
   APPEND_PLACED_BY_THE_MOUNT(
       "fsclient",
-      "Writes",
+      "write/Writes",
       "mount.session().supports(Feature.APPENDS)",
       "false",
-      "AppendTest",
+      "mount/AppendTest",
       "f31PendingAppendsOfTwoHostsAreBothKept",
       "could not find the following elements"),
 

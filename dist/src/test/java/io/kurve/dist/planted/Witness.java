@@ -3,6 +3,7 @@ package io.kurve.dist.planted;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectMethod;
 
+import io.kurve.dist.SourceTree;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -72,7 +73,7 @@ record Witness(String room, String type, String method) {
   }
 
   private Path folder() {
-    return Path.of("..", "storage-engine", room);
+    return SourceTree.moduleOf(room);
   }
 
   private static final class LibrariesOnly extends ClassLoader {

@@ -2,6 +2,7 @@ package io.kurve.dist.planted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.dist.SourceTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,6 +43,6 @@ public record WrongLine(String room, String type, String right, String wrong) {
   }
 
   private Path source() {
-    return Path.of("..", "storage-engine", room, "src/main/java/io/kurve", room, type + ".java");
+    return SourceTree.moduleOf(room).resolve("src/main/java/io/kurve", room, type + ".java");
   }
 }

@@ -1,6 +1,6 @@
 package io.kurve.dist.process;
 
-import io.kurve.cli.config.ClusterFile;
+import io.kurve.admin.ClusterFile;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;

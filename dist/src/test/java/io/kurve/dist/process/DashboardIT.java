@@ -3,7 +3,7 @@ package io.kurve.dist.process;
 import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kurve.cli.config.ClusterFile;
+import io.kurve.admin.ClusterFile;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Claim;
 import io.kurve.core.metadata.MetadataService.AccessMode;

@@ -3,7 +3,7 @@ package io.kurve.dist.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kurve.cli.config.ClusterFile;
+import io.kurve.admin.ClusterFile;
 import io.kurve.testkit.object.S3TestServer;
 import java.nio.file.Files;
 import java.nio.file.Path;

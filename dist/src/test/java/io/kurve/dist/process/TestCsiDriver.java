@@ -2,7 +2,7 @@ package io.kurve.dist.process;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
-import io.kurve.cli.config.ClusterFile;
+import io.kurve.admin.ClusterFile;
 import io.kurve.csi.v1.ControllerGrpc;
 import io.kurve.csi.v1.NodeGrpc;
 import io.kurve.protocol.control.ClusterContact;

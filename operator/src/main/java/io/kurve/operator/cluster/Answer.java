@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** What a server said, or why it did not: for a pass that is something to report, not its end. */
-record Answer<T>(Optional<T> value, Optional<KurveException> failure) {
+public record Answer<T>(Optional<T> value, Optional<KurveException> failure) {
 
-  static <T> Answer<T> of(CompletionStage<T> call) {
+  public static <T> Answer<T> of(CompletionStage<T> call) {
     try {
       return new Answer<>(Optional.of(Stages.await(call)), Optional.empty());
     } catch (KurveException e) {
@@ -18,22 +18,22 @@ record Answer<T>(Optional<T> value, Optional<KurveException> failure) {
     }
   }
 
-  static Optional<KurveException> failureOf(CompletionStage<Void> call) {
+  public static Optional<KurveException> failureOf(CompletionStage<Void> call) {
     return of(call.thenApply(_ -> true)).failure();
   }
 
   /** Whether the server is of a release that does not know the call. */
-  boolean isUnsupported() {
+  public boolean isUnsupported() {
     return failure.filter(one -> one.code() == ErrorCode.UNSUPPORTED).isPresent();
   }
 
   /** A server that does not know the call has none of what it lists. */
-  static <T> Optional<List<T>> orNoneIfUnsupported(Answer<List<T>> answer) {
+  public static <T> Optional<List<T>> orNoneIfUnsupported(Answer<List<T>> answer) {
     return answer.isUnsupported() ? Optional.of(List.of()) : answer.value();
   }
 
   /** Cause and cure; empty when it answered. */
-  String trouble() {
+  public String trouble() {
     return failure.map(KurveException::oneLine).orElse("");
   }
 }

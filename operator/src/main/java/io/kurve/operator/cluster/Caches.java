@@ -8,6 +8,7 @@ import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.rollout.Verdicts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;

@@ -10,6 +10,7 @@ import io.kurve.operator.api.ObjectStoreSpec;
 import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.pool.PoolSetup;
 import java.util.Map;
 
 /** What one pass over a schedule or a restore needs of a cluster. */

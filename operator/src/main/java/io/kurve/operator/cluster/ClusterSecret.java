@@ -7,6 +7,7 @@ import io.kurve.core.metadata.Pool;
 import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.ExternalEtcd;
 import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.etcd.EtcdCertificate;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
@@ -32,7 +33,7 @@ import java.util.UUID;
  * Nothing puts the order back. Pods read it at each start: without it an empty etcd stays empty,
  * and an MDS makes no cluster. The Secret outlives a cluster whose data is retained.
  */
-record ClusterSecret(Secret secret) {
+public record ClusterSecret(Secret secret) {
 
   /** The driver's: a {@link ClusterContact} for each cluster. */
   static final String CONTACTS = "kurve-clusters";
@@ -105,7 +106,7 @@ record ClusterSecret(Secret secret) {
   }
 
   /** Whether no MDS of this cluster has ever answered. */
-  boolean ordersBootstrap() {
+  public boolean ordersBootstrap() {
     return secret.getData().containsKey(ORDER.get(1));
   }
 

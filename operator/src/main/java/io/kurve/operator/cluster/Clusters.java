@@ -17,11 +17,21 @@ import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurvePool;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.disk.Chunkservers;
+import io.kurve.operator.disk.DiskVolumes;
+import io.kurve.operator.disk.Disks;
+import io.kurve.operator.etcd.MetadataServers;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Templates;
+import io.kurve.operator.pool.PoolObjects;
+import io.kurve.operator.pool.PoolSetup;
+import io.kurve.operator.rollout.Formats;
+import io.kurve.operator.rollout.Roll;
+import io.kurve.operator.rollout.Verdicts;
+import io.kurve.operator.volume.Mirrors;
 import io.kurve.protocol.control.ClusterContact;
 import io.kurve.protocol.handshake.ClusterKey;
 import java.net.HttpURLConnection;
@@ -115,7 +125,7 @@ public final class Clusters {
   }
 
   /** For who wants its servers; he closes the engine. Empty when there is no such cluster yet. */
-  Optional<Reconciliation> open(String name) {
+  public Optional<Reconciliation> open(String name) {
     return Optional.ofNullable(read(name))
         .flatMap(cluster ->
             ClusterSecret.find(context, name)

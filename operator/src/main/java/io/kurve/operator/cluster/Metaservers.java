@@ -14,6 +14,7 @@ import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
+import io.kurve.operator.rollout.Verdicts;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -23,8 +24,8 @@ import java.util.Optional;
  * call about file systems: that shows that the image works and has a metaserver (ADR 093).
  * Kubernetes replaces them, one at a time.
  */
-final class Metaservers {
-  static final String CONDITION = "MetaserversReady";
+public final class Metaservers {
+  public static final String CONDITION = "MetaserversReady";
 
   private final Reconciliation reconciliation;
   private final Owned owned;

@@ -1,6 +1,7 @@
 package io.kurve.operator.cluster;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.operator.etcd.EtcdCertificate;
 import io.kurve.operator.kubernetes.Statuses;
 import io.kurve.protocol.control.ClusterContact;
 import java.time.InstantSource;

@@ -9,6 +9,7 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.api.RebuildSpec;
 import io.kurve.operator.api.ScrubSpec;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.rollout.Formats;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

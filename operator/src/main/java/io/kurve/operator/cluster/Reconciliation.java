@@ -11,6 +11,8 @@ import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.disk.DiskVolumes;
+import io.kurve.operator.disk.Sightings;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
@@ -25,7 +27,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** One look at one cluster: all that its steps share. */
-record Reconciliation(
+public record Reconciliation(
     OperatorContext context,
     KurveCluster cluster,
     ClusterId id,
@@ -33,15 +35,15 @@ record Reconciliation(
     Manifests manifests,
     Engine engine) {
 
-  String name() {
+  public String name() {
     return Owned.name(cluster);
   }
 
-  ClusterSpec spec() {
+  public ClusterSpec spec() {
     return cluster.getSpec();
   }
 
-  KubernetesClient client() {
+  public KubernetesClient client() {
     return context.client();
   }
 
@@ -54,7 +56,7 @@ record Reconciliation(
   }
 
   /** Those that the cluster selects for disks, by name. */
-  List<Node> storageNodes() {
+  public List<Node> storageNodes() {
     Map<String, String> selector =
         Objects.requireNonNullElse(spec().chunkservers().nodeSelector(), Map.of());
     return Nodes.summaries(client(), selector).stream()
@@ -62,26 +64,26 @@ record Reconciliation(
         .toList();
   }
 
-  Optional<Node> node(@Nullable String name) {
+  public Optional<Node> node(@Nullable String name) {
     return Optional.ofNullable(name).map(known -> client().nodes().withName(known).get());
   }
 
-  boolean isCordoned(@Nullable String name) {
+  public boolean isCordoned(@Nullable String name) {
     return node(name).map(node -> node.getSpec().getUnschedulable()).orElse(false);
   }
 
   /** Ready, and open to that role by its labels and taints. */
-  boolean takesPods(Node node, PodRole role) {
+  public boolean takesPods(Node node, PodRole role) {
     return manifests.placing(role).admits(node) && isReady(node);
   }
 
-  static boolean isReady(Node node) {
+  public static boolean isReady(Node node) {
     return node.getStatus().getConditions().stream()
         .anyMatch(one -> one.getType().equals("Ready") && one.getStatus().equals("True"));
   }
 
   /** The agents that are ready, by site: a node, or a claim. */
-  Map<String, DiskAgent> agents() {
+  public Map<String, DiskAgent> agents() {
     Map<String, DiskAgent> agents = new TreeMap<>();
     agentPods()
         .forEach((site, pod) ->
@@ -92,7 +94,7 @@ record Reconciliation(
   }
 
   /** The pods of those agents. */
-  Map<String, Pod> agentPods() {
+  public Map<String, Pod> agentPods() {
     Map<String, Pod> pods = new TreeMap<>();
     owned.of(Pod.class, PodRole.DISK_AGENT).stream()
         .filter(Pods::isReady)
@@ -107,7 +109,8 @@ record Reconciliation(
    * Makes the local volume of a pod unless it is there; one that is there never moves. One whose
    * claim was deleted is opened for the next: the data is what it was.
    */
-  void ensureLocalVolume(PodRole role, String pod, Supplier<Optional<Node>> node, String path) {
+  public void ensureLocalVolume(
+      PodRole role, String pod, Supplier<Optional<Node>> node, String path) {
     Optional<PersistentVolume> there =
         owned.named(PersistentVolume.class, Manifests.volumeName(pod));
     if (there.isEmpty()) {
@@ -122,7 +125,7 @@ record Reconciliation(
     }
   }
 
-  static String hostname(Node node) {
+  public static String hostname(Node node) {
     return Owned.label(node, Manifests.HOSTNAME);
   }
 }

@@ -7,6 +7,7 @@ import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Statuses;
+import io.kurve.operator.pool.PoolSetup;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A cluster's status while a pass puts it together; what the pass does not learn stays as it was.
  */
-final class Report {
+public final class Report {
 
   static final String METASTORE = "MetastoreReady";
   static final String HEALTHY = "Healthy";
@@ -34,7 +35,7 @@ final class Report {
   private final Map<String, Finding> findings = new TreeMap<>();
 
   @Nullable String clusterId;
-  @Nullable Integer formatVersion;
+  public @Nullable Integer formatVersion;
   @Nullable String capacity;
   @Nullable String used;
   @Nullable String free;
@@ -76,7 +77,7 @@ final class Report {
     problems = before.problems();
   }
 
-  void find(String type, Finding finding) {
+  public void find(String type, Finding finding) {
     findings.put(type, finding);
   }
 

@@ -9,10 +9,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** Reads Secrets of the operator's namespace. */
-final class Secrets {
+public final class Secrets {
   private Secrets() {}
 
-  static Optional<Secret> find(OperatorContext context, String name) {
+  public static Optional<Secret> find(OperatorContext context, String name) {
     return Optional.ofNullable(
         context.client().secrets().inNamespace(context.namespace()).withName(name).get());
   }
@@ -26,7 +26,7 @@ final class Secrets {
     return secret;
   }
 
-  static Map<String, String> texts(Secret secret) {
+  public static Map<String, String> texts(Secret secret) {
     Map<String, String> texts = new TreeMap<>();
     secret
         .getData()

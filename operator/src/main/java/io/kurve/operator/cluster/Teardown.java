@@ -26,11 +26,14 @@ import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.disk.Disks;
+import io.kurve.operator.disk.Sightings;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
+import io.kurve.operator.pool.PoolObjects;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,9 +46,9 @@ import org.jspecify.annotations.Nullable;
  * Takes a deleted cluster away: never under a bound volume or snapshot; chunkservers first; and its
  * disks, metadata and key only if it says Wipe.
  */
-final class Teardown {
+public final class Teardown {
 
-  static final String DRIVER = VolumeHandle.CSI_DRIVER;
+  public static final String DRIVER = VolumeHandle.CSI_DRIVER;
 
   private static final List<String> LAST_TO_GO =
       List.of(PodRole.DISK_AGENT.label(), PodRole.CACHE_CLEANER.label());
@@ -68,7 +71,7 @@ final class Teardown {
   /**
    * Those that a claim has, a node has, or the driver has yet to delete; each as "name (claim)".
    */
-  static List<String> boundVolumes(KubernetesClient client, Predicate<String> handle) {
+  public static List<String> boundVolumes(KubernetesClient client, Predicate<String> handle) {
     // Kubernetes detaches a volume seconds after its claim is gone, and that needs the cluster.
     Set<String> attached =
         Set.copyOf(

@@ -8,6 +8,7 @@ import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
+import io.kurve.operator.rollout.Verdicts;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -10,7 +10,7 @@ import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.operator.api.FailoverSpec;
 import io.kurve.operator.cluster.Engine;
-import io.kurve.operator.cluster.FileSystemReports;
+import io.kurve.operator.volume.FileSystemReports;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

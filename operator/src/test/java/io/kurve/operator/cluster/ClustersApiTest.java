@@ -23,6 +23,7 @@ import io.kurve.operator.api.KurveDisk.State;
 import io.kurve.operator.api.KurvePool;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.disk.Disks;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import java.time.Duration;

@@ -19,6 +19,7 @@ import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.State;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.disk.Disks;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import java.io.IOException;

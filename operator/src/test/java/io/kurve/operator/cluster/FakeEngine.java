@@ -67,21 +67,21 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** An MDS and disk agents that do as they are told, and write it down. */
-final class FakeEngine implements Engine {
+public final class FakeEngine implements Engine {
 
   /** By the address of the node's agent. */
-  final Map<String, List<FoundDisk>> disks = new TreeMap<>();
+  public final Map<String, List<FoundDisk>> disks = new TreeMap<>();
 
   /** The paths under which all nodes see the same disk. */
-  final Set<String> shared = new TreeSet<>();
+  public final Set<String> shared = new TreeSet<>();
 
   /** What disks begin with, by the agent's address and the path; a shared one by its path alone. */
-  final Map<String, String> starts = new TreeMap<>();
+  public final Map<String, String> starts = new TreeMap<>();
 
-  int markers;
+  public int markers;
 
   /** Gets the agent's address and the name of the call. */
-  BiConsumer<String, String> beforeAgentCall = (_, _) -> {};
+  public BiConsumer<String, String> beforeAgentCall = (_, _) -> {};
 
   final List<String> orders = new ArrayList<>();
   final Map<String, Provisioned> volumes = new TreeMap<>();
@@ -133,12 +133,13 @@ final class FakeEngine implements Engine {
   /** Stores that are offline and have no copyset. */
   final Set<StoreId> emptied = new TreeSet<>();
 
-  static FoundDisk disk(String serial, Optional<Obstacle> obstacle, Optional<StoreId> store) {
+  public static FoundDisk disk(
+      String serial, Optional<Obstacle> obstacle, Optional<StoreId> store) {
     return disk(
         new Names("/dev/" + serial, serial, "", List.of("ata-" + serial), false), obstacle, store);
   }
 
-  static FoundDisk disk(Names names, Optional<Obstacle> obstacle, Optional<StoreId> store) {
+  public static FoundDisk disk(Names names, Optional<Obstacle> obstacle, Optional<StoreId> store) {
     return new FoundDisk(names, 8L << 30, "M", false, obstacle, store);
   }
 

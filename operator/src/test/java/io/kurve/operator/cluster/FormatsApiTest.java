@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.operator.api.ClusterState.Phase;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.rollout.Formats;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 

@@ -1,5 +1,0 @@
-/** Traces over OTLP; the only package that uses OpenTelemetry (ADR 125). */
-@NullMarked
-package io.kurve.dist.trace;
-
-import org.jspecify.annotations.NullMarked;

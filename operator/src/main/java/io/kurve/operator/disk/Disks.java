@@ -1,0 +1,208 @@
+package io.kurve.operator.disk;
+
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.kurve.core.id.StoreId;
+import io.kurve.core.metadata.ClusterInspection.DiskInfo;
+import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.operator.api.KurveDisk;
+import io.kurve.operator.api.KurveDisk.Claim;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.cluster.Reconciliation;
+import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
+import io.kurve.operator.pool.PoolSetup;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * A cluster's disks, from being found to being formatted once (rule 28).
+ *
+ * <pre>
+ *   found ──> Ineligible (why)          found with a store of this cluster ──────────────┐
+ *     │          │ confirmWipe                                                           │
+ *     v          v                                                                       v
+ *   Discovered ──selected──> Claimed ──> Preparing ──agent: done──> Preparing, formatted ──> Active
+ *                  the order is recorded:    │ agent: refused            │ other content, gone,
+ *                  this store on this disk   └─> Ineligible              └─ errors ──> Failed
+ * </pre>
+ *
+ * Each arrow is a status that is written before anything follows from it. Nothing leads from
+ * "formatted" back to an order, and only a formatted disk gets a chunkserver.
+ *
+ * <p>This class keeps a KurveDisk for each disk that is found. {@link DiskOffers} takes it to
+ * Claimed, and {@link ClaimedDisks} from there on.
+ */
+public final class Disks {
+  private static final int LONGEST_NAME = 200;
+
+  private final Reconciliation reconciliation;
+
+  /** By site, of those whose agent has answered. */
+  private final Map<String, List<FoundDisk>> found = new TreeMap<>();
+
+  private final List<KurveDisk> objects;
+  private final Sightings sightings;
+  private final DiskVolumes volumes;
+  private final DiskSurvey survey;
+  private final DiskOffers offers;
+  private final ClaimedDisks claimed;
+
+  /**
+   * @param registered empty while no MDS answers: then no disk is taken
+   */
+  public Disks(
+      Reconciliation reconciliation, Optional<List<DiskInfo>> registered, PoolSetup pools) {
+    this.reconciliation = reconciliation;
+    Map<String, DiskAgent> agents = reconciliation.agents();
+    this.objects = new ArrayList<>(Pages.all(reconciliation.client().resources(KurveDisk.class)));
+    this.volumes = new DiskVolumes(reconciliation);
+    this.sightings = new Sightings(found, objects);
+    Map<String, Node> nodes = new TreeMap<>();
+    reconciliation.storageNodes().forEach(node -> nodes.put(Owned.name(node), node));
+    this.survey =
+        new DiskSurvey(reconciliation, agents, nodes, found, sightings, volumes, pools, registered);
+    DiskStatuses statuses = new DiskStatuses(survey);
+    this.offers = new DiskOffers(survey, statuses);
+    this.claimed = new ClaimedDisks(survey, statuses);
+  }
+
+  /** Returns the cluster's own. */
+  public List<KurveDisk> reconcile() {
+    survey.ask();
+    found.forEach((site, disks) ->
+        disks.stream()
+            .filter(disk -> Selection.sees(reconciliation.spec(), disk))
+            .forEach(disk -> ensureObject(site, disk)));
+    for (KurveDisk disk : List.copyOf(objects)) {
+      if (claim(disk).isEmpty()) {
+        offer(disk);
+      }
+    }
+    // Afterwards: a disk that is being formatted can't be compared with those of other nodes.
+    for (KurveDisk disk : objects) {
+      ownClaim(reconciliation, disk).ifPresent(claim -> claimed.keepOwn(disk, claim));
+    }
+    return objects.stream().filter(disk -> ownClaim(reconciliation, disk).isPresent()).toList();
+  }
+
+  public static Optional<Claim> claim(KurveDisk disk) {
+    return Optional.ofNullable(disk.getStatus()).map(KurveDisk.Status::claim);
+  }
+
+  public static Optional<Claim> ownClaim(Reconciliation reconciliation, KurveDisk disk) {
+    return claim(disk).filter(claim -> claim.clusterId().equals(reconciliation.id().toString()));
+  }
+
+  /** See {@link DiskSurvey#silentNodes}. */
+  public List<String> silentNodes() {
+    return survey.silentNodes();
+  }
+
+  /** Whether each selector matches a disk; empty while that can't be known. */
+  public Optional<Finding> selectors() {
+    if (found.isEmpty() || !survey.silentNodes().isEmpty()) {
+      return Optional.empty();
+    }
+    List<String> unmatched =
+        Selection.unmatched(
+            reconciliation.spec(),
+            sightings
+                .all()
+                .filter(one -> Sightings.claimAt(one.site()).isEmpty())
+                .map(one -> survey.onNode(one.site(), one.disk()))
+                .toList(),
+            reconciliation.client().getKubernetesSerialization()::asJson);
+    return Optional.of(
+        unmatched.isEmpty()
+            ? Finding.good("each selector matches a disk")
+            : Finding.not(
+                Reason.NoSuchDisk,
+                "no disk matches %s — compare with `kubectl get kurvedisks -o wide` and the links in /dev/disk of the storage nodes"
+                    .formatted(String.join(", or ", unmatched))));
+  }
+
+  private void ensureObject(String site, FoundDisk disk) {
+    if (sightings.hasObject(site, disk)) {
+      return;
+    }
+    String node = nodeOf(site);
+    Optional<String> volumeClaim = Sightings.claimAt(site);
+    String identity = disk.names().identity();
+    String plain =
+        volumeClaim
+            .orElse(node + "-" + identity)
+            .toLowerCase(Locale.ROOT)
+            .replaceAll("[^a-z0-9]+", "-")
+            .replaceAll("-$", "");
+    String name = plain;
+    // A disk that has left its by-path link keeps the name that was made of that link.
+    for (String salt = node + "/" + identity; !isFree(name, plain); salt += "/") {
+      name = plain.substring(0, Math.min(plain.length(), LONGEST_NAME)) + "-" + Owned.digest(salt);
+    }
+    KurveDisk object = new KurveDisk();
+    object.getMetadata().setName(name);
+    object.setSpec(new KurveDisk.Spec(node, identity, null, volumeClaim.orElse(null)));
+    if (volumeClaim.isPresent()) {
+      object.getMetadata().setLabels(Map.of(Owned.CLUSTER, reconciliation.name()));
+    }
+    objects.add(reconciliation.client().resource(object).create());
+  }
+
+  private String nodeOf(String site) {
+    Pod agent = Objects.requireNonNull(reconciliation.agentPods().get(site), site);
+    return agent.getSpec().getNodeName();
+  }
+
+  /** Whether a KurveDisk that no cluster has claimed stands for nothing any more. */
+  private boolean isGone(KurveDisk disk) {
+    if (sightings.answered(disk)) {
+      // A claim's agent may have moved to another failure domain.
+      return sightings.of(disk).isEmpty()
+          || !nodeOf(Sightings.site(disk)).equals(disk.getSpec().node());
+    }
+    return isOfOwnVolume(reconciliation, disk)
+        && !volumes.wanted().contains(disk.getSpec().volumeClaim());
+  }
+
+  /** Whether the disk is on a claim that this cluster has made. */
+  public static boolean isOfOwnVolume(Reconciliation reconciliation, KurveDisk disk) {
+    return Sightings.isOnClaim(disk)
+        && Owned.label(disk, Owned.CLUSTER).equals(reconciliation.name());
+  }
+
+  private boolean isFree(String name, String plain) {
+    return (plain.length() <= LONGEST_NAME || !name.equals(plain))
+        && objects.stream().noneMatch(one -> Owned.name(one).equals(name));
+  }
+
+  private void offer(KurveDisk disk) {
+    if (isGone(disk)) {
+      reconciliation
+          .client()
+          .resource(disk)
+          .lockResourceVersion(disk.getMetadata().getResourceVersion())
+          .delete();
+      objects.remove(disk);
+      return;
+    }
+    offers.offer(disk);
+  }
+
+  /** The newest one: a disk that has erased itself registers again, under a higher number. */
+  public static Optional<DiskInfo> registration(
+      List<DiskInfo> registered, Predicate<StoreId> store) {
+    return registered.stream()
+        .filter(info -> store.test(info.replica().store()))
+        .max(Comparator.comparing(info -> info.replica().chunkserver()));
+  }
+}

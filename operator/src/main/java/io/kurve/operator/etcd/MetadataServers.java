@@ -1,0 +1,109 @@
+package io.kurve.operator.etcd;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.kurve.core.unit.Count;
+import io.kurve.operator.api.ExternalEtcd;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.cluster.ClusterSecret;
+import io.kurve.operator.cluster.Reconciliation;
+import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
+import java.util.List;
+import java.util.Optional;
+
+/** The servers of a cluster's metadata: etcd, then the MDS. */
+public final class MetadataServers {
+
+  /** How a member ends that is empty and finds no etcd to join. */
+  private static final int EXIT_NOTHING_TO_JOIN = 3;
+
+  private final Reconciliation reconciliation;
+  private final Owned owned;
+  private final Manifests manifests;
+
+  public MetadataServers(Reconciliation reconciliation) {
+    this.reconciliation = reconciliation;
+    this.owned = reconciliation.owned();
+    this.manifests = reconciliation.manifests();
+  }
+
+  /** Holds when etcd has its majority; for an external one, when an MDS can try it. */
+  public Finding applyEtcd(ClusterSecret secret) {
+    ExternalEtcd external = reconciliation.spec().etcd().external();
+    if (external != null) {
+      return ExternalEtcdSecrets.check(reconciliation.context(), external);
+    }
+    if (reconciliation.spec().etcd().usesNodeFolders()) {
+      boolean unused =
+          secret.ordersBootstrap() && owned.of(StatefulSet.class, PodRole.MDS).isEmpty();
+      Optional<Finding> unplaced = new EtcdVolumes(reconciliation).place(unused);
+      if (unplaced.isPresent()) {
+        return unplaced.get();
+      }
+    }
+    applySet(PodRole.ETCD, manifests.etcdPods());
+    owned.apply(StatefulSet.class, manifests.etcd());
+    return etcdFinding();
+  }
+
+  /** The operator sees an external etcd only through the MDS, which can't lead without it. */
+  public Finding seenThroughMds(Finding etcd, Finding ready) {
+    boolean unseen =
+        reconciliation.spec().etcd().external() != null && ready.reason() == Reason.MdsUnreachable;
+    return unseen ? ready : etcd;
+  }
+
+  private Finding etcdFinding() {
+    List<Pod> pods = owned.of(Pod.class, PodRole.ETCD);
+    List<Pod> away = pods.stream().filter(pod -> !Pods.isReady(pod)).toList();
+    int members = manifests.etcdPods().size();
+    int ready = pods.size() - away.size();
+    String count = Count.outOf(ready, members, "member", "of etcd is ready", "of etcd are ready");
+    String why = away.isEmpty() ? count : count + "; " + Pods.trouble(away.getFirst());
+    Optional<String> notDurable = new EtcdVolumes(reconciliation).notDurable(away);
+    if (notDurable.isPresent()) {
+      return new Finding(
+          ready > members / 2, Reason.EtcdVolumeNotDurable, count + "; " + notDurable.get());
+    }
+    if (ready > members / 2) {
+      return ready == members ? Finding.good(count) : new Finding(true, Reason.EtcdDegraded, why);
+    }
+    long empty =
+        away.stream()
+            .flatMap(pod -> Pods.lastEnd(pod).stream())
+            .filter(end -> end.getExitCode() == EXIT_NOTHING_TO_JOIN)
+            .count();
+    return empty > members / 2
+        ? Finding.not(
+            Reason.MetastoreLost,
+            "%s no data; etcd is not bootstrapped again and no disk is touched — restore the members' volumes, or restore a copy of the metadata (docs/how-to/metadata-kubernetes.md)"
+                .formatted(Count.outOf(empty, members, "member", "of etcd has", "of etcd have")))
+        : Finding.not(
+            Reason.EtcdStarting,
+            why + " — etcd needs a majority; if this lasts, `kubectl kurve why` says what to do");
+  }
+
+  /** The first ones only once etcd serves: they would end, and be started ever more slowly. */
+  public boolean applyMds(boolean etcdServes) {
+    if (!etcdServes && owned.of(StatefulSet.class, PodRole.MDS).isEmpty()) {
+      return false;
+    }
+    applySet(PodRole.MDS, manifests.mdsPods());
+    owned.apply(StatefulSet.class, manifests.mds());
+    return true;
+  }
+
+  private void applySet(PodRole role, List<String> pods) {
+    pods.forEach(pod -> owned.apply(Service.class, manifests.service(role, pod)));
+    owned.of(Service.class, role).stream()
+        .filter(service -> !pods.contains(Owned.name(service)))
+        .forEach(owned::delete);
+    owned.apply(PodDisruptionBudget.class, manifests.budget(role, pods.size() - 1, true));
+  }
+}

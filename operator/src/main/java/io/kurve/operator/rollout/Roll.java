@@ -1,0 +1,278 @@
+package io.kurve.operator.rollout;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.Maintenance.StopAnswer;
+import io.kurve.core.metadata.Maintenance.StopRefusal;
+import io.kurve.core.metadata.Pool;
+import io.kurve.core.unit.Count;
+import io.kurve.operator.api.PoolSpec;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.cluster.Answer;
+import io.kurve.operator.cluster.Reconciliation;
+import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
+import java.net.HttpURLConnection;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Replaces pods whose template has changed: etcd, MDS, chunkservers, one at a time. The next one
+ * goes when the last is ready again, so a bad image stops at its first pod; a chunkserver goes only
+ * with the MDS's permit (rule 35), and by an eviction, which a drain's budget counts.
+ *
+ * <p>That budget counts pods, and lets one go. Of a node with several, a drain evicts the first;
+ * the others are deleted here, with the permit for their failure domain.
+ */
+public final class Roll {
+
+  private static final Duration PERMIT = Duration.ofMinutes(10);
+  private static final String NO_EVICTION = "its PodDisruptionBudget allows no eviction now";
+
+  /** The fewest replicas that still have a majority without one of them. */
+  private static final int FEWEST_TO_LOSE_ONE = 3;
+
+  private final Reconciliation reconciliation;
+  private final Optional<String> stopping;
+  private final Consumer<Optional<String>> record;
+
+  /**
+   * @param stopping the failure domain whose permit was asked for last
+   * @param record puts another one on record
+   */
+  public Roll(
+      Reconciliation reconciliation, Optional<String> stopping, Consumer<Optional<String>> record) {
+    this.reconciliation = reconciliation;
+    this.stopping = stopping;
+    this.record = record;
+  }
+
+  /** Holds when all pods are as wanted. */
+  public Finding step() {
+    List<Pod> outdated = new ArrayList<>();
+    List<String> awaited = new ArrayList<>();
+    List<StatefulSet> sets =
+        Stream.of(PodRole.ETCD, PodRole.MDS, PodRole.CHUNKSERVER)
+            .flatMap(role -> reconciliation.owned().of(StatefulSet.class, role).stream())
+            .toList();
+    sets.forEach(set -> sort(set, outdated, awaited));
+    String left = Count.of(outdated.size(), "pod needs", "pods need") + " to be replaced; ";
+    Optional<Pod> dead =
+        outdated.stream().filter(pod -> !Pods.isRunning(pod) && !isCordoned(pod)).findFirst();
+    if (dead.isPresent()) {
+      reconciliation.owned().delete(dead.get());
+      return Finding.not(
+          Reason.Rolling,
+          left + Owned.name(dead.get()) + " is not running and is being replaced now");
+    }
+    Optional<Finding> drain = finishDrain();
+    if (drain.isPresent()) {
+      return drain.get();
+    }
+    if (outdated.isEmpty()) {
+      if (awaited.isEmpty()) {
+        endPermit();
+      }
+      return (stopping.isPresent() || sets.stream().anyMatch(Roll::isChanged)) && !awaited.isEmpty()
+          ? Finding.not(Reason.Rolling, awaited.getFirst())
+          : Finding.good("all pods match the spec");
+    }
+    if (!awaited.isEmpty()) {
+      return Finding.not(Reason.Rolling, left + awaited.getFirst());
+    }
+    // One that is not ready before any that is; those of one failure domain together.
+    Pod next =
+        Collections.min(outdated, Comparator.comparing(Pods::isReady).thenComparing(Roll::domain));
+    return refusal(next)
+        .map(why -> Finding.not(Reason.RollWaits, left + Owned.name(next) + " is waiting: " + why))
+        .orElseGet(
+            () -> Finding.not(Reason.Rolling, left + Owned.name(next) + " is being replaced now"));
+  }
+
+  /** Empty unless a drain waits for the rest of a node's chunkservers. */
+  private Optional<Finding> finishDrain() {
+    List<Pod> pods = reconciliation.owned().of(Pod.class, PodRole.CHUNKSERVER);
+    // A cordon alone is no drain: an evicted pod, which finds its node closed, shows one.
+    List<Pod> homeless = pods.stream().filter(pod -> pod.getSpec().getNodeName() == null).toList();
+    List<Pod> staying =
+        pods.stream()
+            .filter(pod -> pod.getSpec().getNodeName() != null && !pod.isMarkedForDeletion())
+            .filter(pod -> homeless.stream().anyMatch(other -> node(other).equals(node(pod))))
+            .filter(this::isCordoned)
+            .toList();
+    if (staying.isEmpty()) {
+      return Optional.empty();
+    }
+    Pod next = staying.getFirst();
+    String drained = "node " + node(next) + " is being drained; ";
+    // The MDS learns seconds later than Kubernetes that one is going.
+    Optional<String> refusal =
+        pods.stream()
+            .filter(pod -> !domain(pod).equals(domain(next)) && !Pods.isReady(pod))
+            .findFirst()
+            .map(Pods::trouble)
+            .or(() -> permit(next));
+    if (refusal.isPresent()) {
+      return Optional.of(
+          Finding.not(
+              Reason.RollWaits, drained + Owned.name(next) + " is waiting: " + refusal.get()));
+    }
+    staying.stream()
+        .filter(pod -> node(pod).equals(node(next)))
+        .forEach(reconciliation.owned()::delete);
+    return Optional.of(
+        Finding.not(Reason.Rolling, drained + "its remaining chunkservers are being stopped now"));
+  }
+
+  /** Where its disk is; empty for what is no chunkserver. */
+  private static String node(Pod pod) {
+    return pod.getMetadata().getAnnotations().getOrDefault("kurve.io/node", "");
+  }
+
+  private boolean isCordoned(Pod pod) {
+    return reconciliation.isCordoned(pod.getSpec().getNodeName());
+  }
+
+  private static boolean isSeen(StatefulSet set) {
+    return set.getStatus() != null
+        && set.getMetadata().getGeneration().equals(set.getStatus().getObservedGeneration());
+  }
+
+  /** Just now, so that it is not known yet which of its pods are outdated. */
+  private static boolean isChanged(StatefulSet set) {
+    return set.getMetadata().getGeneration() > 1 && !isSeen(set);
+  }
+
+  private void sort(StatefulSet set, List<Pod> outdated, List<String> awaited) {
+    if (!isSeen(set)) {
+      awaited.add("Kubernetes has not seen StatefulSet " + Owned.name(set) + " yet");
+      return;
+    }
+    for (int i = 0; i < set.getSpec().getReplicas(); i++) {
+      String name = Owned.name(set) + "-" + i;
+      Optional<Pod> pod = reconciliation.owned().named(Pod.class, name);
+      if (pod.isEmpty()) {
+        awaited.add("pod " + name + " does not exist yet");
+      } else if (!pod.get().isMarkedForDeletion()
+          && !Owned.label(pod.get(), "controller-revision-hash")
+              .equals(set.getStatus().getUpdateRevision())) {
+        outdated.add(pod.get());
+      } else if (!Pods.isReady(pod.get())) {
+        awaited.add(Pods.trouble(pod.get()));
+      }
+    }
+  }
+
+  /** Empty for what is no chunkserver. */
+  private static String domain(Pod pod) {
+    return pod.getMetadata().getAnnotations().getOrDefault("kurve.io/failure-domain", "");
+  }
+
+  /** Evicts it, or says why not. */
+  private Optional<String> refusal(Pod pod) {
+    if (isCordoned(pod)) {
+      return Optional.of("its node is cordoned, so it might not come back");
+    }
+    if (domain(pod).isEmpty()) {
+      return evict(pod);
+    }
+    // A permit that is asked again and again keeps its disks from being rebuilt: so none while the
+    // budget is closed, and a pod that is not ready, which closes it, goes past it.
+    if (!Pods.isReady(pod)) {
+      return permit(pod).or(() -> deleteAsSeen(pod));
+    }
+    boolean closed =
+        reconciliation.owned().of(PodDisruptionBudget.class, PodRole.CHUNKSERVER).stream()
+            .anyMatch(budget -> budget.getStatus().getDisruptionsAllowed() == 0);
+    return closed ? Optional.of(NO_EVICTION) : permit(pod).or(() -> evict(pod));
+  }
+
+  private Optional<String> evict(Pod pod) {
+    return reconciliation.client().pods().resource(pod).evict()
+        ? Optional.empty()
+        : Optional.of(NO_EVICTION);
+  }
+
+  /** Had it got ready meanwhile, the budget might have let another one go. */
+  private Optional<String> deleteAsSeen(Pod pod) {
+    try {
+      reconciliation
+          .client()
+          .resource(pod)
+          .lockResourceVersion(pod.getMetadata().getResourceVersion())
+          .delete();
+      return Optional.empty();
+    } catch (KubernetesClientException e) {
+      if (e.getCode() != HttpURLConnection.HTTP_CONFLICT) {
+        throw e;
+      }
+      return Optional.of("the pod has just changed");
+    }
+  }
+
+  private Optional<String> permit(Pod pod) {
+    String domain = domain(pod);
+    if (!stopping.equals(Optional.of(domain))) {
+      endPermit();
+      record.accept(Optional.of(domain));
+    }
+    Answer<StopAnswer> answer =
+        Answer.of(reconciliation.engine().maintenance().permitStop(domain, PERMIT));
+    if (answer.value().isEmpty()) {
+      // A server that the MDS has never heard of holds nothing.
+      return answer
+          .failure()
+          .filter(failure -> failure.code() != ErrorCode.NOT_FOUND)
+          .map(KurveException::oneLine);
+    }
+    return switch (answer.value().get()) {
+      case StopAnswer.Permitted _ -> Optional.empty();
+      case StopAnswer.Refused refused -> Optional.of(explain(refused, weakestPool(domain), pod));
+    };
+  }
+
+  /**
+   * A permit covers all disks of a failure domain, so their pool with the fewest replicas counts.
+   */
+  private PoolSpec weakestPool(String domain) {
+    return reconciliation.owned().of(Pod.class, PodRole.CHUNKSERVER).stream()
+        .filter(pod -> domain(pod).equals(domain))
+        .map(pod -> pod.getMetadata().getLabels().getOrDefault(Manifests.POOL, Pool.DEFAULT))
+        .flatMap(pool -> reconciliation.spec().poolNamed(pool).stream())
+        .min(Comparator.comparingInt(PoolSpec::replicas))
+        .orElse(reconciliation.spec().allPools().getFirst());
+  }
+
+  /** With fewer than three replicas no wait brings a permit, so the user has to decide. */
+  static String explain(StopAnswer.Refused refused, PoolSpec pool, Pod pod) {
+    return refused.why() == StopRefusal.NO_MAJORITY && pool.replicas() < FEWEST_TO_LOSE_ONE
+        ? "pool %s has replicas: %d, and its I/O stalls while a chunkserver is down, so the operator stops none — at a time that suits you, run `kubectl delete pod --namespace %s %s`"
+            .formatted(
+                pool.name(), pool.replicas(), pod.getMetadata().getNamespace(), Owned.name(pod))
+        : refused.text();
+  }
+
+  /**
+   * One that is not given back ends with its time; the MDS looks at the replicas for the next one
+   * anyway.
+   */
+  private void endPermit() {
+    if (stopping.isPresent()) {
+      var _ = Answer.failureOf(reconciliation.engine().maintenance().endStop(stopping.get()));
+      record.accept(Optional.empty());
+    }
+  }
+}

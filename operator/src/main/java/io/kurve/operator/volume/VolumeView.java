@@ -1,0 +1,150 @@
+package io.kurve.operator.volume;
+
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.Attachment;
+import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
+import io.kurve.core.metadata.ClusterInspection.Health;
+import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metadata.SharedFileSystem.Session;
+import io.kurve.core.metadata.SpaceUsage;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.operator.api.KurveVolume;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.cluster.Metaservers;
+import io.kurve.operator.cluster.Quantities;
+import io.kurve.operator.kubernetes.Finding;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What a KurveVolume shows of a block volume or a shared file system.
+ *
+ * @param id unique among the cluster's volumes and file systems
+ * @param usedBytes empty while it is unknown
+ */
+record VolumeView(
+    KurveVolume.Kind kind,
+    long id,
+    String name,
+    String handle,
+    String pool,
+    long sizeBytes,
+    Optional<Long> usedBytes,
+    boolean shared,
+    List<String> nodes,
+    Finding health) {
+
+  private static final String SEE = " — see status.problems of its KurveCluster";
+
+  /**
+   * @param usage empty if the MDS did not answer
+   */
+  static VolumeView of(
+      ClusterId cluster,
+      Provisioned provisioned,
+      ClusterStatus status,
+      Optional<SpaceUsage.Report> usage) {
+    Volume volume = provisioned.volume();
+    List<Attachment> attachments = provisioned.use().attachments();
+    Optional<Finding> failed =
+        provisioned
+            .fileSystemFailure()
+            .map(failure ->
+                Finding.not(
+                    Reason.FileSystemFailed,
+                    "the volume's file system has failed: "
+                        + failure
+                        + " — delete the pods that have it mounted; it is then checked and mounted again for the next pod"));
+    Optional<Finding> silent =
+        attachments.stream()
+            .filter(attachment -> attachment.state() == Attachment.State.LEASE_EXPIRED)
+            .findFirst()
+            .map(attachment -> silent(attachment.host(), "the volume attached"));
+    return new VolumeView(
+        KurveVolume.Kind.BlockVolume,
+        provisioned.firstId().value(),
+        volume.name(),
+        new VolumeHandle(cluster, provisioned.firstId()).toString(),
+        volume.pool(),
+        volume.sizeBytes(),
+        usage.map(report -> report.volumes().get(volume.id())).map(SpaceUsage.OfVolume::heldBytes),
+        volume.shared(),
+        attachments.stream().map(Attachment::host).distinct().toList(),
+        health(failed.or(() -> silent), status));
+  }
+
+  /** Empty for one that is deleted: like a volume, it is not shown while in the recycle bin. */
+  static Optional<VolumeView> of(
+      ClusterId cluster, SharedFileSystem fileSystem, ClusterStatus status) {
+    boolean deleted =
+        switch (fileSystem.state()) {
+          case CREATING, READY -> false;
+          case DELETED, PURGING -> true;
+        };
+    if (deleted) {
+      return Optional.empty();
+    }
+    Optional<SharedFileSystem.Report> report = FileSystemReports.current(fileSystem, status);
+    Optional<SharedFileSystem.Report> serving = report.filter(SharedFileSystem.Report::serving);
+    List<Session> sessions = serving.map(SharedFileSystem.Report::sessions).orElse(List.of());
+    return Optional.of(
+        new VolumeView(
+            KurveVolume.Kind.SharedFileSystem,
+            fileSystem.id(),
+            fileSystem.name(),
+            new FileSystemHandle(cluster, fileSystem.id()).toString(),
+            fileSystem.pool(),
+            Quantities.volumeSize(fileSystem.quotaBytes()),
+            serving.map(SharedFileSystem.Report::usedBytes),
+            true,
+            sessions.stream().map(Session::host).distinct().sorted().toList(),
+            health(
+                trouble(report.orElse(SharedFileSystem.Report.notServing(Optional.empty()))),
+                status)));
+  }
+
+  private static Optional<Finding> trouble(SharedFileSystem.Report report) {
+    if (report.problem().isPresent()) {
+      return Optional.of(
+          new Finding(
+              report.serving(),
+              report.serving() ? Reason.Degraded : Reason.FileSystemFailed,
+              "the file system has a problem: " + report.problem().get()));
+    }
+    if (!report.serving()) {
+      return Optional.of(
+          Finding.not(
+              Reason.WaitingForMetaserver,
+              "no metaserver serves the file system, so calls wait — see the condition "
+                  + Metaservers.CONDITION
+                  + " of its KurveCluster"));
+    }
+    return report.sessions().stream()
+        .filter(session -> !session.isLive())
+        .findFirst()
+        .map(session -> silent(session.host(), "the file system mounted"));
+  }
+
+  private static Finding silent(String node, String what) {
+    return new Finding(
+        true,
+        Reason.HostSilent,
+        "node %s has %s and is unresponsive — if the node is dead and failover does not move the pod, taint the node out-of-service"
+            .formatted(node, what));
+  }
+
+  /** Chunks are spread over the pool, so nothing is healthier than the pool's copysets. */
+  private static Finding health(Optional<Finding> own, ClusterStatus status) {
+    if (status.health() == Health.STALLED) {
+      return Finding.not(
+          Reason.Stalled, "some of the pool's data has no majority: I/O may stall" + SEE);
+    }
+    return own.orElse(
+        status.reasons().stream().anyMatch(reason -> reason.code().equals("COPYSET_DEGRADED"))
+            ? new Finding(true, Reason.Degraded, "some of the pool's data lacks a replica" + SEE)
+            : Finding.good("all replicas are available"));
+  }
+}

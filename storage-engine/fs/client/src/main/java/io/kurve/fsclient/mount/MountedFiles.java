@@ -1,0 +1,476 @@
+package io.kurve.fsclient.mount;
+
+import com.google.protobuf.ByteString;
+import io.kurve.core.telemetry.Span;
+import io.kurve.fsclient.CacheMode;
+import io.kurve.fsclient.Errno;
+import io.kurve.fsclient.ErrnoException;
+import io.kurve.fsclient.FileOperations;
+import io.kurve.fsclient.FileSystemMetrics;
+import io.kurve.fsclient.Posix;
+import io.kurve.fsclient.read.Reads;
+import io.kurve.fsclient.session.AccessTimes;
+import io.kurve.fsclient.session.FileState;
+import io.kurve.fsclient.session.Handles;
+import io.kurve.fsclient.session.Inodes;
+import io.kurve.fsclient.session.MountContext;
+import io.kurve.fsclient.v1.Handle;
+import io.kurve.fsclient.write.Uploads;
+import io.kurve.fsclient.write.Writes;
+import io.kurve.fsprotocol.FileLimits;
+import io.kurve.fsprotocol.v1.Attributes;
+import io.kurve.fsprotocol.v1.DirectoryPage;
+import io.kurve.fsprotocol.v1.Empty;
+import io.kurve.fsprotocol.v1.Fallocate;
+import io.kurve.fsprotocol.v1.FileReply;
+import io.kurve.fsprotocol.v1.FileRequest;
+import io.kurve.fsprotocol.v1.InodeRef;
+import io.kurve.fsprotocol.v1.Link;
+import io.kurve.fsprotocol.v1.Lock;
+import io.kurve.fsprotocol.v1.Lookup;
+import io.kurve.fsprotocol.v1.Make;
+import io.kurve.fsprotocol.v1.ReadDirectory;
+import io.kurve.fsprotocol.v1.Remove;
+import io.kurve.fsprotocol.v1.Rename;
+import io.kurve.fsprotocol.v1.SetAttributes;
+import io.kurve.fsprotocol.v1.SetXattr;
+import io.kurve.fsprotocol.v1.Usage;
+import io.kurve.fsprotocol.v1.XattrRef;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Routes the kernel's requests to the parts of a mount, and orders changes behind pending data. */
+final class MountedFiles implements FileOperations {
+  private static final Logger LOG = LoggerFactory.getLogger(MountedFiles.class);
+  private static final int RENAME_EXCHANGE = 2;
+
+  private final MountContext mount;
+  private final Inodes inodes;
+  private final Handles handles;
+  private final Reads reads;
+  private final Writes writes;
+  private final Uploads uploads;
+  private final Locks locks;
+  private final AccessTimes accessTimes;
+  private final FileSystemMetrics.OfMount meter;
+
+  MountedFiles(
+      MountContext mount,
+      Inodes inodes,
+      Handles handles,
+      Reads reads,
+      Writes writes,
+      Uploads uploads,
+      AccessTimes accessTimes,
+      FileSystemMetrics.OfMount meter) {
+    this.mount = mount;
+    this.meter = meter;
+    this.inodes = inodes;
+    this.handles = handles;
+    this.reads = reads;
+    this.writes = writes;
+    this.uploads = uploads;
+    this.accessTimes = accessTimes;
+    this.locks = new Locks(mount, inodes, uploads);
+  }
+
+  @Override
+  public Attributes lookup(long parent, ByteString name) {
+    return call("lookup", () -> attributesOf(askDirectory(lookupOf(parent, name))));
+  }
+
+  @Override
+  public Attributes getAttributes(long inode) {
+    return call("getattr", () -> accessTimes.complete(inodes.attributes(inode)));
+  }
+
+  @Override
+  public List<Long> inodesInUse() {
+    return Stream.concat(Stream.of(FileLimits.ROOT_INODE), inodes.pinned().stream()).toList();
+  }
+
+  @Override
+  public boolean awaitsRead(Attributes attributes) {
+    return inodes.test(
+        attributes.getInode(),
+        file ->
+            (file.handles > 0 && file.pages.mayBeStale())
+                || (file.readers > 0 && accessTimes.isDue(attributes)));
+  }
+
+  @Override
+  public Optional<Attributes> beforeCachedRead(long inode, long handle) {
+    return onFile(
+        "revalidate",
+        inode,
+        file -> {
+          Attributes attributes = inodes.attributes(inode);
+          if (handles.find(handle).filter(Handle::getUpdatesAccessTime).isPresent()) {
+            accessTimes.note(attributes);
+          }
+          synchronized (mount.ledger()) {
+            return file.pages.attributesForRead(attributes);
+          }
+        });
+  }
+
+  @Override
+  public void accessed(long inode, int flags) {
+    if (Posix.updatesAccessTime(flags)) {
+      accessTimes.note(inodes.attributes(inode));
+    }
+  }
+
+  @Override
+  public ByteString readLink(long inode) {
+    InodeRef.Builder link = InodeRef.newBuilder().setInode(inode);
+    return call("readlink", () -> inodes.ask(request().setReadLink(link)).getValue());
+  }
+
+  @Override
+  public DirectoryPage readDirectory(ReadDirectory page) {
+    return call("readdir", () -> askDirectory(request().setReadDirectory(page)).getDirectory());
+  }
+
+  @Override
+  public ByteString getXattr(XattrRef xattr) {
+    return call("getxattr", () -> inodes.ask(request().setGetXattr(xattr)).getValue());
+  }
+
+  @Override
+  public ByteString listXattrs(long inode) {
+    InodeRef.Builder file = InodeRef.newBuilder().setInode(inode);
+    return call("listxattr", () -> inodes.ask(request().setListXattrs(file)).getValue());
+  }
+
+  @Override
+  public Usage usage() {
+    return call(
+        "statfs", () -> inodes.ask(request().setGetUsage(Empty.getDefaultInstance())).getUsage());
+  }
+
+  @Override
+  public Attributes make(long request, Make make) {
+    return call("make", () -> attributesOf(changeNames(request, request().setMake(make))));
+  }
+
+  @Override
+  public Attributes link(long request, Link link) {
+    return call(
+        "link",
+        () -> {
+          drain(link.getInode());
+          return attributesOf(changeNames(request, request().setLink(link)));
+        });
+  }
+
+  @Override
+  public void remove(long request, Remove remove) {
+    call("remove", () -> Errno.check(changeNames(request, request().setRemove(remove))));
+  }
+
+  @Override
+  public void rename(long request, Rename rename) {
+    call(
+        "rename",
+        () -> {
+          drain(rename.getParent(), rename.getName());
+          if ((rename.getFlags() & RENAME_EXCHANGE) != 0) {
+            drain(rename.getNewParent(), rename.getNewName());
+          }
+          return Errno.check(changeNames(request, request().setRename(rename)));
+        });
+  }
+
+  @Override
+  public Attributes setAttributes(long request, SetAttributes change) {
+    if (change.hasAtime() || change.getAtimeNow()) {
+      accessTimes.cancel(change.getInode());
+    }
+    return onFile(
+        "setattr",
+        change.getInode(),
+        file -> changeAfterWrites(request, file, request().setSetAttributes(change)));
+  }
+
+  @Override
+  public void fallocate(long request, Fallocate change) {
+    onFile(
+        "fallocate",
+        change.getInode(),
+        file -> changeAfterWrites(request, file, request().setFallocate(change)));
+  }
+
+  @Override
+  public void setXattr(long request, SetXattr change) {
+    run("setxattr", () -> changeXattr(request, change.getInode(), request().setSetXattr(change)));
+  }
+
+  @Override
+  public void removeXattr(long request, XattrRef xattr) {
+    run(
+        "removexattr",
+        () -> changeXattr(request, xattr.getInode(), request().setRemoveXattr(xattr)));
+  }
+
+  @Override
+  public Opened create(long request, Make make, int flags) {
+    return call(
+        "create",
+        () ->
+            handles.create(
+                request, make, flags, () -> changeNames(request, request().setMake(make))));
+  }
+
+  @Override
+  public Opened open(long request, long inode, int flags) {
+    return onFile("open", inode, file -> handles.open(request, file, flags));
+  }
+
+  @Override
+  public boolean hasAppender(long inode) {
+    return inodes.test(inode, file -> file.appenders > 0);
+  }
+
+  @Override
+  public void read(long inode, long offset, ByteBuffer into) {
+    int start = into.position();
+    runOnFile("read", inode, file -> reads.read(file, offset, into));
+    meter.read(into.position() - start);
+  }
+
+  @Override
+  public int write(long request, long inode, long handle, long offset, ByteBuffer data, int flags) {
+    return onFile(
+        "write",
+        inode,
+        file -> {
+          int written = writes.write(request, file, handle, offset, data, Posix.appends(flags));
+          meter.written(written);
+          if (Posix.syncs(flags)) {
+            sync(file, handle);
+          }
+          return written;
+        });
+  }
+
+  @Override
+  public void flush(long inode, long handle, long lockOwner) {
+    runOnFile(
+        "flush",
+        inode,
+        file -> {
+          locks.releaseOwner(file, lockOwner);
+          if (handles.find(handle).filter(Handle::getWritable).isPresent()) {
+            if (mount.settings().mode() == CacheMode.THROUGH) {
+              uploads.drain(file);
+            }
+            checkEarlierWrites(handle);
+          }
+        });
+  }
+
+  @Override
+  public void fsync(long inode, long handle) {
+    runOnFile("fsync", inode, file -> sync(file, handle));
+  }
+
+  @Override
+  public void release(long handle) {
+    handles
+        .find(handle)
+        .ifPresent(open -> runOnFile("release", open.getInode(), file -> release(open, file)));
+  }
+
+  private void release(Handle handle, FileState file) {
+    if (handle.getWritable()) {
+      uploads.seal(file);
+    }
+    locks.releaseHandle(file, handle.getHandle());
+    handles.release(handle.getHandle(), file);
+  }
+
+  @Override
+  public Optional<Lock> testLock(Lock lock) {
+    return call("getlk", () -> locks.test(lock));
+  }
+
+  @Override
+  public void lock(long handle, Lock lock) {
+    if (!onFile("setlk", lock.getInode(), file -> locks.tryLock(handle, file, lock))) {
+      throw new ErrnoException(Errno.EAGAIN);
+    }
+  }
+
+  @Override
+  public void awaitLock(long handle, Lock lock, CompletionStage<?> interrupted) {
+    runOnFile("setlkw", lock.getInode(), file -> locks.await(handle, file, lock, interrupted));
+  }
+
+  @Override
+  public void unlock(Lock lock) {
+    runOnFile("unlock", lock.getInode(), file -> locks.unlock(file, lock));
+  }
+
+  @Override
+  public void answered(long request) {
+    mount.session().answered(request);
+  }
+
+  @Override
+  public void resendEnded() {
+    mount.session().forgetInheritedRequests();
+  }
+
+  private void sync(FileState file, long handle) {
+    switch (mount.settings().mode()) {
+      case THROUGH -> uploads.drain(file);
+      case BACK -> writes.syncLocally(file);
+    }
+    checkEarlierWrites(handle);
+  }
+
+  /** A commit that has failed in the background fails every later sync of the handle (F9). */
+  private void checkEarlierWrites(long handle) {
+    handles.find(handle).ifPresent(open -> Errno.check(open.getErrno()));
+  }
+
+  private void drain(long inode) {
+    inodes.with(
+        inode,
+        file -> {
+          uploads.drain(file);
+          return true;
+        });
+  }
+
+  /** The name may be gone because this is a resent rename; the rename itself tells. */
+  private void drain(long parent, ByteString name) {
+    if (!uploads.isIdle()) {
+      FileReply found = mount.session().call(lookupOf(parent, name));
+      if (found.getErrno() == 0) {
+        drain(found.getAttributes().getInode());
+      }
+    }
+  }
+
+  /** No earlier write may be committed after a truncation (F13), or move a time that is set. */
+  private Attributes changeAfterWrites(long request, FileState file, FileRequest.Builder change) {
+    file.writer.lock();
+    try {
+      uploads.drain(file);
+      return attributesOf(inodes.learnFrom(() -> mount.session().change(request, change)));
+    } finally {
+      file.writer.unlock();
+    }
+  }
+
+  private FileReply changeNames(long request, FileRequest.Builder change) {
+    return inodes.learnFrom(() -> {
+      FileReply reply = mount.session().change(request, change);
+      if (reply.getErrno() == 0 && reply.getChangedCount() == 0) {
+        inodes.forgetAllAttributes();
+      }
+      return ofDirectory(reply);
+    });
+  }
+
+  private FileReply askDirectory(FileRequest.Builder request) {
+    return Errno.check(ofDirectory(inodes.learnFrom(() -> mount.session().call(request))));
+  }
+
+  /** A removed directory has no names, whether or not the metaserver has deleted its inode yet. */
+  private static FileReply ofDirectory(FileReply reply) {
+    return reply.getErrno() == Errno.ESTALE
+        ? reply.toBuilder().setErrno(Errno.ENOENT).build()
+        : reply;
+  }
+
+  private void changeXattr(long request, long inode, FileRequest.Builder change) {
+    Errno.check(mount.session().change(request, change));
+    inodes.forgetAttributes(inode);
+  }
+
+  private Attributes attributesOf(FileReply reply) {
+    return accessTimes.complete(inodes.complete(Errno.check(reply).getAttributes()));
+  }
+
+  private static FileRequest.Builder lookupOf(long parent, ByteString name) {
+    return request().setLookup(Lookup.newBuilder().setParent(parent).setName(name));
+  }
+
+  private static FileRequest.Builder request() {
+    return FileRequest.newBuilder();
+  }
+
+  private <T> T onFile(String operation, long inode, Function<FileState, T> work) {
+    return call(operation, () -> inodes.with(inode, work));
+  }
+
+  private void runOnFile(String operation, long inode, Consumer<FileState> work) {
+    onFile(
+        operation,
+        inode,
+        file -> {
+          work.accept(file);
+          return true;
+        });
+  }
+
+  private void run(String operation, Runnable work) {
+    call(
+        operation,
+        () -> {
+          work.run();
+          return true;
+        });
+  }
+
+  private <T> T call(String operation, Supplier<T> work) {
+    long since = mount.lifetime().nanoTime();
+    try {
+      mount.lifetime().check();
+      return mount.tracer().isOn() ? traced(operation, work) : work.get();
+    } catch (UncheckedIOException e) {
+      mount.lifetime().check();
+      LOG.error("{} has failed in the cache folder {}", operation, mount.folder().path(), e);
+      mount.metrics().ioError(operation);
+      throw new ErrnoException(Errno.EIO);
+    } catch (ErrnoException e) {
+      if (e.errno() == Errno.EIO) {
+        mount.metrics().ioError(operation);
+      }
+      throw e;
+    } finally {
+      long nanos = mount.lifetime().nanoTime() - since;
+      mount.metrics().operation(operation, nanos);
+      meter.operation(operation, nanos);
+    }
+  }
+
+  private <T> T traced(String operation, Supplier<T> work) {
+    Span span = mount.tracer().operation("file " + operation);
+    span.tag("kurve.file_system", mount.settings().fileSystem());
+    Optional<String> failure = Optional.empty();
+    try {
+      return span.within(work::get);
+    } catch (RuntimeException e) {
+      // Other error numbers, such as that of a missing file, are answers.
+      if (!(e instanceof ErrnoException refusal) || refusal.errno() == Errno.EIO) {
+        failure = Optional.of(e.toString());
+      }
+      throw e;
+    } finally {
+      span.end(failure);
+    }
+  }
+}

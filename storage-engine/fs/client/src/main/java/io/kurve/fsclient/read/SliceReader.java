@@ -1,0 +1,103 @@
+package io.kurve.fsclient.read;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.fsclient.Backoff;
+import io.kurve.fsclient.Errno;
+import io.kurve.fsclient.ErrnoException;
+import io.kurve.fsclient.Lifetime;
+import io.kurve.fsclient.cache.SliceParts;
+import io.kurve.fsclient.session.MountContext;
+import io.kurve.fsprotocol.v1.Slice;
+import io.kurve.fsprotocol.v1.SliceId;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads committed slices: from the disk cache, or else from the store. Verifies all (F16). */
+final class SliceReader {
+  private static final Logger LOG = LoggerFactory.getLogger(SliceReader.class);
+  private static final int ATTEMPTS_ON_DAMAGE = 3;
+
+  private final MountContext mount;
+  private final Lifetime lifetime;
+  private final Map<SliceId, CompletableFuture<Boolean>> prefetching = new ConcurrentHashMap<>();
+
+  SliceReader(MountContext mount) {
+    this.mount = mount;
+    this.lifetime = mount.lifetime();
+  }
+
+  /** Is empty if the store does not have the slice, as after a compaction. */
+  Optional<ByteBuffer> read(SliceParts parts) {
+    CompletableFuture<Boolean> prefetch = prefetching.get(parts.slice().getId());
+    if (prefetch != null && !mount.cache().has(parts)) {
+      lifetime.await("read-ahead", prefetch);
+    }
+    Optional<ByteBuffer> cached =
+        mount.cache().memory().read(parts).or(() -> mount.cache().read(parts));
+    mount.metrics().dataLookup(cached.isPresent());
+    return cached.or(() -> fetch(parts, Backoff.STORE_TIMEOUT));
+  }
+
+  /** Tries once to fetch a whole slice ahead. The reader reports what is wrong with it. */
+  void prefetch(Slice slice) {
+    SliceParts all = SliceParts.all(slice);
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    if (mount.cache().has(all) || prefetching.putIfAbsent(slice.getId(), done) != null) {
+      return;
+    }
+    try {
+      if (mount.cache().suitsReadAhead()) {
+        var _ = fetch(all, Duration.ZERO);
+      } else {
+        mount.cache().memory().load(slice, () -> fetch(all, Duration.ZERO));
+      }
+    } finally {
+      prefetching.remove(slice.getId(), done);
+      done.complete(true);
+    }
+  }
+
+  private Optional<ByteBuffer> fetch(SliceParts parts, Duration timeout) {
+    SliceId id = parts.slice().getId();
+    long since = lifetime.nanoTime();
+    int damaged = 0;
+    for (Backoff backoff = Backoff.afterFailure(); ; lifetime.pause(backoff.next())) {
+      String problem;
+      try {
+        ByteBuffer content =
+            lifetime.await("fetch", mount.store().get(id, parts.from(), parts.length()));
+        if (parts.matches(content)) {
+          mount.metrics().transferred("get", parts.length());
+          lifetime.inCache(() -> mount.cache().store(parts, content));
+          return Optional.of(content.slice());
+        }
+        damaged++;
+        problem = "the stored bytes do not match their checksums";
+      } catch (KurveException e) {
+        if (e.code() == ErrorCode.NOT_FOUND) {
+          return Optional.empty();
+        }
+        if (e.code() == ErrorCode.DATA_LOST || e.code() == ErrorCode.BAD_STORE) {
+          damaged++;
+        }
+        problem = e.oneLine();
+      }
+      mount.metrics().storeError("get");
+      if (damaged == ATTEMPTS_ON_DAMAGE || lifetime.hasPassed(timeout, since)) {
+        LOG.warn(
+            "Slice {} of {} cannot be read: {}",
+            id.getId(),
+            mount.settings().fileSystem(),
+            problem);
+        throw new ErrnoException(Errno.EIO);
+      }
+    }
+  }
+}

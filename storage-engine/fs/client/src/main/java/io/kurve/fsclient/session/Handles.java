@@ -1,0 +1,133 @@
+package io.kurve.fsclient.session;
+
+import io.kurve.fsclient.Errno;
+import io.kurve.fsclient.ErrnoException;
+import io.kurve.fsclient.FileOperations;
+import io.kurve.fsclient.Posix;
+import io.kurve.fsclient.cache.Ledger;
+import io.kurve.fsclient.v1.Handle;
+import io.kurve.fsclient.v1.LogEntry;
+import io.kurve.fsprotocol.v1.Attributes;
+import io.kurve.fsprotocol.v1.FileReply;
+import io.kurve.fsprotocol.v1.FileRequest;
+import io.kurve.fsprotocol.v1.InodeRef;
+import io.kurve.fsprotocol.v1.Make;
+import io.kurve.fsprotocol.v1.Renew;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+
+/** A mount's open files. A handle is the number of the request that opened it. */
+public final class Handles {
+  private final Session session;
+  private final Ledger ledger;
+  private final Inodes inodes;
+  // Guarded by the ledger. For each running CREATE, the position that was seen before it.
+  private final List<Long> creating = new ArrayList<>();
+  private final AtomicInteger count = new AtomicInteger();
+
+  public Handles(Session session, Ledger ledger, Inodes inodes) {
+    this.session = session;
+    this.ledger = ledger;
+    this.inodes = inodes;
+    ledger.state().handles().forEach(this::hold);
+  }
+
+  public int count() {
+    return count.get();
+  }
+
+  /** What the session keeps alive (F18). */
+  public Renew.Builder renewal() {
+    synchronized (ledger) {
+      // A CREATE cannot list its inode yet, so the session must not admit to having seen more.
+      long seen = creating.stream().reduce(session.seenPosition(), Math::min);
+      return Renew.newBuilder().setSeenPosition(seen).addAllOpenInodes(inodes.pinned());
+    }
+  }
+
+  /** Always asks the metaserver (F12). */
+  public FileOperations.Opened open(long request, FileState file, int flags) {
+    InodeRef.Builder inode = InodeRef.newBuilder().setInode(file.inode);
+    FileRequest.Builder open = FileRequest.newBuilder();
+    synchronized (ledger) {
+      if (file.handles > 0) {
+        open.setGetAttributes(inode);
+      } else {
+        open.setOpen(inode);
+      }
+    }
+    return add(request, inodes.ask(open).getAttributes(), flags);
+  }
+
+  public FileOperations.Opened create(
+      long request, Make make, int flags, Supplier<FileReply> change) {
+    Long seen;
+    synchronized (ledger) {
+      seen = session.seenPosition();
+      creating.add(seen);
+    }
+    try {
+      FileReply reply = change.get();
+      if (reply.getErrno() != Errno.EEXIST || Posix.isExclusive(flags)) {
+        Errno.check(reply);
+      } else if (!Posix.mayOpen(reply.getAttributes(), make, flags)) {
+        throw new ErrnoException(Errno.ESTALE);
+      }
+      return add(request, reply.getAttributes(), flags);
+    } finally {
+      synchronized (ledger) {
+        creating.remove(seen);
+      }
+    }
+  }
+
+  public Optional<Handle> find(long handle) {
+    synchronized (ledger) {
+      return ledger.state().handle(handle);
+    }
+  }
+
+  public void release(long handle, FileState file) {
+    synchronized (ledger) {
+      Optional<Handle> open = find(handle);
+      if (open.isPresent()) {
+        ledger.record(LogEntry.newBuilder().setReleased(handle));
+        file.handles--;
+        file.appenders -= open.get().getAppends() ? 1 : 0;
+        file.readers -= open.get().getUpdatesAccessTime() ? 1 : 0;
+        count.decrementAndGet();
+        inodes.unpin(file);
+      }
+    }
+  }
+
+  private FileOperations.Opened add(long request, Attributes reply, int flags) {
+    synchronized (ledger) {
+      if (find(request).isEmpty()) {
+        Handle.Builder handle =
+            Handle.newBuilder()
+                .setHandle(request)
+                .setInode(reply.getInode())
+                .setWritable(Posix.writes(flags))
+                .setAppends(Posix.appends(flags))
+                .setUpdatesAccessTime(Posix.updatesAccessTime(flags));
+        ledger.record(LogEntry.newBuilder().setOpened(handle));
+        hold(handle.build());
+      }
+      Attributes attributes = inodes.complete(reply);
+      boolean keepPages = inodes.with(reply.getInode(), file -> file.pages.revalidate());
+      return new FileOperations.Opened(request, attributes, keepPages, Posix.appends(flags));
+    }
+  }
+
+  private void hold(Handle handle) {
+    FileState file = inodes.pin(handle.getInode());
+    file.handles++;
+    file.appenders += handle.getAppends() ? 1 : 0;
+    file.readers += handle.getUpdatesAccessTime() ? 1 : 0;
+    count.incrementAndGet();
+  }
+}

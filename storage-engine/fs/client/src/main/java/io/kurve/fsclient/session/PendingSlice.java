@@ -1,0 +1,52 @@
+package io.kurve.fsclient.session;
+
+import io.kurve.fsclient.cache.LoggedSlice;
+import java.nio.channels.FileChannel;
+import java.util.zip.CRC32C;
+
+/**
+ * A slice on its way from {@code write} to its commit. Guarded by the ledger.
+ *
+ * <pre>
+ * OPEN ──► SEALED ──► UPLOADING ──► SETTLED
+ * </pre>
+ */
+public final class PendingSlice {
+  public enum Stage {
+    OPEN,
+    SEALED,
+    UPLOADING,
+    SETTLED
+  }
+
+  public final LoggedSlice logged;
+  public final FileChannel content;
+  public final long begunNanos;
+
+  /** Of the last part so far. Only the file's writer uses it. */
+  public final CRC32C checksum;
+
+  public Stage stage = Stage.OPEN;
+
+  /** A writer is appending. If the slice is sealed meanwhile, its upload waits for the writer. */
+  public boolean appending;
+
+  public boolean synced;
+
+  public PendingSlice(LoggedSlice logged, FileChannel content, CRC32C checksum, long begunNanos) {
+    this.logged = logged;
+    this.content = content;
+    this.checksum = checksum;
+    this.begunNanos = begunNanos;
+  }
+
+  public void seal() {
+    if (stage == Stage.OPEN) {
+      stage = Stage.SEALED;
+    }
+  }
+
+  public boolean isSettled() {
+    return stage == Stage.SETTLED;
+  }
+}

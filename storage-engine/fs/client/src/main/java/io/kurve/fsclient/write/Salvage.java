@@ -1,0 +1,148 @@
+package io.kurve.fsclient.write;
+
+import io.kurve.core.failure.KurveException;
+import io.kurve.fsclient.Backoff;
+import io.kurve.fsclient.Errno;
+import io.kurve.fsclient.cache.LoggedSlice;
+import io.kurve.fsclient.cache.SliceParts;
+import io.kurve.fsclient.session.MountContext;
+import io.kurve.fsclient.v1.LogEntry;
+import io.kurve.fsclient.v1.Settled;
+import io.kurve.fsprotocol.Writers;
+import io.kurve.fsprotocol.v1.Attributes;
+import io.kurve.fsprotocol.v1.FileReply;
+import io.kurve.fsprotocol.v1.FileRequest;
+import io.kurve.fsprotocol.v1.InodeRef;
+import io.kurve.fsprotocol.v1.SliceId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Commits what a mount has left in its folder, as after a reboot. The old session is closed first,
+ * so none of its commits can arrive later; a new session uploads the slices with new ids.
+ *
+ * <p>The log may lack its last entries, so the file's attributes decide. A slice that they show as
+ * applied is skipped. An append goes to the file's end. Any other slice is committed if the file is
+ * as this mount left it, and otherwise goes to {@code lost/}, never over newer data (F19).
+ */
+public final class Salvage {
+  private final MountContext mount;
+  private final long oldSession;
+  private final SliceIds ids;
+
+  /**
+   * @param mount with the new session
+   */
+  public Salvage(MountContext mount, long oldSession) {
+    this.mount = mount;
+    this.oldSession = oldSession;
+    this.ids = new SliceIds(mount.session(), mount.ledger());
+  }
+
+  public void run() throws IOException {
+    mount.session().forgetInheritedRequests();
+    for (LoggedSlice slice : List.copyOf(mount.ledger().state().slices())) {
+      Optional<String> failure = slice.isTentative() ? Optional.empty() : commit(slice);
+      if (failure.isPresent()) {
+        mount.folder().keepAsLost(slice, mount.settings().fileSystem(), failure.get());
+      }
+      Settled.Builder settled = Settled.newBuilder().setSlice(slice.number());
+      mount.ledger().record(LogEntry.newBuilder().setSettled(settled));
+    }
+  }
+
+  /** Returns why the slice must be kept as lost. */
+  private Optional<String> commit(LoggedSlice slice) throws IOException {
+    InodeRef.Builder inode = InodeRef.newBuilder().setInode(slice.origin().getInode());
+    FileReply found = mount.session().call(FileRequest.newBuilder().setOpen(inode));
+    if (found.getErrno() == Errno.ESTALE || found.getErrno() == Errno.ENOENT) {
+      return Optional.empty();
+    }
+    if (found.getErrno() != 0) {
+      return Optional.of("the file's attributes are unreadable, with errno " + found.getErrno());
+    }
+    Attributes file = found.getAttributes();
+    if (Writers.isApplied(file, slice.writer(oldSession))) {
+      return Optional.empty();
+    }
+    if (slice.isAppend()) {
+      if (Writers.mayBeForgotten(file, oldSession)) {
+        return Optional.of(
+            "so many mounts have appended since that it is unknown whether the file has this data");
+      }
+    } else if (Writers.isChangedByOthers(file, oldSession, slice.origin().getDataVersion())) {
+      return Optional.of("the file has been changed since");
+    }
+    ByteBuffer content;
+    try (FileChannel cached = FileChannel.open(mount.folder().slice(slice.number()))) {
+      content = SliceParts.all(slice.describe()).read(cached);
+    } catch (IOException e) {
+      return Optional.of("the cache file was not synced, or is damaged: " + e);
+    }
+    SliceId id = ids.name(slice.number());
+    upload(id, content);
+    FileReply reply =
+        slice.isAppend()
+            ? append(slice, id, content)
+            : change(
+                FileRequest.newBuilder()
+                    .setCommit(
+                        slice
+                            .commit(id, oldSession)
+                            .setExpectedDataVersion(file.getDataVersion())));
+    return reply.getErrno() == 0
+        ? Optional.empty()
+        : Optional.of("the metaserver refused the commit with errno " + reply.getErrno());
+  }
+
+  private FileReply append(LoggedSlice slice, SliceId id, ByteBuffer content) {
+    AppendCommit.Steps steps =
+        new AppendCommit.Steps() {
+          @Override
+          public FileReply send(FileRequest.Builder commit) {
+            return change(commit);
+          }
+
+          @Override
+          public void refused() {
+            // Each change takes a slot of its own.
+          }
+
+          @Override
+          public Optional<SliceId> storeCopy() {
+            SliceId copy = ids.nameCopy();
+            upload(copy, content);
+            return Optional.of(copy);
+          }
+        };
+    return new AppendCommit(mount.session(), slice.append(id, oldSession), steps).run();
+  }
+
+  private FileReply change(FileRequest.Builder commit) {
+    for (Backoff backoff = Backoff.whileBusy(); ; mount.lifetime().pause(backoff.next())) {
+      FileReply reply = mount.session().changeRepeatably(commit);
+      if (reply.getErrno() != Errno.EAGAIN) {
+        return reply;
+      }
+    }
+  }
+
+  private void upload(SliceId id, ByteBuffer content) {
+    long since = mount.lifetime().nanoTime();
+    for (Backoff backoff = Backoff.afterFailure(); ; mount.lifetime().pause(backoff.next())) {
+      try {
+        mount.lifetime().await(mount.store().put(id, content));
+        mount.metrics().transferred("put", content.remaining());
+        return;
+      } catch (KurveException e) {
+        mount.metrics().storeError("put");
+        if (mount.lifetime().hasPassed(Backoff.STORE_TIMEOUT, since)) {
+          throw e;
+        }
+      }
+    }
+  }
+}

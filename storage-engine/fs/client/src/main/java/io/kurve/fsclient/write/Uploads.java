@@ -1,0 +1,442 @@
+package io.kurve.fsclient.write;
+
+import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
+
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.telemetry.Span;
+import io.kurve.fsclient.Backoff;
+import io.kurve.fsclient.Errno;
+import io.kurve.fsclient.ErrnoException;
+import io.kurve.fsclient.Lifetime;
+import io.kurve.fsclient.cache.Folders;
+import io.kurve.fsclient.cache.Ledger;
+import io.kurve.fsclient.cache.LoggedSlice;
+import io.kurve.fsclient.cache.SliceParts;
+import io.kurve.fsclient.session.FileState;
+import io.kurve.fsclient.session.Inodes;
+import io.kurve.fsclient.session.MountContext;
+import io.kurve.fsclient.session.PendingSlice;
+import io.kurve.fsclient.session.Session;
+import io.kurve.fsclient.v1.LogEntry;
+import io.kurve.fsclient.v1.Settled;
+import io.kurve.fsprotocol.v1.Commit;
+import io.kurve.fsprotocol.v1.FileReply;
+import io.kurve.fsprotocol.v1.FileRequest;
+import io.kurve.fsprotocol.v1.Slice;
+import io.kurve.fsprotocol.v1.SliceId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes sealed slices to the store, and then commits them (F7). Each slice has a thread. A file's
+ * uploads start in order and run side by side; its commits go one at a time.
+ */
+public final class Uploads {
+  private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
+
+  /** Bounds memory, and keeps stored but uncommitted bytes below a data volume's slack (F20). */
+  private static final int MOUNT_WINDOW_BYTES = 32 << 20;
+
+  private static final int FILE_WINDOW_BYTES = MOUNT_WINDOW_BYTES / 2;
+
+  /** At most 32 slices are under way, so commits never take all slots. */
+  private static final int LEAST_WEIGHT_BYTES = 1 << 20;
+
+  private final MountContext mount;
+  private final Ledger ledger;
+  private final Lifetime lifetime;
+  private final Inodes inodes;
+  private final Credit credit;
+  private final SliceIds ids;
+  // Guarded by the ledger.
+  private final Set<FileState> files = new LinkedHashSet<>();
+  private final Set<FileState> waitingForWindow = new LinkedHashSet<>();
+  private final SequencedMap<PendingSlice, String> failing = new LinkedHashMap<>();
+  private int windowBytes;
+  // Written under the ledger.
+  private final AtomicLong pendingBytes = new AtomicLong();
+  private volatile Optional<String> problem = Optional.empty();
+
+  public Uploads(MountContext mount, Inodes inodes, Credit credit, SliceIds ids) {
+    this.mount = mount;
+    this.ledger = mount.ledger();
+    this.lifetime = mount.lifetime();
+    this.inodes = inodes;
+    this.credit = credit;
+    this.ids = ids;
+  }
+
+  public long pendingBytes() {
+    return pendingBytes.get();
+  }
+
+  /** Zero if nothing is pending. */
+  public Duration oldestAge() {
+    synchronized (ledger) {
+      long now = lifetime.nanoTime();
+      return Duration.ofNanos(
+          files.stream()
+              .mapToLong(file -> now - file.pending.getFirst().begunNanos)
+              .max()
+              .orElse(0));
+    }
+  }
+
+  /** Why uploads are failing. */
+  public Optional<String> problem() {
+    return problem;
+  }
+
+  public boolean isIdle() {
+    synchronized (ledger) {
+      return files.isEmpty();
+    }
+  }
+
+  /** Queues a slice that the log has. The caller holds the ledger. */
+  void add(PendingSlice slice) {
+    FileState file = inodes.pin(slice.logged.origin().getInode());
+    file.pending.add(slice);
+    files.add(file);
+    count(1, slice.logged.length());
+  }
+
+  void count(int slices, long bytes) {
+    pendingBytes.addAndGet(bytes);
+    mount.cache().addPending(slices, bytes);
+  }
+
+  public void seal(FileState file) {
+    synchronized (ledger) {
+      file.pending.forEach(PendingSlice::seal);
+      start(file);
+    }
+  }
+
+  public void sealOlderThan(Duration age) {
+    synchronized (ledger) {
+      for (FileState file : files) {
+        for (PendingSlice slice : file.pending) {
+          if (lifetime.hasPassed(age, slice.begunNanos)) {
+            slice.seal();
+          }
+        }
+        start(file);
+      }
+    }
+  }
+
+  /**
+   * Settles what was written to the file so far. Fails with EIO if uploads fail for long. A slice
+   * that is refused sets the errno of the file's handles.
+   */
+  public void drain(FileState file) {
+    synchronized (ledger) {
+      if (!file.pending.isEmpty()) {
+        seal(file);
+        await(file.pending.getLast()::isSettled);
+      }
+    }
+  }
+
+  public void drainWithoutLimit(FileState file) {
+    synchronized (ledger) {
+      if (!file.pending.isEmpty()) {
+        seal(file);
+        ledger.await(file.pending.getLast()::isSettled);
+      }
+    }
+  }
+
+  /** Waits for progress: without limit for the metaserver, but not for a store that fails. */
+  void await(BooleanSupplier condition) {
+    long since = lifetime.nanoTime();
+    Span span = Span.current().child("uploads");
+    try {
+      ledger.await(() -> {
+        if (condition.getAsBoolean()) {
+          return true;
+        }
+        if (!failing.isEmpty() && lifetime.hasPassed(Backoff.STORE_TIMEOUT, since)) {
+          throw new ErrnoException(Errno.EIO);
+        }
+        return false;
+      });
+    } finally {
+      span.end();
+    }
+  }
+
+  /** Starts the uploads of the file that are due. The caller holds the ledger. */
+  void start(FileState file) {
+    if (lifetime.hasEnded()) {
+      return;
+    }
+    int fileBytes = 0;
+    for (PendingSlice slice : file.pending) {
+      fileBytes += weight(slice);
+      if (slice.stage == PendingSlice.Stage.UPLOADING) {
+        continue;
+      }
+      if (slice.stage == PendingSlice.Stage.OPEN
+          || slice.appending
+          || fileBytes > FILE_WINDOW_BYTES) {
+        return;
+      }
+      if (!fitsWindow(slice.logged.length())) {
+        waitingForWindow.add(file);
+        return;
+      }
+      windowBytes += weight(slice);
+      mount.uploadMemory().add(slice.logged.length());
+      slice.stage = PendingSlice.Stage.UPLOADING;
+      lifetime.spawn("upload", () -> deliver(file, slice));
+    }
+  }
+
+  /** After the mount's end. */
+  public void abandon() {
+    synchronized (ledger) {
+      for (FileState file : files) {
+        for (PendingSlice slice : file.pending) {
+          count(-1, -slice.logged.length());
+          close(slice);
+        }
+      }
+      files.clear();
+      mount.uploadMemory().releaseAll();
+    }
+  }
+
+  private void deliver(FileState file, PendingSlice slice) {
+    LoggedSlice logged = slice.logged;
+    SliceId id =
+        logged
+            .id()
+            .orElseGet(
+                () -> persist(slice, "allocating slice ids", () -> ids.name(logged.number())));
+    Optional<String> damage = Optional.empty();
+    if (!isCommitSent(slice)) {
+      try {
+        upload(slice, id);
+      } catch (IOException e) {
+        lifetime.check();
+        damage = Optional.of("the cache file is damaged: " + e);
+      }
+    }
+    ledger.await(() -> slice.equals(file.pending.peekFirst()));
+    if (damage.isPresent()) {
+      keepAsLost(slice, damage.get());
+      settle(file, slice, FileReply.newBuilder().setErrno(Errno.EIO).build());
+      return;
+    }
+    Supplier<FileReply> commit =
+        logged.isAppend() ? append(slice, id)::run : () -> commit(logged, id);
+    FileReply reply = persist(slice, "a commit", () -> inodes.learnFrom(commit));
+    if (reply.getErrno() != 0) {
+      keepAsLost(
+          slice,
+          reply.getErrno() == Errno.ESTALE
+              ? "another host changed the file while this host was unresponsive"
+              : "the metaserver refused the commit with errno " + reply.getErrno());
+    }
+    settle(file, slice, reply);
+  }
+
+  private FileReply commit(LoggedSlice logged, SliceId id) {
+    Commit.Builder commit = logged.commit(id, mount.session().id()).setCredit(logged.credit());
+    // The log of an earlier release has no position.
+    if (logged.origin().getPosition() != 0) {
+      commit
+          .getBasisBuilder()
+          .setPosition(logged.origin().getPosition())
+          .setDataVersion(logged.origin().getDataVersion());
+    }
+    return mount.session().commit(logged.number(), FileRequest.newBuilder().setCommit(commit));
+  }
+
+  private AppendCommit append(PendingSlice slice, SliceId id) {
+    LoggedSlice logged = slice.logged;
+    Session session = mount.session();
+    return new AppendCommit(
+        session,
+        logged.append(id, session.id()).setCredit(logged.credit()),
+        new AppendCommit.Steps() {
+          @Override
+          public FileReply send(FileRequest.Builder change) {
+            return session.commit(logged.number(), change);
+          }
+
+          @Override
+          public void refused() {
+            session.renewSlot(logged.number());
+          }
+
+          @Override
+          public Optional<SliceId> storeCopy() {
+            SliceId copy = ids.nameCopy();
+            try {
+              upload(slice, copy);
+              return Optional.of(copy);
+            } catch (IOException e) {
+              lifetime.check();
+              LOG.warn("{}", Folders.failure(mount.folder().path(), e).oneLine());
+              return Optional.empty();
+            }
+          }
+        });
+  }
+
+  /** Repeats a call to the metaserver until it works. Meanwhile the slice counts as failing. */
+  private <T> T persist(PendingSlice slice, String what, Supplier<T> call) {
+    for (Backoff backoff = Backoff.afterFailure(); ; lifetime.pause(backoff.next())) {
+      try {
+        T result = call.get();
+        noteOutcome(slice, Optional.empty());
+        return result;
+      } catch (ErrnoException e) {
+        lifetime.check();
+        String why =
+            e.errno() == Errno.ENOSYS
+                ? " needs a newer metaserver; upgrade the metaservers"
+                : " fails at the metaserver with errno " + e.errno();
+        noteOutcome(slice, Optional.of(what + why));
+      }
+    }
+  }
+
+  /** If a predecessor has sent the commit, the slice is stored, or even collected already. */
+  private boolean isCommitSent(PendingSlice slice) {
+    synchronized (ledger) {
+      return ledger.state().slotOfSlice(slice.logged.number()).isPresent();
+    }
+  }
+
+  private void upload(PendingSlice slice, SliceId id) throws IOException {
+    Slice described = slice.logged.describe().toBuilder().setId(id).build();
+    ByteBuffer content = SliceParts.all(described).read(slice.content);
+    lifetime.check();
+    CompletionStage<Void> put = mount.store().put(described.getId(), content);
+    lifetime.inCache(
+        () -> mount.cache().link(described, mount.folder().slice(slice.logged.number())));
+    for (Backoff backoff = Backoff.afterFailure(); ; ) {
+      try {
+        lifetime.await(put);
+        mount.metrics().transferred("put", described.getLength());
+        noteOutcome(slice, Optional.empty());
+        return;
+      } catch (KurveException e) {
+        mount.metrics().storeError("put");
+        noteOutcome(slice, Optional.of(e.oneLine()));
+      }
+      lifetime.pause(backoff.next());
+      put = mount.store().put(described.getId(), content);
+    }
+  }
+
+  private void noteOutcome(PendingSlice slice, Optional<String> failure) {
+    synchronized (ledger) {
+      if (failure.isPresent() && failing.isEmpty()) {
+        LOG.warn(
+            "Uploads to {} fail and are repeated: {}",
+            mount.settings().fileSystem(),
+            failure.get());
+      }
+      failure.ifPresentOrElse(why -> failing.putLast(slice, why), () -> failing.remove(slice));
+      problem = Optional.ofNullable(failing.lastEntry()).map(Map.Entry::getValue);
+    }
+  }
+
+  private void keepAsLost(PendingSlice slice, String why) {
+    if (slice.logged.isTentative()) {
+      return;
+    }
+    // A full disk must not fail the mount, whose other files can still be committed.
+    for (Backoff backoff = Backoff.afterFailure(); ; lifetime.pause(backoff.next())) {
+      try {
+        lifetime.inFolder(() -> {
+          mount.folder().keepAsLost(slice.logged, mount.settings().fileSystem(), why);
+          return true;
+        });
+        noteOutcome(slice, Optional.empty());
+        return;
+      } catch (IOException e) {
+        noteOutcome(slice, Optional.of(Folders.failure(mount.folder().path(), e).oneLine()));
+        mount.cache().clear();
+      }
+    }
+  }
+
+  private void settle(FileState file, PendingSlice slice, FileReply reply) {
+    LoggedSlice logged = slice.logged;
+    synchronized (ledger) {
+      Settled.Builder settled =
+          Settled.newBuilder().setSlice(logged.number()).setErrno(reply.getErrno());
+      ledger.record(LogEntry.newBuilder().setSettled(settled));
+      slice.stage = PendingSlice.Stage.SETTLED;
+      if (reply.getErrno() == 0) {
+        file.observeCommit(reply.getAttributes(), logged);
+      } else {
+        file.pages.invalidate();
+        inodes.forgetAttributes(file.inode);
+      }
+      file.pending.removeFirst();
+      if (file.pending.isEmpty()) {
+        files.remove(file);
+      }
+      inodes.unpin(file);
+      credit.settle(logged.credit());
+      count(-1, -logged.length());
+      windowBytes -= weight(slice);
+      mount.uploadMemory().add(-logged.length());
+      waitingForWindow.add(file);
+      startWaiting();
+      ledger.wake();
+    }
+    close(slice);
+    try {
+      lifetime.inFolder(() -> Files.deleteIfExists(mount.folder().slice(logged.number())));
+    } catch (IOException e) {
+      LOG.warn("{}", Folders.failure(mount.folder().path(), e).oneLine());
+    }
+  }
+
+  private boolean fitsWindow(int bytes) {
+    return windowBytes + Math.max(LEAST_WEIGHT_BYTES, bytes) <= MOUNT_WINDOW_BYTES
+        && mount.uploadMemory().hasSpaceFor(bytes);
+  }
+
+  private void startWaiting() {
+    while (!waitingForWindow.isEmpty() && fitsWindow(BLOCK_BYTES)) {
+      FileState next = waitingForWindow.iterator().next();
+      waitingForWindow.remove(next);
+      start(next);
+    }
+  }
+
+  private void close(PendingSlice slice) {
+    try {
+      slice.content.close();
+    } catch (IOException e) {
+      LOG.warn("{}", Folders.failure(mount.folder().path(), e).oneLine());
+    }
+  }
+
+  private static int weight(PendingSlice slice) {
+    return Math.max(LEAST_WEIGHT_BYTES, slice.logged.length());
+  }
+}

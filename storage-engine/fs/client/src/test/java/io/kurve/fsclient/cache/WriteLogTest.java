@@ -1,0 +1,186 @@
+package io.kurve.fsclient.cache;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kurve.fsclient.CacheMode;
+import io.kurve.fsclient.Lifetime;
+import io.kurve.fsclient.MountSettings;
+import io.kurve.fsclient.MountStatus;
+import io.kurve.fsclient.session.Session;
+import io.kurve.fsclient.v1.Handle;
+import io.kurve.fsclient.v1.LockOwner;
+import io.kurve.fsclient.v1.LogEntry;
+import io.kurve.fsclient.v1.Named;
+import io.kurve.fsclient.v1.Origin;
+import io.kurve.fsclient.v1.Progress;
+import io.kurve.fsclient.v1.Settled;
+import io.kurve.fsclient.v1.SlotTaken;
+import io.kurve.fsclient.v1.Written;
+import io.kurve.fsprotocol.v1.Extent;
+import io.kurve.fsprotocol.v1.SliceId;
+import io.kurve.fsprotocol.v1.Time;
+import io.kurve.testkit.golden.GoldenFile;
+import io.kurve.testkit.time.ManualEventLoop;
+import io.kurve.testkit.time.SeededRandom;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class WriteLogTest {
+  private static final GoldenFile GOLDEN = new GoldenFile(WriteLogTest.class, "write-log-v1.hex");
+  private static final int USED_BYTES = 384;
+  private static final MountSettings SETTINGS =
+      new MountSettings("m", "files", "host", "boot", CacheMode.BACK, Map.of("at", "/mnt"));
+
+  @TempDir private Path folder;
+
+  private static List<LogEntry> everyKind() {
+    LockOwner owner =
+        LockOwner.newBuilder().setInode(5).setOwner(6).setFlock(true).setHandle(8).build();
+    Written written =
+        Written.newBuilder()
+            .setSlice(1)
+            .setRequest(12)
+            .addExtents(Extent.newBuilder().setFileOffset(100).setLength(10))
+            .addChecksums(0xcafe)
+            .setCredit(4096)
+            .setTime(Time.newBuilder().setSeconds(1000).setNanos(1))
+            .setOrigin(Origin.newBuilder().setInode(5).setDataVersion(3).setWaitingRequest(12))
+            .build();
+    SliceId id = SliceId.newBuilder().setId(77).setToken(78).build();
+    return Stream.of(
+            entry().setStarted(MountState.started(SETTINGS).toBuilder().setSession(4)),
+            entry().setOpened(Handle.newBuilder().setHandle(8).setInode(5).setWritable(true)),
+            entry().setOpened(Handle.newBuilder().setHandle(10).setInode(5).setErrno(5)),
+            entry().setReleased(10),
+            entry().setLocking(owner),
+            entry().setLocking(owner.toBuilder().setOwner(7)),
+            entry().setUnlocked(owner),
+            entry().setWritten(written),
+            entry().setNamed(Named.newBuilder().setSlice(1).setId(id)),
+            entry().setSlotTaken(SlotTaken.newBuilder().setIndex(1).setSequence(9).setSlice(1)),
+            entry().setWritten(written.toBuilder().setSlice(2)),
+            entry().setSettled(Settled.newBuilder().setSlice(2).setErrno(28)),
+            entry().setProgress(Progress.newBuilder().setRequest(14).setBytes(3)),
+            entry().setAnswered(14))
+        .map(LogEntry.Builder::build)
+        .toList();
+  }
+
+  private static LogEntry.Builder entry() {
+    return LogEntry.newBuilder();
+  }
+
+  private WriteLog log(List<LogEntry> snapshot) throws IOException {
+    return new WriteLog(folder, 0, snapshot, new SeededRandom(1));
+  }
+
+  @Test
+  void theFormatIsStable() throws IOException {
+    log(everyKind()).close();
+    GOLDEN.assertWrites(Arrays.copyOf(Files.readAllBytes(folder.resolve("log.1")), USED_BYTES));
+    Files.write(folder.resolve("log.1"), GOLDEN.read());
+    assertThat(WriteLog.read(folder).entries()).isEqualTo(everyKind());
+  }
+
+  @Test
+  void theFieldsForAppendsAndAccessTimesAreStable() {
+    Origin origin = Origin.newBuilder().setAppend(true).setPosition(300).build();
+    Handle handle = Handle.newBuilder().setUpdatesAccessTime(true).setAppends(true).build();
+    new GoldenFile(WriteLogTest.class, "write-log-appends-v1.hex")
+        .assertWrites(origin.toByteString().concat(handle.toByteString()).toByteArray());
+  }
+
+  @Test
+  void aSnapshotLeadsToTheSameState() {
+    MountState state = new MountState(new MountState(everyKind()).snapshot());
+    assertThat(state.snapshot()).isEqualTo(new MountState(everyKind()).snapshot());
+    assertThat(state.settings()).isEqualTo(SETTINGS);
+    assertThat(state.lastSlice()).isEqualTo(2);
+    assertThat(state.requests()).containsExactly(12L);
+    assertThat(state.progress(12).getBytes()).isEqualTo(10);
+    assertThat(state.progress(12).getErrno()).isEqualTo(28);
+    assertThat(state.slotOfSlice(1)).isPresent();
+    assertThat(state.slice(1).id()).isPresent();
+    assertThat(state.handles()).hasSize(1);
+    assertThat(state.lockOwners(5)).hasSize(1);
+  }
+
+  @Test
+  void f10ADamagedByteLeavesAPrefixOrThePreviousGeneration() throws IOException {
+    List<LogEntry> all = everyKind();
+    try (WriteLog log = log(all.subList(0, 2))) {
+      log.roll(all.subList(0, 3));
+      all.subList(3, all.size()).forEach(log::append);
+    }
+    Files.write(folder.resolve("log.1"), head("log.1"));
+    byte[] intact = head("log.0");
+    for (int at = 0; at < intact.length; at++) {
+      byte[] damaged = intact.clone();
+      damaged[at] ^= 0x40;
+      Files.write(folder.resolve("log.0"), damaged);
+      List<LogEntry> read = WriteLog.read(folder).entries();
+      assertThat(read).hasSizeGreaterThanOrEqualTo(2).isEqualTo(all.subList(0, read.size()));
+    }
+  }
+
+  @Test
+  void entriesOfAnEarlierGenerationNeverReturn() throws IOException {
+    List<LogEntry> start = everyKind().subList(0, 1);
+    try (WriteLog log = log(everyKind())) {
+      log.roll(start);
+      log.roll(start);
+    }
+    assertThat(WriteLog.read(folder).entries()).isEqualTo(start);
+  }
+
+  @Test
+  void theLogGrowsWithItsSnapshot() throws IOException {
+    List<LogEntry> large =
+        IntStream.range(0, 100_000).mapToObj(i -> entry().setReleased(i).build()).toList();
+    log(large).close();
+    assertThat(WriteLog.read(folder).entries()).hasSameSizeAs(large);
+  }
+
+  /** The caller has answered the kernel already, and could only halt the host. */
+  @Test
+  void notingAnAnswerDoesNotThrowWhenTheLogFails() throws IOException {
+    MountFolder mount = new MountFolder(folder, "m");
+    Folders.create(mount.path());
+    Lifetime lifetime = new Lifetime("files", new ManualEventLoop());
+    Ledger ledger = new Ledger(mount, WriteLog.Content.NONE, lifetime);
+    Session session = new Session(1, _ -> new CompletableFuture<>(), ledger, lifetime);
+    // At 20 bytes each, these nearly fill the first file.
+    long[] requests = LongStream.range(0, 50_000).map(number -> (1L << 60) + number).toArray();
+    for (long request : requests) {
+      ledger.record(entry().setProgress(Progress.newBuilder().setRequest(request)));
+    }
+    Folders.delete(mount.path());
+
+    Arrays.stream(requests).forEach(session::answered);
+    assertThat(lifetime.state()).isEqualTo(MountStatus.State.FENCED);
+  }
+
+  @Test
+  void aNewerVersionIsRefused() throws IOException {
+    ByteBuffer newer = ByteBuffer.wrap(GOLDEN.read()).putInt(4, 2);
+    newer.putInt(28, SliceParts.checksum(newer.slice(0, 28)));
+    Files.write(folder.resolve("log.1"), newer.array());
+    assertThatThrownBy(() -> WriteLog.read(folder)).hasMessageContaining("has version 2");
+  }
+
+  private byte[] head(String name) throws IOException {
+    return Arrays.copyOf(Files.readAllBytes(folder.resolve(name)), USED_BYTES);
+  }
+}

@@ -1,0 +1,67 @@
+package io.kurve.diskagent;
+
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.option.CommandLine;
+import io.kurve.core.option.Option;
+import io.kurve.core.option.Syntax;
+import io.kurve.protocol.control.ControlServer;
+import io.kurve.protocol.control.DiskAgentServices;
+import io.kurve.protocol.handshake.ClusterKey;
+import io.kurve.protocol.handshake.Identity;
+import io.kurve.protocol.handshake.Role;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** {@code kurve disk-agent}. */
+public final class DiskAgentMain {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DiskAgentMain.class);
+
+  private static final Option<ClusterId> CLUSTER_ID = Option.clusterId();
+  private static final Option<Path> KEY_FILE = Option.keyFile();
+  private static final Option<HostAndPort> LISTEN =
+      Option.address("--listen", "the address of the agent's control plane").required();
+  private static final Option<Path> DEVICE =
+      Option.path("--device", "PATH", "serve only this device, and look for no others");
+
+  private static final Syntax SYNTAX =
+      new Syntax(
+          "disk-agent",
+          """
+          Lists this machine's disks, and formats a disk on request, for callers that have the cluster's key.
+          Needs access to the machine's /dev, /sys and processes.
+          """,
+          List.of(CLUSTER_ID, KEY_FILE, LISTEN, DEVICE));
+
+  private DiskAgentMain() {}
+
+  /** Serves until the process is ended. */
+  public static void run(List<String> arguments) throws InterruptedException {
+    if (SYNTAX.printHelpIfRequested(arguments)) {
+      return;
+    }
+    CommandLine line = SYNTAX.parse(arguments);
+    ClusterId cluster = line.get(CLUSTER_ID);
+    LocalDisks disks =
+        new LocalDisks(
+            line.find(DEVICE)
+                .map(LocalDisks::given)
+                .orElseGet(() ->
+                    new BlockDeviceScan(
+                        Path.of("/sys/block"), Path.of("/dev"), Path.of("/proc/1/mountinfo"))),
+            cluster,
+            // One for each disk at most.
+            task -> Thread.ofPlatform().name("disk").start(task));
+    ControlServer server =
+        ControlServer.start(
+            line.get(LISTEN),
+            Identity.of(cluster, ClusterKey.load(line.get(KEY_FILE)), Role.DISK_AGENT),
+            new DiskAgentServices(disks));
+    LOG.info("the disk agent of cluster {} listens on {}", cluster, server.address());
+    new CountDownLatch(1).await();
+  }
+}

@@ -1,0 +1,417 @@
+package io.kurve.blockdev.fuse;
+
+import com.google.protobuf.ByteString;
+import io.kurve.blockdev.fuse.DirectoryNodes.Place;
+import io.kurve.fsclient.ErrnoException;
+import io.kurve.fsclient.FileOperations;
+import io.kurve.fsclient.FileOperations.Opened;
+import io.kurve.fsprotocol.v1.Attributes;
+import io.kurve.fsprotocol.v1.Fallocate;
+import io.kurve.fsprotocol.v1.Link;
+import io.kurve.fsprotocol.v1.Lock;
+import io.kurve.fsprotocol.v1.Make;
+import io.kurve.fsprotocol.v1.ReadDirectory;
+import io.kurve.fsprotocol.v1.Remove;
+import io.kurve.fsprotocol.v1.Rename;
+import io.kurve.fsprotocol.v1.SetAttributes;
+import io.kurve.fsprotocol.v1.SetXattr;
+import io.kurve.fsprotocol.v1.Time;
+import io.kurve.fsprotocol.v1.XattrRef;
+import io.kurve.linux.posix.Errno;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+
+/**
+ * Turns the kernel's requests into calls of {@link FileOperations}. The request bodies, with u32
+ * fields unless marked:
+ *
+ * <pre>
+ *   MKNOD        mode, rdev, umask, -, name       SYMLINK    name, target
+ *   MKDIR        mode, umask, name                LINK       u64 inode, name
+ *   CREATE       flags, mode, umask, -, name      RENAME     u64 new parent, name, new name
+ *   OPEN         flags                            RENAME2    u64 new parent, flags, -, names
+ *   SETXATTR     size, flags, name, value         GETXATTR   size, -, name
+ *   FLUSH        u64 fh, -, -, u64 lock owner     RELEASE    u64 fh
+ *   FALLOCATE    u64 fh, offset, length; mode     FSYNC      u64 fh
+ *   GETATTR      flags, -; u64 fh
+ *   READ, WRITE, READDIRPLUS  u64 fh, offset; size, request flags; u64 lock owner; file flags
+ *   GETLK, SETLK, SETLKW      u64 fh, owner, first, last; type, pid, flags
+ *   SETATTR      valid, -; u64 fh, size, lock owner, atime, mtime, ctime; their nanoseconds,
+ *                mode, -, uid, gid
+ * </pre>
+ */
+final class FileCalls {
+  private static final int S_IFMT = 0170000;
+  private static final int S_IFDIR = 0040000;
+  private static final int S_IFLNK = 0120000;
+  private static final int PERMISSIONS = 07777;
+  private static final int S_ISUID = 04000;
+  private static final int S_ISGID = 02000;
+  private static final int S_IXGRP = 010;
+
+  private static final int FATTR_MODE = 1;
+  private static final int FATTR_UID = 1 << 1;
+  private static final int FATTR_GID = 1 << 2;
+  private static final int FATTR_ATIME = 1 << 4;
+  private static final int FATTR_MTIME = 1 << 5;
+  private static final int FATTR_ATIME_NOW = 1 << 7;
+  private static final int FATTR_MTIME_NOW = 1 << 8;
+
+  private static final int GETATTR_FH = 1;
+  private static final int WRITE_CACHE = 1;
+  private static final int WRITE_KILL_SUIDGID = 1 << 2;
+  private static final int LK_FLOCK = 1;
+  private static final int RENAME_EXCHANGE = 2;
+
+  private static final ByteString CAPABILITY = ByteString.copyFromUtf8("security.capability");
+  private static final ByteString SYSTEM_PREFIX = ByteString.copyFromUtf8("system.");
+
+  private final FileOperations files;
+  private final LongConsumer invalidateAttributes;
+  private final KernelAttributes cached;
+  private final DirectoryNodes nodes;
+  private final OpenFlags openFlags = OpenFlags.ofKernel(System.getProperty("os.version"));
+
+  /**
+   * @param invalidateAttributes makes the kernel ask for an inode's attributes before their next
+   *     use
+   */
+  FileCalls(FileOperations files, LongConsumer invalidateAttributes) {
+    this.files = files;
+    this.invalidateAttributes = invalidateAttributes;
+    this.nodes = new DirectoryNodes(invalidateAttributes);
+    this.cached = new KernelAttributes(files.inodesInUse(), invalidateAttributes);
+  }
+
+  /** Whether {@link #answer} is known not to wait, so that the request needs no thread. */
+  static boolean isImmediate(KernelRequest request) {
+    return switch (request.opcode()) {
+      case FuseWire.OPENDIR, FuseWire.RELEASEDIR, FuseWire.FSYNCDIR -> true;
+      case FuseWire.GETXATTR -> isUnsupported(request.name(8));
+      default -> false;
+    };
+  }
+
+  /**
+   * For all requests but READ and WRITE.
+   *
+   * @param interrupted completes when the calling program gets a signal
+   * @return the reply's body
+   * @throws ErrnoException as the reply
+   */
+  byte[] answer(KernelRequest request, CompletionStage<?> interrupted) {
+    long inode = request.inode();
+    long number = request.number();
+    return switch (request.opcode()) {
+      case FuseWire.LOOKUP -> lookup(request);
+      case FuseWire.GETATTR -> getAttributes(request);
+      case FuseWire.SETATTR ->
+          attributes(request, () -> files.setAttributes(number, change(request)));
+      case FuseWire.READLINK -> files.readLink(inode).toByteArray();
+      case FuseWire.SYMLINK -> symlink(request);
+      case FuseWire.MKNOD ->
+          make(request, newFile(request, 16, request.u32(0)).setDevice(request.u32(4)));
+      case FuseWire.MKDIR ->
+          make(request, newFile(request, 8, S_IFDIR | (request.u32(0) & PERMISSIONS)));
+      case FuseWire.LINK -> link(request);
+      case FuseWire.UNLINK, FuseWire.RMDIR -> done(() -> remove(request));
+      case FuseWire.RENAME -> done(() -> rename(request, 8, 0));
+      case FuseWire.RENAME2 -> done(() -> rename(request, 16, request.u32(8)));
+      case FuseWire.CREATE -> create(request);
+      case FuseWire.OPEN -> open(request);
+      case FuseWire.FLUSH -> done(() -> files.flush(inode, request.u64(0), request.u64(16)));
+      case FuseWire.FSYNC -> done(() -> files.fsync(inode, request.u64(0)));
+      case FuseWire.RELEASE -> done(() -> files.release(request.u64(0)));
+      case FuseWire.FALLOCATE -> done(() -> fallocate(request));
+      case FuseWire.OPENDIR -> FileReplies.openedDirectory();
+      case FuseWire.READDIRPLUS -> readDirectory(request);
+      // A change of names is durable when it is answered.
+      case FuseWire.FSYNCDIR, FuseWire.RELEASEDIR, FuseWire.DESTROY -> FileReplies.empty();
+      case FuseWire.STATFS -> FileReplies.statistics(files.usage());
+      case FuseWire.GETXATTR ->
+          FileReplies.sized(files.getXattr(xattr(request, 8)), request.u32(0));
+      case FuseWire.LISTXATTR -> FileReplies.sized(files.listXattrs(inode), request.u32(0));
+      case FuseWire.SETXATTR -> done(() -> setXattr(request));
+      case FuseWire.REMOVEXATTR -> done(() -> files.removeXattr(number, xattr(request, 0)));
+      case FuseWire.GETLK -> FileReplies.conflict(files.testLock(lock(request)));
+      case FuseWire.SETLK, FuseWire.SETLKW -> done(() -> setLock(request, interrupted));
+      // The kernel stops asking, and falls back to its generic code where it has any.
+      default -> throw new ErrnoException(Errno.ENOSYS.number());
+    };
+  }
+
+  /**
+   * @return the number of bytes read
+   */
+  int read(KernelRequest request, ByteBuffer into) {
+    files.read(request.inode(), request.u64(8), into);
+    files.accessed(request.inode(), request.u32(32));
+    return into.position();
+  }
+
+  /**
+   * @return the number of bytes written
+   */
+  int write(KernelRequest request, ByteBuffer data) {
+    int requestFlags = request.u32(20);
+    if ((requestFlags & WRITE_KILL_SUIDGID) != 0) {
+      dropSetId(request);
+    }
+    int fileFlags = (requestFlags & WRITE_CACHE) == 0 ? request.u32(32) : 0;
+    return files.write(
+        request.number(), request.inode(), request.u64(0), request.u64(8), data, fileFlags);
+  }
+
+  /** The kernel does this itself before a buffered write, but not before a direct one. */
+  private void dropSetId(KernelRequest request) {
+    int mode = files.getAttributes(request.inode()).getMode() & PERMISSIONS;
+    int dropped = mode & ~S_ISUID & ((mode & S_IXGRP) == 0 ? PERMISSIONS : ~S_ISGID);
+    if (dropped != mode) {
+      long unusedNumber = request.number() + 1;
+      try {
+        var _ =
+            files.setAttributes(
+                unusedNumber,
+                SetAttributes.newBuilder().setInode(request.inode()).setMode(dropped).build());
+      } finally {
+        files.answered(unusedNumber);
+      }
+      invalidateAttributes.accept(request.inode());
+    }
+  }
+
+  private byte[] lookup(KernelRequest request) {
+    ByteString name = request.name(0);
+    return entry(request, name, () -> files.lookup(request.inode(), name));
+  }
+
+  private byte[] entry(KernelRequest request, ByteString name, Supplier<Attributes> call) {
+    long ticket = cached.ticket();
+    long moves = nodes.ticket();
+    Attributes file = call.get();
+    long node =
+        nodes.found(
+            new Place(request.node(), name),
+            file.getInode(),
+            (file.getMode() & S_IFMT) == S_IFDIR,
+            moves);
+    return FileReplies.entry(node, file, isCacheable(node, file, ticket));
+  }
+
+  private byte[] attributes(KernelRequest request, Supplier<Attributes> call) {
+    long ticket = cached.ticket();
+    Attributes file = call.get();
+    return FileReplies.attributes(file, isCacheable(request.node(), file, ticket));
+  }
+
+  private boolean isCacheable(long node, Attributes file, long ticket) {
+    return !nodes.hasSeveralNodes(node) && !files.awaitsRead(file) && cached.admit(node, ticket);
+  }
+
+  /** The kernel names a handle when it asks on behalf of read(2) or lseek(2), never of stat(2). */
+  private byte[] getAttributes(KernelRequest request) {
+    if ((request.u32(0) & GETATTR_FH) != 0) {
+      Optional<Attributes> altered = files.beforeCachedRead(request.inode(), request.u64(8));
+      if (altered.isPresent()) {
+        return FileReplies.attributes(altered.get(), false);
+      }
+    }
+    return attributes(request, () -> files.getAttributes(request.inode()));
+  }
+
+  private static byte[] done(Runnable call) {
+    call.run();
+    return FileReplies.empty();
+  }
+
+  private static Make.Builder newFile(KernelRequest request, int nameOffset, int mode) {
+    return Make.newBuilder()
+        .setParent(request.inode())
+        .setName(request.name(nameOffset))
+        .setMode(mode)
+        .setUid(request.uid())
+        .setGid(request.gid());
+  }
+
+  private byte[] make(KernelRequest request, Make.Builder file) {
+    return entry(request, file.getName(), () -> files.make(request.number(), file.build()));
+  }
+
+  private byte[] symlink(KernelRequest request) {
+    Make.Builder link = newFile(request, 0, S_IFLNK | 0777);
+    return make(request, link.setSymlinkTarget(request.name(link.getName().size() + 1)));
+  }
+
+  private byte[] link(KernelRequest request) {
+    Link.Builder link =
+        Link.newBuilder()
+            .setInode(request.u64(0))
+            .setParent(request.inode())
+            .setName(request.name(8));
+    return entry(request, link.getName(), () -> files.link(request.number(), link.build()));
+  }
+
+  private void remove(KernelRequest request) {
+    files.remove(
+        request.number(),
+        Remove.newBuilder()
+            .setParent(request.inode())
+            .setName(request.name(0))
+            .setDirectory(request.opcode() == FuseWire.RMDIR)
+            .build());
+  }
+
+  private void rename(KernelRequest request, int namesOffset, int flags) {
+    ByteString name = request.name(namesOffset);
+    Place to = new Place(request.u64(0), request.name(namesOffset + name.size() + 1));
+    Rename rename =
+        Rename.newBuilder()
+            .setParent(request.inode())
+            .setName(name)
+            .setNewParent(DirectoryNodes.inodeOf(to.parentNode()))
+            .setNewName(to.name())
+            .setFlags(flags)
+            .build();
+    nodes.rename(
+        new Place(request.node(), name),
+        to,
+        (flags & RENAME_EXCHANGE) != 0,
+        () -> files.rename(request.number(), rename));
+  }
+
+  private byte[] create(KernelRequest request) {
+    long ticket = cached.ticket();
+    Opened file =
+        files.create(
+            request.number(),
+            newFile(request, 16, request.u32(4)).build(),
+            openFlags.effective(request.u32(0)));
+    return FileReplies.created(
+        file, isCacheable(file.attributes().getInode(), file.attributes(), ticket));
+  }
+
+  /** The kernel drops the pages of a file that has changed, but would keep its size (rule F12). */
+  private byte[] open(KernelRequest request) {
+    Opened file =
+        files.open(request.number(), request.inode(), openFlags.effective(request.u32(0)));
+    if (!file.keepPages() || files.awaitsRead(file.attributes())) {
+      invalidateAttributes.accept(request.inode());
+    }
+    // The kernel does not keep a cached last page in step with direct appends.
+    boolean direct =
+        file.direct() || (openFlags.kernelMapsDirectFiles() && files.hasAppender(request.inode()));
+    return FileReplies.opened(
+        new Opened(file.handle(), file.attributes(), file.keepPages(), direct));
+  }
+
+  private void fallocate(KernelRequest request) {
+    files.fallocate(
+        request.number(),
+        Fallocate.newBuilder()
+            .setInode(request.inode())
+            .setOffset(request.u64(8))
+            .setLength(request.u64(16))
+            .setMode(request.u32(24))
+            .build());
+  }
+
+  private byte[] readDirectory(KernelRequest request) {
+    int space = request.u32(16);
+    ReadDirectory page =
+        ReadDirectory.newBuilder()
+            .setInode(request.inode())
+            .setAfterCookie(request.u64(8))
+            .setLimit(space / FileReplies.LEAST_ENTRY_BYTES)
+            .build();
+    if (page.getAfterCookie() == 0) {
+      files.accessed(request.inode(), request.u32(32));
+    }
+    return FileReplies.directory(files.readDirectory(page).getEntriesList(), space);
+  }
+
+  private static SetAttributes change(KernelRequest request) {
+    int valid = request.u32(0);
+    SetAttributes.Builder change = SetAttributes.newBuilder().setInode(request.inode());
+    if ((valid & FuseWire.FATTR_SIZE) != 0) {
+      change.setSize(request.u64(16));
+    }
+    if ((valid & FATTR_MODE) != 0) {
+      change.setMode(request.u32(68) & PERMISSIONS);
+    }
+    if ((valid & FATTR_UID) != 0) {
+      change.setUid(request.u32(76));
+    }
+    if ((valid & FATTR_GID) != 0) {
+      change.setGid(request.u32(80));
+    }
+    if ((valid & FATTR_ATIME_NOW) != 0) {
+      change.setAtimeNow(true);
+    } else if ((valid & FATTR_ATIME) != 0) {
+      change.setAtime(Time.newBuilder().setSeconds(request.u64(32)).setNanos(request.u32(56)));
+    }
+    if ((valid & FATTR_MTIME_NOW) != 0) {
+      change.setMtimeNow(true);
+    } else if ((valid & FATTR_MTIME) != 0) {
+      change.setMtime(Time.newBuilder().setSeconds(request.u64(40)).setNanos(request.u32(60)));
+    }
+    return change.build();
+  }
+
+  /**
+   * ACLs would be stored and not enforced. File capabilities have no effect on a nosuid mount, and
+   * the kernel asks for them before every write.
+   */
+  private static boolean isUnsupported(ByteString xattr) {
+    return xattr.equals(CAPABILITY) || xattr.startsWith(SYSTEM_PREFIX);
+  }
+
+  private static XattrRef xattr(KernelRequest request, int nameOffset) {
+    ByteString name = request.name(nameOffset);
+    if (isUnsupported(name)) {
+      boolean absent = name.equals(CAPABILITY) && request.opcode() != FuseWire.SETXATTR;
+      throw new ErrnoException((absent ? Errno.ENODATA : Errno.EOPNOTSUPP).number());
+    }
+    return XattrRef.newBuilder().setInode(request.inode()).setName(name).build();
+  }
+
+  private void setXattr(KernelRequest request) {
+    ByteString name = xattr(request, 8).getName();
+    files.setXattr(
+        request.number(),
+        SetXattr.newBuilder()
+            .setInode(request.inode())
+            .setName(name)
+            .setValue(request.value(8 + name.size() + 1, request.u32(0)))
+            .setFlags(request.u32(4))
+            .build());
+  }
+
+  private static Lock lock(KernelRequest request) {
+    return Lock.newBuilder()
+        .setInode(request.inode())
+        .setOwner(request.u64(8))
+        .setFirst(request.u64(16))
+        .setLast(request.u64(24))
+        .setExclusive(request.u32(32) == FileReplies.WRITE_LOCK)
+        .setPid(request.u32(36))
+        .setFlock((request.u32(40) & LK_FLOCK) != 0)
+        .build();
+  }
+
+  /** With new attributes the kernel notices what the lock's last holder wrote (rule F12). */
+  private void setLock(KernelRequest request, CompletionStage<?> interrupted) {
+    if (request.u32(32) == FileReplies.NO_LOCK) {
+      files.unlock(lock(request));
+      return;
+    }
+    if (request.opcode() == FuseWire.SETLKW) {
+      files.awaitLock(request.u64(0), lock(request), interrupted);
+    } else {
+      files.lock(request.u64(0), lock(request));
+    }
+    cached.lockGranted();
+  }
+}

@@ -1,0 +1,219 @@
+package io.kurve.cli.command;
+
+import io.kurve.core.metadata.FailureDomain;
+import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.Pools;
+import io.kurve.core.text.Table;
+import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Count;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
+
+/** {@code kurve pool …}. */
+@Command(
+    name = "pool",
+    description = "Lists, creates, changes and removes pools of disks.",
+    synopsisSubcommandLabel = "COMMAND",
+    mixinStandardHelpOptions = true)
+public final class PoolCommand {
+  private static final String DOMAIN =
+      "what the replicas of a copyset must not share; a rack is a zone";
+
+  private final Session session;
+
+  public PoolCommand(Session session) {
+    this.session = session;
+  }
+
+  record PoolView(
+      String name,
+      int replicas,
+      String failureDomain,
+      int failureDomains,
+      int disks,
+      int copysets,
+      int volumes,
+      String health,
+      long capacityBytes,
+      long usedBytes,
+      long availableBytes) {
+    static PoolView of(Pool pool) {
+      return new PoolView(
+          pool.name(),
+          pool.replicas(),
+          pool.failureDomain().label(),
+          pool.failureDomains(),
+          pool.disks(),
+          pool.copysets(),
+          pool.volumes(),
+          VolumeView.lower(pool.health()),
+          pool.capacityBytes(),
+          pool.usedBytes(),
+          pool.availableBytes());
+    }
+  }
+
+  static final class DomainConverter implements ITypeConverter<FailureDomain> {
+    @Override
+    public FailureDomain convert(String text) {
+      try {
+        return FailureDomain.parse(text);
+      } catch (IllegalArgumentException unknown) {
+        throw new TypeConversionException("'" + text + "' is " + unknown.getMessage());
+      }
+    }
+  }
+
+  @Command(
+      name = "list",
+      description = {
+        "Shows each pool's settings, health and space.",
+        "AVAILABLE is the size of the largest volume that can be created now."
+      },
+      mixinStandardHelpOptions = true)
+  int list(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
+    List<PoolView> pools =
+        VolumeCommand.call(pools(cluster).listPools()).stream().map(PoolView::of).toList();
+    session.console().result(output.json(), Map.of("pools", pools), () -> table(pools));
+    return 0;
+  }
+
+  private static String table(List<PoolView> pools) {
+    Table table =
+        new Table(
+            "POOL",
+            "HEALTH",
+            "REPLICAS",
+            "FAILURE DOMAIN",
+            "DISKS",
+            "COPYSETS",
+            "VOLUMES",
+            "USED",
+            "CAPACITY",
+            "AVAILABLE");
+    for (PoolView pool : pools) {
+      table.row(
+          pool.name(),
+          pool.health(),
+          pool.replicas(),
+          "%s (%d)".formatted(pool.failureDomain(), pool.failureDomains()),
+          pool.disks(),
+          pool.copysets(),
+          pool.volumes(),
+          new ByteSize(pool.usedBytes()),
+          new ByteSize(pool.capacityBytes()),
+          new ByteSize(pool.availableBytes()));
+    }
+    return table.toString();
+  }
+
+  @Command(
+      name = "create",
+      description = {
+        "Creates a pool.",
+        "Start chunkservers with --pool NAME to give it disks. It takes volumes once it has disks in as many failure domains as it has replicas."
+      },
+      mixinStandardHelpOptions = true)
+  int create(
+      @Parameters(paramLabel = "NAME", description = "lower-case letters, digits and '-'")
+          String name,
+      @Option(
+              names = "--replicas",
+              paramLabel = "N",
+              defaultValue = "3",
+              description = "copies of the data, 1 to 7; can't be changed later (default: 3)")
+          int replicas,
+      @Option(
+              names = "--failure-domain",
+              paramLabel = "server|zone",
+              defaultValue = "server",
+              converter = DomainConverter.class,
+              description = DOMAIN + " (default: server)")
+          FailureDomain failureDomain,
+      @Mixin ClusterOptions cluster,
+      @Mixin OutputOption output) {
+    Pool.checkName(name);
+    Pool pool = VolumeCommand.call(pools(cluster).createPool(name, replicas, failureDomain));
+    session
+        .console()
+        .result(
+            output.json(),
+            PoolView.of(pool),
+            () ->
+                pool.disks() == 0
+                    ? "pool %1$s created; start its chunkservers with --pool %1$s".formatted(name)
+                    : "pool %s exists, with %s".formatted(name, Count.of(pool.disks(), "disk")));
+    return 0;
+  }
+
+  @Command(
+      name = "set",
+      description = {
+        "Changes a pool's failure domain.",
+        "With zone, replicas that share a zone move apart in the background, and the capacity becomes what the smallest zones allow. Chunkservers name their zone with --zone."
+      },
+      mixinStandardHelpOptions = true)
+  int set(
+      @Parameters(paramLabel = "NAME") String name,
+      @Option(
+              names = "--failure-domain",
+              required = true,
+              paramLabel = "server|zone",
+              converter = DomainConverter.class,
+              description = DOMAIN)
+          FailureDomain failureDomain,
+      @Mixin ClusterOptions cluster,
+      @Mixin OutputOption output) {
+    Pool pool = VolumeCommand.call(pools(cluster).setFailureDomain(name, failureDomain));
+    if (pool.failureDomains() < pool.replicas()) {
+      session
+          .console()
+          .progress(
+              "pool %s needs %s and has %d; see `kurve cluster status`"
+                  .formatted(
+                      name,
+                      Count.of(pool.replicas(), failureDomain.label()),
+                      pool.failureDomains()));
+    }
+    session
+        .console()
+        .result(
+            output.json(),
+            PoolView.of(pool),
+            () -> "the failure domain of pool %s is the %s".formatted(name, failureDomain.label()));
+    return 0;
+  }
+
+  @Command(
+      name = "remove",
+      description = {
+        "Removes a pool that has no volumes.",
+        "Run `kurve disk drain` for each of its disks first; the drains need not finish."
+      },
+      mixinStandardHelpOptions = true)
+  int remove(
+      @Parameters(paramLabel = "NAME") String name,
+      @Mixin ClusterOptions cluster,
+      @Mixin OutputOption output) {
+    VolumeCommand.call(pools(cluster).removePool(name));
+    session
+        .console()
+        .result(
+            output.json(),
+            Map.of("name", name, "removed", true),
+            () ->
+                "pool %s is removed; back up the metadata now, because earlier backups can no longer be recovered"
+                    .formatted(name));
+    return 0;
+  }
+
+  private Pools pools(ClusterOptions cluster) {
+    return session.connections().cluster(cluster.cluster()).pools();
+  }
+}

@@ -1,0 +1,96 @@
+package io.kurve.diagnosis.why;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Why one of a cluster's pods is not ready. */
+record PodCauses(Inventory inventory, Resource cluster) {
+  Cause of(Resource pod) {
+    return obstacle(pod)
+        .orElse(
+            new Cause(
+                    pod.isDeleted() ? "it is stopping" : "it is starting or catching up",
+                    "wait; if this lasts, see " + logs(pod, ""))
+                .after(subject(pod)));
+  }
+
+  /** Empty if the pod's processes run. */
+  Optional<Cause> obstacle(Resource pod) {
+    Optional<Cause> cause;
+    if (inventory.isDown(pod.node())) {
+      cause = Optional.of(new Cause("its node " + pod.node() + " is down", powerOn(pod.node())));
+    } else if (pod.node().isEmpty()) {
+      cause = Optional.of(unscheduled(pod));
+    } else {
+      cause =
+          Stream.of("/status/initContainerStatuses", "/status/containerStatuses")
+              .flatMap(pod::list)
+              .filter(container ->
+                  container.has("/state/waiting")
+                      || !container.text("/state/terminated/exitCode", "0").equals("0"))
+              .findFirst()
+              .map(container -> notRunning(pod, container));
+    }
+    return cause.map(found -> found.after(subject(pod)));
+  }
+
+  static String powerOn(String node) {
+    return "power " + node + " on, or restore its network and its kubelet";
+  }
+
+  /** The node that a pod without one has to run on; empty unless it is a chunkserver. */
+  static String home(Resource pod) {
+    return pod.annotation("kurve.io/node");
+  }
+
+  private Cause unscheduled(Resource pod) {
+    if (inventory.isDown(home(pod))) {
+      return new Cause("its node " + home(pod) + " is down", powerOn(home(pod)));
+    }
+    List<String> taken =
+        inventory.podsOf(cluster, pod.role()).stream().map(Resource::node).toList();
+    return inventory
+        .cordonedNodes()
+        .filter(node -> home(pod).isEmpty() ? !taken.contains(node) : node.equals(home(pod)))
+        .findFirst()
+        .map(node ->
+            new Cause(
+                "it waits for node " + node + ", which is cordoned",
+                "finish the work on %s, then run `kubectl uncordon %s`".formatted(node, node)))
+        .orElseGet(() ->
+            Cause.quoting(
+                pod.condition("PodScheduled")
+                    .map(scheduled -> scheduled.text("/message"))
+                    .orElse("it is not scheduled yet"),
+                "see " + pod.kubectl("describe pod " + pod.name())));
+  }
+
+  private static Cause notRunning(Resource pod, Resource container) {
+    boolean waits = container.has("/state/waiting");
+    return container
+        .text(waits ? "/lastState/terminated/message" : "/state/terminated/message")
+        .strip()
+        .lines()
+        .reduce((_, last) -> last)
+        .map(line -> Cause.quoting(line, "see " + logs(pod, waits ? " --previous" : "")))
+        .orElseGet(() ->
+            Cause.quoting(
+                container.text(
+                    "/state/waiting/message",
+                    container.text("/state/waiting/reason", "it has exited")),
+                "see " + pod.kubectl("describe pod " + pod.name())));
+  }
+
+  static String logs(Resource pod, String options) {
+    return pod.kubectl("logs " + pod.name() + " --container kurve" + options);
+  }
+
+  static String restart(Resource pod) {
+    return pod.kubectl("delete pod " + pod.name());
+  }
+
+  private static String subject(Resource pod) {
+    return "pod " + pod.name() + " is not ready: ";
+  }
+}

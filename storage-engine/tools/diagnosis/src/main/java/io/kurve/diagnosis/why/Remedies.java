@@ -1,0 +1,97 @@
+package io.kurve.diagnosis.why;
+
+import java.util.regex.Pattern;
+
+/** What to do, by the reason of a condition or by the gRPC status of a call to the CSI driver. */
+final class Remedies {
+  /** How gRPC for Go prints a status, in the kubelet and in the sidecars. */
+  private static final Pattern GRPC_STATUS = Pattern.compile("rpc error: code = (\\w+) desc = ");
+
+  private Remedies() {}
+
+  /** Empty if the message has none. */
+  static String grpcStatusIn(String message) {
+    return GRPC_STATUS
+        .matcher(message)
+        .results()
+        .findFirst()
+        .map(found -> found.group(1))
+        .orElse("");
+  }
+
+  /**
+   * Whoever writes an event chooses its status, so none of these remedies changes anything.
+   *
+   * @param describe the command that shows all of the object's events
+   */
+  static String ofFailedCall(String message, String describe) {
+    String check =
+        switch (grpcStatusIn(message)) {
+          case "InvalidArgument" ->
+              "check the claim's size, modes and data source, and the class's mkfsOptions and mountOptions; ";
+          case "OutOfRange" ->
+              "check the claim's size against its source, and against the free space in `kurve pool list`; ";
+          case "ResourceExhausted" ->
+              "check the free space in `kurve pool list`, the class's allowedTopologies, and the node's volumes against the chart's csi.volumesPerNode; ";
+          case "NotFound" ->
+              "check that the volume or its source exists; `kurve volume list --deleted` shows the recycle bin; ";
+          case "FailedPrecondition" ->
+              "check the conditions of the KurveCluster, and that no other node uses the volume; ";
+          case "Unavailable", "DeadlineExceeded", "Aborted" ->
+              "wait, and fix any other problem that is listed; Kubernetes tries again; ";
+          case "Internal", "PermissionDenied" ->
+              "read the log of the CSI driver, and the node's dmesg; ";
+          default -> "";
+        };
+    return check + "see " + describe;
+  }
+
+  /**
+   * @param object as kubectl names it
+   */
+  static String ofCondition(String reason, String object) {
+    String remedy =
+        switch (reason) {
+          case "SecretLost" ->
+              "restore the cluster's Secret from your copy (docs/how-to/metadata-kubernetes.md)";
+          case "MetastoreLost" ->
+              "restore the volumes of etcd's members, or a copy of the metadata (docs/how-to/metadata-kubernetes.md)";
+          case "TooFewNodes" ->
+              "add nodes, or correct chunkservers.nodeSelector and the placements";
+          case "EtcdVolumeNotDurable" ->
+              "give etcd storage that survives a reboot, with etcd.dataDir or etcd.storageClassName";
+          case "EtcdSecretUnusable" -> "create or correct the Secrets of spec.etcd.external";
+          case "WaitingForDisks", "NoSuchDisk" ->
+              "compare the spec's devices with `kubectl get kurvedisks --output wide`, and add the missing disks";
+          case "NoFailureDomain" ->
+              "give every storage node the labels for its failure domain and zone";
+          case "VolumeClaimWaits" ->
+              "check the class and the size in volumeClaims, and the events of the disk's claim";
+          case "DiskMissing", "WrongContent", "DiskFailed" ->
+              "check the disk and its cable; if the disk is lost, replace it (docs/how-to/replace-disk.md)";
+          case "ObjectStoreUnusable" ->
+              "correct the cluster's spec.objectStores, or create the missing Secret";
+          case "ObjectStoreRemoved" ->
+              "put the store back into spec.objectStores for as long as a file system uses it";
+          case "RollWaits", "ClusterNotReady", "Stopping", "Wiping" ->
+              "wait, and fix any other problem that is listed";
+          case "VolumesBound" ->
+              "the deletion waits for claims or snapshots that still exist (docs/how-to/uninstall.md)";
+          case "NoSuchCluster" -> "apply the KurveCluster, or correct its name";
+          case "Refused" -> "correct the object's spec, or the operator's permissions";
+          case "VolumeGone" -> "look for the volume in `kurve volume list --deleted`";
+          case "OnlyShown" -> "undo the change to the KurveVolume, and change the claim instead";
+          case "GrowthWaits" -> "check the claim's conditions and the log of the node's CSI plugin";
+          case "NotSelected" ->
+              "label the claims, or correct the schedule's claimSelector and namespaces";
+          case "NotBackedUp" ->
+              "remove the schedule's label from the claim, and copy its files instead";
+          case "SnapshotFailed" ->
+              "check the free space in `kurve pool list` and the volume's number of snapshots, then start a run";
+          case "BackupFailed", "MetadataCopyFailed" ->
+              "check the object store, its keys and the bucket's rules, then start a run (docs/how-to/schedules.md)";
+          default -> "read the object's conditions and events";
+        };
+    return remedy + "; see `kubectl describe " + object + "`";
+  }
+}
