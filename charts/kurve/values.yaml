@@ -83,7 +83,7 @@ resourceQuota:
 openshift:
   enabled: false
 
-# NetworkPolicies that admit only Kurve's own pods and those listed here. See docs/how-to/network.md.
+# NetworkPolicies that admit only Kurve's own pods and those listed here. See docs/operate/network.md.
 networkPolicy:
   enabled: false
   # Who may read metrics: peers, as in a NetworkPolicy.
@@ -97,7 +97,7 @@ networkPolicy:
   # Kurve's own pods, DNS and the API server need no rule.
   egress: [{}]
 
-# See docs/how-to/monitoring.md. The PodMonitor and the PrometheusRule are created only if the cluster has their CRDs.
+# See docs/operate/monitoring.md. The PodMonitor and the PrometheusRule are created only if the cluster has their CRDs.
 monitoring:
   # For all three objects. Your Prometheus may select by a label, such as {release: kube-prometheus-stack}.
   labels: {}
@@ -126,7 +126,7 @@ storageClasses:
   reclaimPolicy: Delete
   # Allows ReadWriteMany claims of kurve-block. Their applications must coordinate their own writes.
   allowSharedBlock: false
-  # StorageClass parameters of all classes (cluster, pool, retention; mkfsOptions, except kurve-shared): see docs/KUBERNETES.md.
+  # StorageClass parameters of all classes (cluster, pool, retention; mkfsOptions, except kurve-shared): see docs/reference/KUBERNETES.md.
   parameters: {}
   # Each of these pools, and each of cluster.spec.pools, gets four more classes, such as kurve-ext4-POOL.
   pools: []
@@ -134,7 +134,7 @@ storageClasses:
   ext4: {}
   xfs: {}
   block: {}
-  # For kurve-shared: pool, objectStore, cacheMode and mountOptions. See docs/how-to/shared-file-systems.md.
+  # For kurve-shared: pool, objectStore, cacheMode and mountOptions. See docs/use/shared-file-systems.md.
   shared: {}
 
 # false leaves out the snapshotter sidecar and the snapshot classes, even if the cluster has their CRDs.

@@ -1,4 +1,4 @@
-# Copy this file, and replace the words in capitals. See docs/how-to/ansible.md.
+# Copy this file, and replace the words in capitals. See docs/start/ansible.md.
 all:
   children:
     # Every node that runs pods with Kurve volumes or has disks for Kurve.

@@ -1,4 +1,4 @@
-# Prepares the nodes, then installs or upgrades the chart. See docs/how-to/ansible.md.
+# Prepares the nodes, then installs or upgrades the chart. See docs/start/ansible.md.
 - name: Prepare the nodes
   hosts: kurve_nodes
   become: true

@@ -1,4 +1,4 @@
-# Installs Kurve and one cluster. Replace the words in capitals; see docs/how-to/argocd.md.
+# Installs Kurve and one cluster. Replace the words in capitals; see docs/start/argocd.md.
 # It has no finalizer, so `kubectl delete` leaves Kurve running. `argocd app delete` needs --cascade=false for that.
 apiVersion: argoproj.io/v1alpha1
 kind: Application

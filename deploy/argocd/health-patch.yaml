@@ -1,4 +1,4 @@
-# Teaches Argo CD the health of a KurveCluster. It is a patch for the ConfigMap argocd-cm; see docs/how-to/argocd.md.
+# Teaches Argo CD the health of a KurveCluster. It is a patch for the ConfigMap argocd-cm; see docs/start/argocd.md.
 data:
   resource.customizations.health.kurve.io_KurveCluster: |
     local healthOfPhase = {

@@ -23,16 +23,15 @@ final class DocumentLinksTest {
   }
 
   @Test
-  void theContentsListEveryHowTo() throws IOException {
+  void theContentsListEveryPage() throws IOException {
     Path docs = Page.ROOT.resolve("docs");
-    List<String> howTos =
+    List<String> pages =
         Page.all().stream()
             .map(page -> docs.relativize(page.file()).toString())
-            .filter(name -> name.startsWith("how-to/"))
+            .filter(name ->
+                !name.startsWith("adr/") && !name.startsWith("..") && !name.equals("README.md"))
             .toList();
-    assertThat(howTos)
-        .isNotEmpty()
-        .isSubsetOf(Page.read(docs.resolve("README.md")).relativeLinks());
+    assertThat(pages).isNotEmpty().isSubsetOf(Page.read(docs.resolve("README.md")).relativeLinks());
   }
 
   @Test

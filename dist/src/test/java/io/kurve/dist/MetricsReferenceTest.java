@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compares the names in docs/METRICS.md with the sources. MetricsIT compares types and labels. */
+/**
+ * Compares the names in docs/reference/METRICS.md with the sources. MetricsIT compares types and
+ * labels.
+ */
 final class MetricsReferenceTest {
   private static final Path MONITORING = Page.ROOT.resolve("charts/kurve/monitoring");
   private static final Set<String> LABELS = Set.of("kurve_cluster", "kurve_role");

@@ -125,7 +125,7 @@ final class SafetyTableTest {
 
   private static List<MatchResult> rules() throws IOException {
     List<MatchResult> rules =
-        RULE.matcher(Files.readString(ROOT.resolve("docs/SAFETY.md"))).results().toList();
+        RULE.matcher(Files.readString(ROOT.resolve("docs/internals/SAFETY.md"))).results().toList();
     assertThat(rules).hasSize(55 + 24);
     return rules;
   }

@@ -35,7 +35,7 @@ final class SnapshotCalls {
       throw new CsiException(
           Status.Code.INVALID_ARGUMENT,
           "volume " + handle + " is a shared file system, which can't be snapshotted or cloned",
-          "copy its files instead: see \"Shared file systems\" in docs/how-to/snapshots-kubernetes.md");
+          "copy its files instead: see \"Shared file systems\" in docs/use/snapshots-kubernetes.md");
     }
     return Driver.handle(handle);
   }

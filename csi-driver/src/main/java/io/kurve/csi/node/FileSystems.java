@@ -215,7 +215,7 @@ record FileSystems(Programs programs, Mounts mounts) {
     if (result.exit() >= LEAST_FAILURE) {
       throw refused(
           "the file system on " + device.path() + " was not mounted: " + result,
-          "run e2fsck on it, through a PersistentVolume in Block mode: see \"Repair a file system\" in docs/how-to/use-volumes.md");
+          "run e2fsck on it, through a PersistentVolume in Block mode: see \"Repair a file system\" in docs/use/use-volumes.md");
     }
   }
 

@@ -307,7 +307,7 @@ class BackupIT {
     assertHoldsContent("demo");
   }
 
-  /** The steps of docs/how-to/shared-file-systems.md. */
+  /** The steps of docs/use/shared-file-systems.md. */
   @Test
   @Tag("long")
   void aSharedFileSystemIsBackedUpAndRestoredFileByFile() throws Exception {

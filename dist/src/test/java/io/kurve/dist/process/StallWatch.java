@@ -49,7 +49,10 @@ final class StallWatch implements AutoCloseable {
     }
   }
 
-  /** Ends the watch, prints the longest stall for docs/FAILURES.md, and fails if it was a hang. */
+  /**
+   * Ends the watch, prints the longest stall for docs/concepts/FAILURES.md, and fails if it was a
+   * hang.
+   */
   void report(String event) throws InterruptedException {
     close();
     Duration longest = Duration.ofNanos(longestNanos);

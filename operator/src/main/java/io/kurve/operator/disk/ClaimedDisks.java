@@ -193,7 +193,7 @@ final class ClaimedDisks {
                     reconciliation.spec(), survey.onNode(disk.getSpec().node(), seen.getFirst()))
                 instanceof Choice.Selected selected
             && !selected.pool().equals(claim.poolName())
-        ? "; it stays in pool %s, although pool %s selects it — to move it, see docs/how-to/pools-kubernetes.md"
+        ? "; it stays in pool %s, although pool %s selects it — to move it, see docs/operate/pools-kubernetes.md"
             .formatted(claim.poolName(), selected.pool())
         : "";
   }
@@ -201,7 +201,7 @@ final class ClaimedDisks {
   private static String growth(KurveDisk.Facts facts) {
     return facts.unused() == null
         ? ""
-        : "; %s of it is unused, because it was enlarged after it was formatted — to use that space, drain the disk and format it again (docs/how-to/choose-disks.md)"
+        : "; %s of it is unused, because it was enlarged after it was formatted — to use that space, drain the disk and format it again (docs/start/choose-disks.md)"
             .formatted(facts.unused());
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Backups of snapshots, and copies of the metadata, in a bucket; see docs/BACKUP_FORMAT.md. Calls
- * block. The clock, the threads, the randomness, the bucket and the cluster come through ports.
+ * Backups of snapshots, and copies of the metadata, in a bucket; see
+ * docs/internals/BACKUP_FORMAT.md. Calls block. The clock, the threads, the randomness, the bucket
+ * and the cluster come through ports.
  */
 @NullMarked
 package io.kurve.backup;

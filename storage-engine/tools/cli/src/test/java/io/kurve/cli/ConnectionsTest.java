@@ -54,7 +54,7 @@ class ConnectionsTest {
 
   @Test
   void exitCodesAreThoseOfTheDocument() throws IOException {
-    String document = Files.readString(Path.of("..", "..", "..", "docs", "CLI.md"));
+    String document = Files.readString(Path.of("..", "..", "..", "docs", "reference", "CLI.md"));
     for (ExitCode code : ExitCode.values()) {
       assertThat(document).contains("| " + code.number() + " | " + code.meaning() + " |");
     }

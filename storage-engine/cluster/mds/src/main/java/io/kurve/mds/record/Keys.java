@@ -2,7 +2,10 @@ package io.kurve.mds.record;
 
 import java.util.HexFormat;
 
-/** The keys of the metadata store. docs/ON_DISK_FORMAT.md lists the key of every kind of record. */
+/**
+ * The keys of the metadata store. docs/internals/ON_DISK_FORMAT.md lists the key of every kind of
+ * record.
+ */
 public final class Keys {
   /** The prefix of all records and of {@link #GATE}. */
   public static final String ALL = "kurve/";

@@ -54,11 +54,11 @@ public final class ErasePermits {
 
   private static final String RESTORE_OTHERS =
       "bring the other disks of its copysets back to health (see `kurve cluster status`), and the"
-          + " disk rejoins by itself; if they are lost for good, see docs/how-to/lost-majority.md";
+          + " disk rejoins by itself; if they are lost for good, see docs/troubleshoot/lost-majority.md";
 
   private static final String FORMAT_BY_HAND =
       "once `kurve cluster status` shows that no copyset needs the disk, replace or format it by"
-          + " hand (docs/how-to/replace-disk.md)";
+          + " hand (docs/operate/replace-disk.md)";
 
   private final LeaderContext context;
   private final FailureDetector detector;
@@ -194,7 +194,7 @@ public final class ErasePermits {
     if (others.size() <= voters.size() / 2) {
       throw refused(
           copyset.copyset() + " has no majority without this disk",
-          "see docs/how-to/lost-majority.md");
+          "see docs/troubleshoot/lost-majority.md");
     }
     CopysetId id = copyset.copyset().id();
     for (ReplicaId other : others) {

@@ -203,7 +203,7 @@ final class ClaimTrace {
               object,
               Quote.of(mirror.message()),
               mounting.isEmpty()
-                  ? "wait: it is checked before the next pod gets it; if the pod's event says that the check fails, see \"Repair a file system\" in docs/how-to/use-volumes.md"
+                  ? "wait: it is checked before the next pod gets it; if the pod's event says that the check fails, see \"Repair a file system\" in docs/use/use-volumes.md"
                   : "look for the cause in the node's dmesg, then run %s; the file system is checked and mounted writable for the next pod%s"
                       .formatted(
                           delete(mounting),

@@ -55,7 +55,7 @@ record NodeCauses(Inventory inventory, Resource cluster) {
             "node " + name + " " + since + disksOn(name),
             PodCauses.powerOn(name)
                 + release
-                + "; if it will not return, see docs/how-to/replace-node.md"));
+                + "; if it will not return, see docs/operate/replace-node.md"));
   }
 
   private String disksOn(String node) {

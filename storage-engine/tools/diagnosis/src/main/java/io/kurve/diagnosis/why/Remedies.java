@@ -53,9 +53,9 @@ final class Remedies {
     String remedy =
         switch (reason) {
           case "SecretLost" ->
-              "restore the cluster's Secret from your copy (docs/how-to/metadata-kubernetes.md)";
+              "restore the cluster's Secret from your copy (docs/operate/metadata-kubernetes.md)";
           case "MetastoreLost" ->
-              "restore the volumes of etcd's members, or a copy of the metadata (docs/how-to/metadata-kubernetes.md)";
+              "restore the volumes of etcd's members, or a copy of the metadata (docs/operate/metadata-kubernetes.md)";
           case "TooFewNodes" ->
               "add nodes, or correct chunkservers.nodeSelector and the placements";
           case "EtcdVolumeNotDurable" ->
@@ -68,7 +68,7 @@ final class Remedies {
           case "VolumeClaimWaits" ->
               "check the class and the size in volumeClaims, and the events of the disk's claim";
           case "DiskMissing", "WrongContent", "DiskFailed" ->
-              "check the disk and its cable; if the disk is lost, replace it (docs/how-to/replace-disk.md)";
+              "check the disk and its cable; if the disk is lost, replace it (docs/operate/replace-disk.md)";
           case "ObjectStoreUnusable" ->
               "correct the cluster's spec.objectStores, or create the missing Secret";
           case "ObjectStoreRemoved" ->
@@ -76,7 +76,7 @@ final class Remedies {
           case "RollWaits", "ClusterNotReady", "Stopping", "Wiping" ->
               "wait, and fix any other problem that is listed";
           case "VolumesBound" ->
-              "the deletion waits for claims or snapshots that still exist (docs/how-to/uninstall.md)";
+              "the deletion waits for claims or snapshots that still exist (docs/operate/uninstall.md)";
           case "NoSuchCluster" -> "apply the KurveCluster, or correct its name";
           case "Refused" -> "correct the object's spec, or the operator's permissions";
           case "VolumeGone" -> "look for the volume in `kurve volume list --deleted`";
@@ -89,7 +89,7 @@ final class Remedies {
           case "SnapshotFailed" ->
               "check the free space in `kurve pool list` and the volume's number of snapshots, then start a run";
           case "BackupFailed", "MetadataCopyFailed" ->
-              "check the object store, its keys and the bucket's rules, then start a run (docs/how-to/schedules.md)";
+              "check the object store, its keys and the bucket's rules, then start a run (docs/use/schedules.md)";
           default -> "read the object's conditions and events";
         };
     return remedy + "; see `kubectl describe " + object + "`";

@@ -10,7 +10,8 @@ import java.util.regex.Pattern;
 
 /** Compares a claim with the free space that the MDS reports. */
 record SpaceCauses(MdsAnswers answers, String pool) {
-  static final String REMEDY = "ask for less, add disks, or free space (docs/how-to/free-space.md)";
+  static final String REMEDY =
+      "ask for less, add disks, or free space (docs/troubleshoot/free-space.md)";
 
   private static final Pattern QUANTITY =
       Pattern.compile("([0-9]+(?:\\.[0-9]+)?(?:e[0-9]+)?)([mkKMGTPE]?)(i?)");

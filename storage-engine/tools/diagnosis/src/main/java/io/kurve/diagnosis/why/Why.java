@@ -94,7 +94,7 @@ public final class Why {
               "NO_SUCH_CLUSTER",
               "Kurve",
               "there is no KurveCluster",
-              "apply one; see docs/how-to/install.md"));
+              "apply one; see docs/start/install.md"));
     }
     for (Resource cluster : clusters) {
       findings.addCluster(cluster, new Scope.Everything());
