@@ -9,6 +9,10 @@
   </parent>
   <artifactId>kurve-objectstore</artifactId>
   <name>kurve :: objectstore</name>
+  <properties>
+    <!-- The limits are for the metrics server. Here they would cut off the tests' slow uploads. -->
+    <kurve.http.limits />
+  </properties>
   <dependencies>
     <dependency>
       <groupId>io.kurve</groupId>
