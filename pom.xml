@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.kurve</groupId>
   <artifactId>kurve</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>kurve</name>
   <description>Kubernetes-native distributed storage</description>
@@ -45,6 +45,9 @@
   </modules>
 
   <properties>
+    <!-- Kurve's version. Change it with build/version, which copies it to the chart. -->
+    <revision>0.2.0</revision>
+
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
@@ -52,6 +55,7 @@
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awssdk.version>2.57.8</awssdk.version>
+    <cyclonedx.version>2.9.3</cyclonedx.version>
     <errorprone.version>2.52.0</errorprone.version>
     <fabric8.version>7.5.2</fabric8.version>
     <google-java-format.version>2.0.0</google-java-format.version>
@@ -627,6 +631,26 @@
             <goals>
               <goal>report</goal>
             </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <!-- Other projects cannot resolve an installed pom whose version is still a property. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>1.8.0</version>
+        <executions>
+          <execution>
+            <id>resolve-version</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+            <configuration>
+              <flattenMode>resolveCiFriendliesOnly</flattenMode>
+              <updatePomFile>true</updatePomFile>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+            </configuration>
           </execution>
         </executions>
       </plugin>

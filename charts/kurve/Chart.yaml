@@ -1,7 +1,8 @@
 apiVersion: v2
 name: kurve
-description: Replicated block storage for Kubernetes
+description: Replicated block volumes and shared file systems for Kubernetes
 type: application
-version: 0.1.0
-appVersion: 0.1.0
+# build/version writes both versions.
+version: 0.2.0
+appVersion: 0.2.0
 kubeVersion: ">=1.31.0-0"

@@ -12,7 +12,7 @@ all:
     kurve_context: YOUR_CONTEXT
     # The chart's values.
     kurve_values:
-      image: YOUR_REGISTRY/kurve:0.1.0
+      imageRepository: YOUR_REGISTRY/kurve
       networkPolicy: {enabled: true}
       cluster:
         spec:

@@ -14,7 +14,7 @@ spec:
     helm:
       releaseName: kurve
       valuesObject:
-        image: YOUR_REGISTRY/kurve:0.1.0
+        imageRepository: YOUR_REGISTRY/kurve
         networkPolicy: {enabled: true}
         cluster:
           spec:

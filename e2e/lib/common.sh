@@ -12,7 +12,7 @@ net=kurve-e2e
 gateway=10.99.0.1
 nodes="1 2 3"
 namespace=kurve-system
-kurve_image=kurve:0.1.0
+kurve_image=kurve:$("$root/build/version")
 tools_image=kurve-e2e/tools:1
 export PATH=$run/bin:$PATH:/usr/sbin:/sbin
 

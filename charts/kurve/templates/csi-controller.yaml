@@ -62,7 +62,7 @@ spec:
       {{- include "kurve.apart" "csi-controller" | nindent 6 }}
       containers:
         - name: kurve
-          image: {{ .Values.image | quote }}
+          image: {{ include "kurve.image" . | quote }}
           args:
             - csi
             - --socket

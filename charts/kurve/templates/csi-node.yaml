@@ -37,7 +37,7 @@ spec:
       terminationGracePeriodSeconds: 600
       containers:
         - name: kurve
-          image: {{ .Values.image | quote }}
+          image: {{ include "kurve.image" . | quote }}
           args:
             - csi
             - --node

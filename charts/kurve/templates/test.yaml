@@ -36,7 +36,7 @@ spec:
   {{- include "kurve.restrictedPod" . | nindent 2 }}
   containers:
     - name: test
-      image: {{ .Values.image | quote }}
+      image: {{ include "kurve.image" . | quote }}
       command:
         - sh
         - -ec

@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.kurve</groupId>
     <artifactId>kurve</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
     <relativePath>../../../pom.xml</relativePath>
   </parent>
   <artifactId>kurve-mds</artifactId>
