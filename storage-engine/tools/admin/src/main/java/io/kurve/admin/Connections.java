@@ -13,6 +13,7 @@ import io.kurve.core.metadata.MountService;
 import io.kurve.core.metadata.Pools;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Scrubbing;
+import io.kurve.core.metadata.ServerVersion;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
@@ -20,6 +21,7 @@ import io.kurve.core.metadata.VolumeHostService;
 import io.kurve.fsprotocol.FileMetadata;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -54,6 +56,9 @@ public interface Connections extends AutoCloseable {
     FileMetadata metaserver(long fileSystem);
 
     ClusterInspection inspection();
+
+    /** Of the servers that answer or report to an MDS, by role and name. */
+    CompletionStage<List<ServerVersion>> versions();
 
     ClusterRecovery recovery();
 

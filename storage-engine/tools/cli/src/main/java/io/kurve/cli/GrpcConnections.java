@@ -14,6 +14,7 @@ import io.kurve.core.metadata.MountService;
 import io.kurve.core.metadata.Pools;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Scrubbing;
+import io.kurve.core.metadata.ServerVersion;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
@@ -23,6 +24,7 @@ import io.kurve.fsprotocol.net.MetaserverClient;
 import io.kurve.playground.Settings;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
+import io.kurve.protocol.control.VersionSurvey;
 import io.kurve.protocol.control.VolumeHostClient;
 import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
@@ -31,6 +33,7 @@ import io.prometheus.client.CollectorRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -136,6 +139,12 @@ final class GrpcConnections implements Connections {
     @Override
     public ClusterInspection inspection() {
       return mds.inspection();
+    }
+
+    @Override
+    public CompletionStage<List<ServerVersion>> versions() {
+      VersionSurvey survey = new VersionSurvey(identity(Role.CLI));
+      return mds.inspection().disks().thenCompose(disks -> survey.collect(file.mds(), disks));
     }
 
     @Override

@@ -24,6 +24,7 @@ import io.kurve.core.metadata.Pools;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.RebuildLimits;
 import io.kurve.core.metadata.Scrubbing;
+import io.kurve.core.metadata.ServerVersion;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.Volume;
@@ -67,6 +68,7 @@ final class FakeConnections implements Connections, Connections.Cluster {
   final FakeSnapshots snapshots = new FakeSnapshots(this);
   final FakeScrub scrub = new FakeScrub();
   List<ClusterInspection.DiskInfo> disks = List.of();
+  List<ServerVersion> versions = List.of();
   Maintenance.StopAnswer stopAnswer = new Maintenance.StopAnswer.Permitted(Duration.ZERO);
 
   /** Whether volumes that are opened answer no requests. */
@@ -117,6 +119,11 @@ final class FakeConnections implements Connections, Connections.Cluster {
   @Override
   public VolumeAdmin volumes() {
     return new Volumes();
+  }
+
+  @Override
+  public CompletionStage<List<ServerVersion>> versions() {
+    return CompletableFuture.completedFuture(versions);
   }
 
   @Override

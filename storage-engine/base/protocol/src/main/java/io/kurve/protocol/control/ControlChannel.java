@@ -13,6 +13,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.kurve.core.Release;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.StoreId;
@@ -179,7 +180,8 @@ final class ControlChannel implements AutoCloseable {
     return unary(channel, SessionGrpc.getOpenMethod(), handshake.hello(), deadline)
         .thenCompose(challenge ->
             unary(channel, SessionGrpc.getProveMethod(), handshake.answer(challenge), deadline))
-        .thenApply(welcome -> withHeader(channel, ServerSession.PROOF, handshake.sessionProof()));
+        .thenApply(welcome -> withHeader(channel, ServerSession.PROOF, handshake.sessionProof()))
+        .thenApply(proven -> withHeader(proven, VersionService.HEADER, Release.VERSION));
   }
 
   static <A, B> CompletableFuture<B> unary(

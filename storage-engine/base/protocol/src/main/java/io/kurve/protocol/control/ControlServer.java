@@ -166,12 +166,16 @@ public final class ControlServer implements AutoCloseable {
           case DiskAgentServices agent -> List.of(agent.bind());
         };
     bound.forEach(builder::addService);
+    VersionService versions = new VersionService();
     return builder
         .addService(new ServerSession.Service())
         .addService(new HealthService(bound, ready))
+        .addService(versions.bind())
+        .addTransportFilter(versions)
         .addTransportFilter(new ServerSession.PerConnection(self, MAX_CONNECTIONS))
         // The last interceptor runs first, so calls that the guard refuses are not observed.
         .intercept(new CallObserver(tracer, CHANGES.asMatchPredicate(), _ -> Optional.empty()))
+        .intercept(versions)
         .intercept(new ServerSession.Guard())
         .maxInboundMessageSize(
             services instanceof MdsServices ? MAX_MESSAGE_BYTES : MAX_COMMAND_BYTES)

@@ -42,6 +42,7 @@ import io.kurve.protocol.v1.ScrubbingGrpc;
 import io.kurve.protocol.v1.SessionGrpc;
 import io.kurve.protocol.v1.SnapshotsGrpc;
 import io.kurve.protocol.v1.SpaceUsageGrpc;
+import io.kurve.protocol.v1.VersionsGrpc;
 import io.kurve.protocol.v1.VolumeAdminGrpc;
 import io.kurve.protocol.v1.VolumeHostGrpc;
 import io.kurve.protocol.v1.Welcome;
@@ -81,6 +82,7 @@ final class ServerSession {
           Map.entry(VolumeAdminGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION),
           Map.entry(ChunkserverRegistryGrpc.SERVICE_NAME, Purpose.CHUNKSERVER_REGISTRY),
           Map.entry(ClusterInspectionGrpc.SERVICE_NAME, Purpose.CLUSTER_INSPECTION),
+          Map.entry(VersionsGrpc.SERVICE_NAME, Purpose.CLUSTER_INSPECTION),
           Map.entry(ClusterRecoveryGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION),
           Map.entry(MaintenanceGrpc.SERVICE_NAME, Purpose.MAINTENANCE),
           Map.entry(ProvisioningGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION),
@@ -166,6 +168,11 @@ final class ServerSession {
         connected.decrementAndGet();
       }
     }
+  }
+
+  /** Only within a call that has passed the {@link Guard}. */
+  static boolean isCalledBy(Role role) {
+    return OF_CALL.get().role().equals(Optional.of(role));
   }
 
   private synchronized Optional<Role> role() {

@@ -60,6 +60,7 @@ import io.kurve.protocol.v1.ServerName;
 import io.kurve.protocol.v1.SucceedRequest;
 import io.kurve.protocol.v1.UndeleteVolumeRequest;
 import io.kurve.protocol.v1.UnpublishRequest;
+import io.kurve.protocol.v1.VersionList;
 import io.kurve.protocol.v1.VolumeList;
 import io.kurve.protocol.v1.VolumeName;
 import io.kurve.protocol.v1.VolumeRef;
@@ -96,6 +97,13 @@ class ControlGoldenTest {
     addVolumes(all);
     addChunkservers(all);
     addProvisioning(all);
+    all.put(
+        "version-list",
+        VersionList.newBuilder()
+            .setVersion("0.2.0")
+            .addCallers(
+                VersionList.Server.newBuilder().setRole("chunkserver").setName("3").setVersion("0.1.0"))
+            .build());
     return all;
   }
 

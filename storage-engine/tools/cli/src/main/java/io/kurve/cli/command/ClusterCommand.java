@@ -14,6 +14,7 @@ import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.RebuildLimits;
 import io.kurve.core.metadata.ScrubPolicy;
+import io.kurve.core.metadata.ServerVersion;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
 import io.kurve.core.metadata.VolumePolicy;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -54,7 +56,9 @@ public final class ClusterCommand {
       long capacityBytes,
       long usedBytes,
       Optional<Integer> format,
-      Optional<Integer> supportedFormat) {}
+      Optional<Integer> supportedFormat,
+      List<String> versions,
+      List<ServerVersion> servers) {}
 
   @Command(
       name = "status",
@@ -62,6 +66,7 @@ public final class ClusterCommand {
         "Shows whether the cluster is healthy; if not, lists each reason and what to do.",
         "ok: no problems. degraded: there is a problem, but all volumes work.",
         "stalled: a volume is waiting for a quorum, or no MDS answers.",
+        "Lists the servers by version when their versions differ.",
         "Exits with 7 when no MDS answers, otherwise with 0."
       },
       mixinStandardHelpOptions = true)
@@ -71,7 +76,7 @@ public final class ClusterCommand {
       Connections.Cluster servers = session.connections().cluster(file);
       ClusterStatus status = VolumeCommand.call(servers.inspection().status());
       Details details = new Details(servers, session.console());
-      show(status, details.format(), details.notices(), output);
+      show(status, details.format(), details.notices(), details.versions(), output);
       return 0;
     } catch (KurveException e) {
       if (ExitCode.of(e.code()) != ExitCode.UNAVAILABLE) {
@@ -87,6 +92,7 @@ public final class ClusterCommand {
           new ClusterStatus(file.cluster(), Health.STALLED, List.of(unreachable), 0, 0),
           Optional.empty(),
           List.of(),
+          List.of(),
           output);
       return ExitCode.UNAVAILABLE.number();
     }
@@ -95,8 +101,11 @@ public final class ClusterCommand {
   private void show(
       ClusterStatus status,
       Optional<ClusterFormat> format,
-      List<Reason> notices,
+      List<Reason> mdsNotices,
+      List<ServerVersion> servers,
       OutputOption output) {
+    ClusterVersions versions = new ClusterVersions(servers);
+    List<Reason> notices = Stream.concat(mdsNotices.stream(), versions.notice().stream()).toList();
     String health = status.health().name().toLowerCase(Locale.ROOT);
     session
         .console()
@@ -110,8 +119,10 @@ public final class ClusterCommand {
                 status.capacityBytes(),
                 status.usedBytes(),
                 format.map(ClusterFormat::version),
-                format.map(ClusterFormat::supported)),
-            () -> text(health, status, format) + Reasons.table("NOTICE", notices) + hint(status));
+                format.map(ClusterFormat::supported),
+                versions.distinct(),
+                servers),
+            () -> text(health, status, format, versions) + Reasons.table("NOTICE", notices) + versions.table() + hint(status));
   }
 
   /** The MDS knows nothing of nodes and pods. */
@@ -401,14 +412,15 @@ public final class ClusterCommand {
         : String.valueOf(format.version());
   }
 
-  private static String text(String health, ClusterStatus status, Optional<ClusterFormat> format) {
+  private static String text(String health, ClusterStatus status, Optional<ClusterFormat> format, ClusterVersions versions) {
     String head =
-        "health: %s%nused: %s of %s%nformat: %s%n"
+        "health: %s%nused: %s of %s%nformat: %s%nversion: %s%n"
             .formatted(
                 health,
                 new ByteSize(status.usedBytes()),
                 new ByteSize(status.capacityBytes()),
-                format.map(ClusterCommand::formatText).orElse("unknown"));
+                format.map(ClusterCommand::formatText).orElse("unknown"),
+                versions.summary());
     return head + Reasons.table("REASON", status.reasons());
   }
 }

@@ -9,6 +9,7 @@ import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.ScrubStatus;
+import io.kurve.core.metadata.ServerVersion;
 import io.kurve.core.metadata.Snapshots.CloneOrigin;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.Volume;
@@ -78,6 +79,11 @@ final class Details {
         "the cluster's format",
         () -> servers.formatUpgrade().format(),
         new ClusterFormat(ClusterFormat.FIRST, ClusterFormat.FIRST));
+  }
+
+  List<ServerVersion> versions() {
+    return ask("the version of each server", servers::versions, List.<ServerVersion>of())
+        .orElse(List.of());
   }
 
   /** Findings that leave the cluster healthy. */
