@@ -565,7 +565,7 @@ enum RuleBug {
   DIRECTORY_MOVED_BELOW_ITSELF(
       "metaserver",
       "namespace/Directories",
-      "Errno.EINVAL.when(!sameDirectory && isWithin(to, moved));",
+      "Refusals.when(Errno.EINVAL, !sameDirectory && isWithin(to, moved));",
       "",
       "maintenance/NamespaceTest",
       "f5OnlyOneOfTwoCrossingRenamesSucceeds",

@@ -1,5 +1,6 @@
 package io.kurve.fsclient;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.telemetry.Span;
 import io.kurve.core.time.EventLoop;

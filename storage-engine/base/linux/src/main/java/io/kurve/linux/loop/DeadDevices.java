@@ -1,6 +1,6 @@
 package io.kurve.linux.loop;
 
-import io.kurve.linux.posix.Errno;
+import io.kurve.core.failure.Errno;
 import io.kurve.linux.posix.MountTable;
 import io.kurve.linux.posix.Posix;
 import io.kurve.linux.posix.PosixException;

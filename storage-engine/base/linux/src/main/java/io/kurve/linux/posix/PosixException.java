@@ -1,5 +1,6 @@
 package io.kurve.linux.posix;
 
+import io.kurve.core.failure.Errno;
 import java.io.IOException;
 
 /** A system call failed: its name, its object and the errno with its text. */

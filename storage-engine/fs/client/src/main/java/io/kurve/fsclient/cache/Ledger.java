@@ -1,7 +1,7 @@
 package io.kurve.fsclient.cache;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.core.time.SystemRandom;
-import io.kurve.fsclient.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.v1.LogEntry;

@@ -1,9 +1,9 @@
 package io.kurve.fsclient.cache;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.fsclient.CacheMode;
-import io.kurve.fsclient.Errno;
 import io.kurve.fsclient.MountSettings;
 import io.kurve.fsclient.v1.Handle;
 import io.kurve.fsclient.v1.LockOwner;
@@ -111,7 +111,7 @@ public final class MountState {
     if (settled.getErrno() == 0) {
       return;
     }
-    if (settled.getErrno() == Errno.ESTALE) {
+    if (settled.getErrno() == Errno.ESTALE.number()) {
       slices.values().stream()
           .filter(later -> later.origin().getInode() == slice.origin().getInode())
           .forEach(later -> later.takeBasisOf(slice));

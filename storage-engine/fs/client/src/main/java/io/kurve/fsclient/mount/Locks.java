@@ -1,7 +1,7 @@
 package io.kurve.fsclient.mount;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.Backoff;
-import io.kurve.fsclient.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.cache.Ledger;
@@ -76,10 +76,10 @@ final class Locks {
     } finally {
       file.locking.unlock();
     }
-    if (reply.getErrno() == Errno.EAGAIN) {
+    if (reply.getErrno() == Errno.EAGAIN.number()) {
       return false;
     }
-    inodes.complete(Errno.check(reply).getAttributes());
+    inodes.complete(ErrnoException.check(reply).getAttributes());
     // The previous holder may have changed any file (F22).
     inodes.forgetAllAttributes();
     return true;
@@ -115,7 +115,7 @@ final class Locks {
 
   void unlock(FileState file, Lock lock) {
     uploads.drainWithoutLimit(file);
-    Errno.check(session.changeRepeatably(FileRequest.newBuilder().setUnlock(lock)));
+    ErrnoException.check(session.changeRepeatably(FileRequest.newBuilder().setUnlock(lock)));
     waiters.forEach((woken, inode) -> {
       if (inode == file.inode) {
         woken.complete(true);

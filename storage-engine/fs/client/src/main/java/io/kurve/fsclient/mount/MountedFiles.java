@@ -1,9 +1,9 @@
 package io.kurve.fsclient.mount;
 
 import com.google.protobuf.ByteString;
+import io.kurve.core.failure.Errno;
 import io.kurve.core.telemetry.Span;
 import io.kurve.fsclient.CacheMode;
-import io.kurve.fsclient.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.FileSystemMetrics;
@@ -175,7 +175,7 @@ final class MountedFiles implements FileOperations {
 
   @Override
   public void remove(long request, Remove remove) {
-    call("remove", () -> Errno.check(changeNames(request, request().setRemove(remove))));
+    call("remove", () -> ErrnoException.check(changeNames(request, request().setRemove(remove))));
   }
 
   @Override
@@ -187,7 +187,7 @@ final class MountedFiles implements FileOperations {
           if ((rename.getFlags() & RENAME_EXCHANGE) != 0) {
             drain(rename.getNewParent(), rename.getNewName());
           }
-          return Errno.check(changeNames(request, request().setRename(rename)));
+          return ErrnoException.check(changeNames(request, request().setRename(rename)));
         });
   }
 
@@ -341,7 +341,7 @@ final class MountedFiles implements FileOperations {
 
   /** A commit that has failed in the background fails every later sync of the handle (F9). */
   private void checkEarlierWrites(long handle) {
-    handles.find(handle).ifPresent(open -> Errno.check(open.getErrno()));
+    handles.find(handle).ifPresent(open -> ErrnoException.check(open.getErrno()));
   }
 
   private void drain(long inode) {
@@ -385,23 +385,23 @@ final class MountedFiles implements FileOperations {
   }
 
   private FileReply askDirectory(FileRequest.Builder request) {
-    return Errno.check(ofDirectory(inodes.learnFrom(() -> mount.session().call(request))));
+    return ErrnoException.check(ofDirectory(inodes.learnFrom(() -> mount.session().call(request))));
   }
 
   /** A removed directory has no names, whether or not the metaserver has deleted its inode yet. */
   private static FileReply ofDirectory(FileReply reply) {
-    return reply.getErrno() == Errno.ESTALE
-        ? reply.toBuilder().setErrno(Errno.ENOENT).build()
+    return reply.getErrno() == Errno.ESTALE.number()
+        ? reply.toBuilder().setErrno(Errno.ENOENT.number()).build()
         : reply;
   }
 
   private void changeXattr(long request, long inode, FileRequest.Builder change) {
-    Errno.check(mount.session().change(request, change));
+    ErrnoException.check(mount.session().change(request, change));
     inodes.forgetAttributes(inode);
   }
 
   private Attributes attributesOf(FileReply reply) {
-    return accessTimes.complete(inodes.complete(Errno.check(reply).getAttributes()));
+    return accessTimes.complete(inodes.complete(ErrnoException.check(reply).getAttributes()));
   }
 
   private static FileRequest.Builder lookupOf(long parent, ByteString name) {
@@ -446,7 +446,7 @@ final class MountedFiles implements FileOperations {
       mount.metrics().ioError(operation);
       throw new ErrnoException(Errno.EIO);
     } catch (ErrnoException e) {
-      if (e.errno() == Errno.EIO) {
+      if (e.errno() == Errno.EIO.number()) {
         mount.metrics().ioError(operation);
       }
       throw e;
@@ -465,7 +465,7 @@ final class MountedFiles implements FileOperations {
       return span.within(work::get);
     } catch (RuntimeException e) {
       // Other error numbers, such as that of a missing file, are answers.
-      if (!(e instanceof ErrnoException refusal) || refusal.errno() == Errno.EIO) {
+      if (!(e instanceof ErrnoException refusal) || refusal.errno() == Errno.EIO.number()) {
         failure = Optional.of(e.toString());
       }
       throw e;

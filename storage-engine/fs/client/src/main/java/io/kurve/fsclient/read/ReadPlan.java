@@ -2,7 +2,7 @@ package io.kurve.fsclient.read;
 
 import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 
-import io.kurve.fsclient.Errno;
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.cache.LoggedSlice;
 import io.kurve.fsclient.session.PendingSlice;

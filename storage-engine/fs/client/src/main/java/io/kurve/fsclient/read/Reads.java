@@ -5,7 +5,7 @@ import static io.kurve.fsprotocol.FileLimits.CHECKSUM_BYTES;
 import static io.kurve.fsprotocol.FileLimits.CHUNK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.PAGE_BYTES;
 
-import io.kurve.fsclient.Errno;
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.cache.Ledger;
 import io.kurve.fsclient.cache.SliceParts;

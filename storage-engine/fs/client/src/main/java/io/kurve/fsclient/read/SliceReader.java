@@ -1,9 +1,9 @@
 package io.kurve.fsclient.read;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.fsclient.Backoff;
-import io.kurve.fsclient.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.cache.SliceParts;

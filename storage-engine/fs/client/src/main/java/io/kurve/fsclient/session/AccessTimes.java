@@ -1,6 +1,6 @@
 package io.kurve.fsclient.session;
 
-import io.kurve.fsclient.Errno;
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.Access;
@@ -99,9 +99,9 @@ public final class AccessTimes {
     FileRequest.Builder request =
         FileRequest.newBuilder().setNoteAccesses(Accesses.newBuilder().addAllAccesses(batch));
     try {
-      Errno.check(session.changeRepeatably(request));
+      ErrnoException.check(session.changeRepeatably(request));
     } catch (ErrnoException e) {
-      if (e.errno() == Errno.EROFS) {
+      if (e.errno() == Errno.EROFS.number()) {
         readOnly = true;
       }
       LOG.debug("Session {} has not updated access times: errno {}", session.id(), e.errno());

@@ -1,6 +1,6 @@
 package io.kurve.fsclient.session;
 
-import io.kurve.fsclient.Errno;
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.Posix;
@@ -71,8 +71,8 @@ public final class Handles {
     }
     try {
       FileReply reply = change.get();
-      if (reply.getErrno() != Errno.EEXIST || Posix.isExclusive(flags)) {
-        Errno.check(reply);
+      if (reply.getErrno() != Errno.EEXIST.number() || Posix.isExclusive(flags)) {
+        ErrnoException.check(reply);
       } else if (!Posix.mayOpen(reply.getAttributes(), make, flags)) {
         throw new ErrnoException(Errno.ESTALE);
       }

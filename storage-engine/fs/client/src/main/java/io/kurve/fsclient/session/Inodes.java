@@ -1,7 +1,8 @@
 package io.kurve.fsclient.session;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.ClientMetrics;
-import io.kurve.fsclient.Errno;
+import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.cache.Ledger;
 import io.kurve.fsprotocol.v1.Attributes;
@@ -100,13 +101,13 @@ public final class Inodes {
     FileReply reply =
         learnFrom(() -> session.call(FileRequest.newBuilder().setGetAttributes(which)));
     Optional<Attributes> last =
-        reply.getErrno() == Errno.ESTALE ? removed.find(inode) : Optional.empty();
-    return last.orElseGet(() -> Errno.check(reply).getAttributes());
+        reply.getErrno() == Errno.ESTALE.number() ? removed.find(inode) : Optional.empty();
+    return last.orElseGet(() -> ErrnoException.check(reply).getAttributes());
   }
 
   /** Sends a request that changes nothing, and fails with its errno. */
   public FileReply ask(FileRequest.Builder request) {
-    return Errno.check(learnFrom(() -> session.call(request)));
+    return ErrnoException.check(learnFrom(() -> session.call(request)));
   }
 
   /** Makes the call, and caches the attributes in its reply. */

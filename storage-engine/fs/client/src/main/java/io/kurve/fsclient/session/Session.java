@@ -1,10 +1,10 @@
 package io.kurve.fsclient.session;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.fsclient.Backoff;
-import io.kurve.fsclient.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.SuspendedException;
@@ -57,7 +57,7 @@ public final class Session {
         OpenSession.newBuilder().setHost(host).setBootId(bootId).setMountId(mountId);
     FileReply reply =
         Stages.await(metadata.call(FileRequest.newBuilder().setOpenSession(open).build()));
-    if (reply.getErrno() == Errno.EACCES) {
+    if (reply.getErrno() == Errno.EACCES.number()) {
       throw new KurveException(
           ErrorCode.FENCED,
           "the file system is not published to host " + host,
@@ -131,7 +131,7 @@ public final class Session {
       lifetime.check();
       if (DAMAGE.contains(e.code())) {
         // Repeating it would not help, and the other files remain usable.
-        return FileReply.newBuilder().setErrno(Errno.EIO).build();
+        return FileReply.newBuilder().setErrno(Errno.EIO.number()).build();
       }
       throw new ErrnoException(Errno.EIO);
     }
@@ -173,7 +173,7 @@ public final class Session {
     }
     for (Backoff backoff = Backoff.whileBusy(); ; lifetime.pause(backoff.next())) {
       FileReply reply = send(slot, commit);
-      if (reply.getErrno() != Errno.EAGAIN) {
+      if (reply.getErrno() != Errno.EAGAIN.number()) {
         return reply;
       }
       slot = take(slot, 0, slice);

@@ -2,7 +2,7 @@ package io.kurve.fsclient.write;
 
 import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 
-import io.kurve.fsclient.Errno;
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.session.Session;
 import io.kurve.fsprotocol.Writers;
@@ -55,20 +55,20 @@ final class AppendCommit {
   FileReply run() {
     while (true) {
       FileReply reply = steps.send(FileRequest.newBuilder().setAppend(append));
-      if (reply.getErrno() == Errno.ENOSYS) {
+      if (reply.getErrno() == Errno.ENOSYS.number()) {
         FileReply found = attributes();
         if (found.getErrno() != 0 || Writers.isApplied(found.getAttributes(), append.getWriter())) {
           return found;
         }
         reply = steps.send(FileRequest.newBuilder().setCommit(atEndOf(found.getAttributes())));
       }
-      if (reply.getErrno() == Errno.EXDEV) {
+      if (reply.getErrno() == Errno.EXDEV.number()) {
         Optional<SliceId> copy = steps.storeCopy();
         if (copy.isEmpty()) {
-          return FileReply.newBuilder().setErrno(Errno.EIO).build();
+          return FileReply.newBuilder().setErrno(Errno.EIO.number()).build();
         }
         append.setCopy(copy.get());
-      } else if (reply.getErrno() != Errno.ESTALE || attributes().getErrno() != 0) {
+      } else if (reply.getErrno() != Errno.ESTALE.number() || attributes().getErrno() != 0) {
         return reply;
       }
       steps.refused();

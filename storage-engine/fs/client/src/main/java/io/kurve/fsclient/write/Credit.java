@@ -1,6 +1,6 @@
 package io.kurve.fsclient.write;
 
-import io.kurve.fsclient.Errno;
+import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.cache.Ledger;
 import io.kurve.fsclient.cache.LoggedSlice;
 import io.kurve.fsclient.session.Session;
@@ -110,6 +110,6 @@ public final class Credit {
   private long reserve(long bytes) {
     FileRequest.Builder reserve =
         FileRequest.newBuilder().setReserveCredit(ReserveCredit.newBuilder().setBytes(bytes));
-    return Errno.check(session.changeRepeatably(reserve)).getCredit();
+    return ErrnoException.check(session.changeRepeatably(reserve)).getCredit();
   }
 }

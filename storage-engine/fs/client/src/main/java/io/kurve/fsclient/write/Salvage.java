@@ -1,8 +1,8 @@
 package io.kurve.fsclient.write;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.KurveException;
 import io.kurve.fsclient.Backoff;
-import io.kurve.fsclient.Errno;
 import io.kurve.fsclient.cache.LoggedSlice;
 import io.kurve.fsclient.cache.SliceParts;
 import io.kurve.fsclient.session.MountContext;
@@ -58,7 +58,7 @@ public final class Salvage {
   private Optional<String> commit(LoggedSlice slice) throws IOException {
     InodeRef.Builder inode = InodeRef.newBuilder().setInode(slice.origin().getInode());
     FileReply found = mount.session().call(FileRequest.newBuilder().setOpen(inode));
-    if (found.getErrno() == Errno.ESTALE || found.getErrno() == Errno.ENOENT) {
+    if (found.getErrno() == Errno.ESTALE.number() || found.getErrno() == Errno.ENOENT.number()) {
       return Optional.empty();
     }
     if (found.getErrno() != 0) {
@@ -124,7 +124,7 @@ public final class Salvage {
   private FileReply change(FileRequest.Builder commit) {
     for (Backoff backoff = Backoff.whileBusy(); ; mount.lifetime().pause(backoff.next())) {
       FileReply reply = mount.session().changeRepeatably(commit);
-      if (reply.getErrno() != Errno.EAGAIN) {
+      if (reply.getErrno() != Errno.EAGAIN.number()) {
         return reply;
       }
     }

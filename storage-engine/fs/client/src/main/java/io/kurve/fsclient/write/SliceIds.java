@@ -1,6 +1,6 @@
 package io.kurve.fsclient.write;
 
-import io.kurve.fsclient.Errno;
+import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.cache.Ledger;
 import io.kurve.fsclient.session.Session;
 import io.kurve.fsclient.v1.LogEntry;
@@ -44,7 +44,7 @@ public final class SliceIds {
       if (next == range.getFirst() + range.getCount()) {
         FileRequest.Builder allocate =
             FileRequest.newBuilder().setAllocateSliceIds(Empty.getDefaultInstance());
-        SliceIdRange allocated = Errno.check(session.changeRepeatably(allocate)).getSliceIds();
+        SliceIdRange allocated = ErrnoException.check(session.changeRepeatably(allocate)).getSliceIds();
         synchronized (ledger) {
           range = allocated;
           next = allocated.getFirst();

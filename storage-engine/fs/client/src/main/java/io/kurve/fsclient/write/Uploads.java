@@ -2,10 +2,10 @@ package io.kurve.fsclient.write;
 
 import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.telemetry.Span;
 import io.kurve.fsclient.Backoff;
-import io.kurve.fsclient.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.cache.Folders;
@@ -241,7 +241,7 @@ public final class Uploads {
     ledger.await(() -> slice.equals(file.pending.peekFirst()));
     if (damage.isPresent()) {
       keepAsLost(slice, damage.get());
-      settle(file, slice, FileReply.newBuilder().setErrno(Errno.EIO).build());
+      settle(file, slice, FileReply.newBuilder().setErrno(Errno.EIO.number()).build());
       return;
     }
     Supplier<FileReply> commit =
@@ -250,7 +250,7 @@ public final class Uploads {
     if (reply.getErrno() != 0) {
       keepAsLost(
           slice,
-          reply.getErrno() == Errno.ESTALE
+          reply.getErrno() == Errno.ESTALE.number()
               ? "another host changed the file while this host was unresponsive"
               : "the metaserver refused the commit with errno " + reply.getErrno());
     }
@@ -311,7 +311,7 @@ public final class Uploads {
       } catch (ErrnoException e) {
         lifetime.check();
         String why =
-            e.errno() == Errno.ENOSYS
+            e.errno() == Errno.ENOSYS.number()
                 ? " needs a newer metaserver; upgrade the metaservers"
                 : " fails at the metaserver with errno " + e.errno();
         noteOutcome(slice, Optional.of(what + why));

@@ -4,7 +4,7 @@ import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.CHECKSUM_BYTES;
 import static io.kurve.fsprotocol.FileLimits.PAGE_BYTES;
 
-import io.kurve.fsclient.Errno;
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.SuspendedException;
@@ -133,11 +133,11 @@ public final class Writes {
                   : offset + done.getBytes();
         }
         int rest = data.remaining() - done.getBytes();
-        int errno = at < 0 || at >= FileLimits.FILE_BYTES ? Errno.EFBIG : done.getErrno();
+        int errno = at < 0 || at >= FileLimits.FILE_BYTES ? Errno.EFBIG.number() : done.getErrno();
         if (rest == 0 || (errno != 0 && done.getBytes() > 0)) {
           return done.getBytes();
         }
-        Errno.check(errno);
+        ErrnoException.check(errno);
         int length =
             placed && data.remaining() <= MAX_ATOMIC_APPEND_BYTES
                 ? rest
@@ -168,7 +168,7 @@ public final class Writes {
       try {
         append(file, piece);
       } catch (IOException second) {
-        Errno.check(mount.cache().isDiskFull() ? Errno.ENOSPC : 0);
+        ErrnoException.check(mount.cache().isDiskFull() ? Errno.ENOSPC.number() : 0);
         throw new UncheckedIOException(second);
       }
     }
@@ -365,7 +365,7 @@ public final class Writes {
             && ledger
                 .state()
                 .handle(piece.handle())
-                .filter(open -> open.getErrno() == Errno.ESTALE)
+                .filter(open -> open.getErrno() == Errno.ESTALE.number())
                 .isPresent()) {
           throw new ErrnoException(Errno.ESTALE);
         }

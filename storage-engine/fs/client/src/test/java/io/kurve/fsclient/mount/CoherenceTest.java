@@ -6,7 +6,7 @@ import static io.kurve.fsprotocol.FileLimits.ROOT_INODE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.kurve.fsclient.Errno;
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.mount.TestHost.Open;
 import io.kurve.fsprotocol.v1.Attributes;
@@ -75,11 +75,11 @@ final class CoherenceTest {
                   .filter(one -> one.getCommit().hasBasis())
                   .map(_ ->
                       CompletableFuture.completedStage(
-                          FileReply.newBuilder().setErrno(Errno.ESTALE).build()));
+                          FileReply.newBuilder().setErrno(Errno.ESTALE.number()).build()));
       host.write(file, 0, bytes(1, 3));
 
-      assertThat(errno(() -> host.fsync(file))).isEqualTo(Errno.ESTALE);
-      assertThat(errno(() -> host.write(file, 3, bytes(1, 3)))).isEqualTo(Errno.ESTALE);
+      assertThat(errno(() -> host.fsync(file))).isEqualTo(Errno.ESTALE.number());
+      assertThat(errno(() -> host.write(file, 3, bytes(1, 3)))).isEqualTo(Errno.ESTALE.number());
       assertThat(root.resolve("a/lost/a-inode-" + file.inode() + "/1"))
           .hasBinaryContent(bytes(1, 3));
       assertThat(host.open("f", 0).keepPages()).isFalse();
@@ -101,7 +101,7 @@ final class CoherenceTest {
           Files.createDirectories(root.resolve("a/lost/a-inode-" + file.inode())).resolve("1");
       Files.move(host.pendingFolder().resolve("1"), saved);
 
-      assertThat(errno(() -> host.fsync(file))).isEqualTo(Errno.EIO);
+      assertThat(errno(() -> host.fsync(file))).isEqualTo(Errno.EIO.number());
       assertThat(saved).hasBinaryContent(bytes(1, 3));
     }
   }

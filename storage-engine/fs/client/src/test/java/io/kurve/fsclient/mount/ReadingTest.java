@@ -11,8 +11,8 @@ import static io.kurve.fsprotocol.FileLimits.CHECKSUM_BYTES;
 import static io.kurve.fsprotocol.FileLimits.CHUNK_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.CacheMode;
-import io.kurve.fsclient.Errno;
 import io.kurve.fsclient.cache.Folders;
 import io.kurve.fsclient.mount.TestHost.Open;
 import io.kurve.fsprotocol.v1.Make;
@@ -76,7 +76,7 @@ final class ReadingTest {
       TestHost host = fs.mount("b");
       assertThat(host.mount().warm("d/inner")).isEqualTo(20);
       assertThat(host.mount().warm("/")).isEqualTo(1020);
-      assertThat(errno(() -> host.mount().warm("missing"))).isEqualTo(Errno.ENOENT);
+      assertThat(errno(() -> host.mount().warm("missing"))).isEqualTo(Errno.ENOENT.number());
       fs.slices.objects.clear();
       assertThat(host.load("f")).isEqualTo(bytes(2, 1000));
       assertThat(host.read(inner, CHUNK_BYTES - 10, 50)).isEqualTo(bytes(1, 20));
@@ -93,14 +93,14 @@ final class ReadingTest {
       flipped[99_999] ^= 1;
       for (byte[] served : List.of(flipped, Arrays.copyOf(content, 70_000), bytes(2, 100_000))) {
         fs.slices.damage = _ -> served;
-        assertThat(errno(() -> host.load("f"))).isEqualTo(Errno.EIO);
+        assertThat(errno(() -> host.load("f"))).isEqualTo(Errno.EIO.number());
       }
       AtomicBoolean once = new AtomicBoolean();
       fs.slices.damage = stored -> once.getAndSet(true) ? stored : flipped;
       assertThat(host.load("f")).isEqualTo(content);
 
       fs.slices.objects.clear();
-      assertThat(errno(() -> fs.mount("c").load("f"))).isEqualTo(Errno.EIO);
+      assertThat(errno(() -> fs.mount("c").load("f"))).isEqualTo(Errno.EIO.number());
     }
   }
 
@@ -155,7 +155,7 @@ final class ReadingTest {
       CompletableFuture<Integer> beyond =
           inBackground(() -> errno(() -> host.write(file, 0, bytes(3, 10))));
       fs.skipUntil("the write ends", beyond::isDone);
-      assertThat(beyond.join()).isEqualTo(Errno.EIO);
+      assertThat(beyond.join()).isEqualTo(Errno.EIO.number());
 
       fs.slices.fails = () -> false;
       fs.skipUntil("the upload", () -> host.pendingBytes() == 0);

@@ -10,11 +10,11 @@ import static io.kurve.fsclient.mount.TestHost.O_RDWR;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.fsclient.CacheMode;
-import io.kurve.fsclient.Errno;
 import io.kurve.fsclient.MountSettings;
 import io.kurve.fsclient.MountStatus;
 import io.kurve.fsclient.Mounts;
@@ -203,7 +203,7 @@ final class RecoveryTest {
       CompletableFuture<Integer> sync = inBackground(() -> errno(() -> host.fsync(file)));
       await("the put", () -> fs.slices.puts.get() == 1);
       host.mount().abort();
-      assertThat(sync.join()).isEqualTo(Errno.EIO);
+      assertThat(sync.join()).isEqualTo(Errno.EIO.number());
       assertThat(host.mounts().lost()).hasSize(1);
       assertThat(host.mounts().leftBehind()).isEmpty();
       assertThat(sessions(fs)).isEmpty();
@@ -272,7 +272,7 @@ final class RecoveryTest {
             throw new IllegalStateException("a bug");
           };
       host.write(file, 0, bytes(1, 10));
-      assertThat(errno(() -> host.fsync(file))).isEqualTo(Errno.EIO);
+      assertThat(errno(() -> host.fsync(file))).isEqualTo(Errno.EIO.number());
 
       host.mount().close();
       assertThat(host.mounts().lost()).hasSize(1);
@@ -292,8 +292,8 @@ final class RecoveryTest {
       host.write(healthy, 0, bytes(1, 10));
       host.write(damaged, 0, bytes(2, 10));
 
-      assertThat(errno(() -> host.inode("damaged"))).isEqualTo(Errno.EIO);
-      assertThat(errno(() -> host.fsync(damaged))).isEqualTo(Errno.EIO);
+      assertThat(errno(() -> host.inode("damaged"))).isEqualTo(Errno.EIO.number());
+      assertThat(errno(() -> host.fsync(damaged))).isEqualTo(Errno.EIO.number());
       host.close(healthy);
       assertThat(fs.mount("b").load("healthy")).isEqualTo(bytes(1, 10));
       assertThat(host.mounts().lost()).hasSize(1);

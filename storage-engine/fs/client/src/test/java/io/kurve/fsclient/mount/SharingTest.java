@@ -11,7 +11,7 @@ import static io.kurve.fsclient.mount.TestHost.O_TRUNC;
 import static io.kurve.fsprotocol.FileLimits.ROOT_INODE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kurve.fsclient.Errno;
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.MountStatus;
 import io.kurve.fsclient.mount.TestHost.Open;
@@ -78,7 +78,7 @@ final class SharingTest {
       a.write(a.create("new"), 0, bytes(2, 10));
       a.rename("new", "f");
       assertThat(errno(() -> b.call((files, request) -> files.open(request, replaced, 0))))
-          .isEqualTo(Errno.ESTALE);
+          .isEqualTo(Errno.ESTALE.number());
       assertThat(b.load("f")).isEqualTo(bytes(2, 10));
     }
   }
@@ -126,9 +126,9 @@ final class SharingTest {
       Make other = owner.toBuilder().setUid(5).setGid(5).build();
       assertThat(b.size(b.create(owner, O_RDWR))).isEqualTo(10);
       assertThat(b.size(b.create(other, 0))).isEqualTo(10);
-      assertThat(errno(() -> b.create(owner, O_RDWR | O_EXCL))).isEqualTo(Errno.EEXIST);
-      assertThat(errno(() -> b.create(owner, O_RDWR | O_TRUNC))).isEqualTo(Errno.ESTALE);
-      assertThat(errno(() -> b.create(other, O_RDWR))).isEqualTo(Errno.ESTALE);
+      assertThat(errno(() -> b.create(owner, O_RDWR | O_EXCL))).isEqualTo(Errno.EEXIST.number());
+      assertThat(errno(() -> b.create(owner, O_RDWR | O_TRUNC))).isEqualTo(Errno.ESTALE.number());
+      assertThat(errno(() -> b.create(other, O_RDWR))).isEqualTo(Errno.ESTALE.number());
     }
   }
 
@@ -141,13 +141,13 @@ final class SharingTest {
       Open wanted = b.open("f", O_RDWR);
       a.lock(held);
       a.resume();
-      assertThat(errno(() -> b.lock(wanted))).isEqualTo(Errno.EAGAIN);
+      assertThat(errno(() -> b.lock(wanted))).isEqualTo(Errno.EAGAIN.number());
       assertThat(b.mount().files().testLock(TestHost.whole(wanted))).isPresent();
 
       CompletableFuture<Boolean> interruption = new CompletableFuture<>();
       CompletableFuture<Integer> interrupted = awaitLock(b, wanted, interruption);
       interruption.complete(true);
-      assertThat(interrupted.join()).isEqualTo(Errno.EINTR);
+      assertThat(interrupted.join()).isEqualTo(Errno.EINTR.number());
 
       CompletableFuture<Integer> granted = awaitLock(b, wanted, new CompletableFuture<>());
       a.close(held);
@@ -190,8 +190,8 @@ final class SharingTest {
       fs.administer(FileRequest.newBuilder().setEvict(Evict.newBuilder().setHost("a")));
       held.complete(true);
 
-      assertThat(errno(() -> host.fsync(file))).isEqualTo(Errno.EIO);
-      assertThat(errno(() -> host.read(file, 0, 10))).isEqualTo(Errno.EIO);
+      assertThat(errno(() -> host.fsync(file))).isEqualTo(Errno.EIO.number());
+      assertThat(errno(() -> host.read(file, 0, 10))).isEqualTo(Errno.EIO.number());
       assertThat(host.mount().status().state()).isEqualTo(MountStatus.State.FENCED);
       host.mount().close();
       Path lost = host.mounts().lost().getFirst();

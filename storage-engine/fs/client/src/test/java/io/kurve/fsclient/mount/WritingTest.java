@@ -11,9 +11,9 @@ import static io.kurve.fsclient.mount.TestHost.O_SYNC;
 import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.fsclient.CacheMode;
-import io.kurve.fsclient.Errno;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.Mount;
 import io.kurve.fsclient.MountSettings;
@@ -124,7 +124,7 @@ final class WritingTest {
       CompletableFuture<Integer> sync = inBackground(() -> errno(() -> host.fsync(file)));
       fs.skipUntil("the sync ends", sync::isDone);
 
-      assertThat(sync.join()).isEqualTo(Errno.EIO);
+      assertThat(sync.join()).isEqualTo(Errno.EIO.number());
       assertThat(Duration.ofNanos(fs.clock.nanoTime() - since))
           .isGreaterThan(Duration.ofMinutes(5));
       assertThat(host.mount().status().problem()).contains("the bucket says UNAVAILABLE");
@@ -146,10 +146,10 @@ final class WritingTest {
       host.write(file, 0, bytes(1, 10));
       Files.write(Folders.list(host.pendingFolder()).getFirst(), bytes(2, 10));
 
-      assertThat(errno(() -> host.read(file, 0, 10))).isEqualTo(Errno.EIO);
-      assertThat(errno(() -> host.fsync(file))).isEqualTo(Errno.EIO);
+      assertThat(errno(() -> host.read(file, 0, 10))).isEqualTo(Errno.EIO.number());
+      assertThat(errno(() -> host.fsync(file))).isEqualTo(Errno.EIO.number());
       host.resume();
-      assertThat(errno(() -> host.close(file))).isEqualTo(Errno.EIO);
+      assertThat(errno(() -> host.close(file))).isEqualTo(Errno.EIO.number());
       assertThat(fs.slices.objects).isEmpty();
       assertThat(host.mounts().lost()).hasSize(1);
     }
@@ -168,9 +168,9 @@ final class WritingTest {
                       .files()
                       .write(100, file.inode(), file.handle(), 0, ByteBuffer.allocate(10), O_SYNC));
 
-      assertThat(write.getAsInt()).isEqualTo(Errno.EIO);
+      assertThat(write.getAsInt()).isEqualTo(Errno.EIO.number());
       host.resume();
-      assertThat(write.getAsInt()).isEqualTo(Errno.EIO);
+      assertThat(write.getAsInt()).isEqualTo(Errno.EIO.number());
     }
   }
 
@@ -184,7 +184,7 @@ final class WritingTest {
 
       CompletableFuture<Integer> sync = inBackground(() -> errno(() -> host.fsync(file)));
       fs.skipUntil("the sync ends", sync::isDone);
-      assertThat(sync.join()).isEqualTo(Errno.EIO);
+      assertThat(sync.join()).isEqualTo(Errno.EIO.number());
       assertThat(host.mount().status().problem().orElseThrow()).contains("slice ids");
     }
   }
@@ -315,7 +315,7 @@ final class WritingTest {
       Open file = host.create("f");
       assertThat(host.write(file, FileLimits.FILE_BYTES - 4, bytes(1, 10))).isEqualTo(4);
       assertThat(errno(() -> host.write(file, FileLimits.FILE_BYTES, bytes(1, 10))))
-          .isEqualTo(Errno.EFBIG);
+          .isEqualTo(Errno.EFBIG.number());
       host.fsync(file);
       assertThat(host.read(file, FileLimits.FILE_BYTES - 4, 10)).isEqualTo(bytes(1, 4));
     }

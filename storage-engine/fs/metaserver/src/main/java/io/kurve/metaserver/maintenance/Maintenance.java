@@ -1,5 +1,6 @@
 package io.kurve.metaserver.maintenance;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.core.metadata.SharedFileSystem.Problem;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.RandomSource;
@@ -8,8 +9,8 @@ import io.kurve.fsprotocol.ManagedSlices;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.metaserver.memory.TaskLimit;
-import io.kurve.metaserver.namespace.Errno;
 import io.kurve.metaserver.namespace.Namespace;
+import io.kurve.metaserver.namespace.Refusals;
 import io.kurve.metaserver.records.Block;
 import io.kurve.metaserver.slices.VolumeSlices;
 import java.time.Duration;
@@ -159,7 +160,7 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
             CompletableFuture.supplyAsync(owner::adopt, loop)
                 .thenCompose(adoption -> adoption)
                 .thenApply(_ -> FileReply.getDefaultInstance()))
-        .orElse(CompletableFuture.completedFuture(Errno.EINVAL.reply().build()));
+        .orElse(CompletableFuture.completedFuture(Refusals.reply(Errno.EINVAL).build()));
   }
 
   private CompletionStage<FileReply> check() {

@@ -1,6 +1,7 @@
 package io.kurve.metaserver.namespace;
 
 import com.google.protobuf.ByteString;
+import io.kurve.core.failure.Errno;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.Evict;
 import io.kurve.fsprotocol.v1.FileReply;
@@ -41,13 +42,13 @@ record Admission(Records records, Liveness liveness, Runnable orphansMayGo) {
         return FileReply.newBuilder().setSession(session.getId());
       }
     }
-    Errno.EACCES.when(publication.isEmpty() && records.header().getEverPublished());
+    Refusals.when(Errno.EACCES, publication.isEmpty() && records.header().getEverPublished());
     List<SessionRecord> earlierBoots =
         sessions.stream()
             .filter(session -> session.getMount().getHost().equals(mount.getHost()))
             .filter(session -> !session.getMount().getBootId().equals(mount.getBootId()))
             .toList();
-    Errno.EUSERS.when(sessions.size() - earlierBoots.size() >= SESSIONS);
+    Refusals.when(Errno.EUSERS, sessions.size() - earlierBoots.size() >= SESSIONS);
 
     // Files can be deleted only through a session.
     records.transaction().useReserve();
@@ -66,7 +67,7 @@ record Admission(Records records, Liveness liveness, Runnable orphansMayGo) {
   }
 
   void renew(SessionRecord session, Renew renew) {
-    Errno.EINVAL.when(
+    Refusals.when(Errno.EINVAL,
         Long.compareUnsigned(renew.getSeenPosition(), records.transaction().position()) > 0
             || renew.getSettledBelow() < 0);
     // Stored, because the sweep deletes on this promise and a later metaserver must enforce it.
@@ -101,7 +102,7 @@ record Admission(Records records, Liveness liveness, Runnable orphansMayGo) {
         switch (evict.getTargetCase()) {
           case SESSION -> session -> session.getId() == evict.getSession();
           case HOST -> session -> session.getMount().getHost().equals(evict.getHost());
-          case TARGET_NOT_SET -> throw Errno.EINVAL.refusal();
+          case TARGET_NOT_SET -> throw Refusals.of(Errno.EINVAL);
         };
     List<SessionRecord> evicted = records.sessions().stream().filter(chosen).toList();
     evicted.forEach(this::fence);
@@ -113,8 +114,8 @@ record Admission(Records records, Liveness liveness, Runnable orphansMayGo) {
     requireName(wanted.getHostBytes());
     requireEpoch(publish.getEpoch());
     Optional<Publication> existing = publicationOf(wanted.getHostBytes());
-    Errno.EEXIST.when(existing.isPresent() && existing.get().getReadOnly() != wanted.getReadOnly());
-    Errno.EUSERS.when(existing.isEmpty() && publications().size() >= SESSIONS);
+    Refusals.when(Errno.EEXIST, existing.isPresent() && existing.get().getReadOnly() != wanted.getReadOnly());
+    Refusals.when(Errno.EUSERS, existing.isEmpty() && publications().size() >= SESSIONS);
 
     records.put(publicationKey(wanted.getHostBytes()), wanted);
     records.header().setEverPublished(true);
@@ -135,7 +136,7 @@ record Admission(Records records, Liveness liveness, Runnable orphansMayGo) {
   }
 
   private void requireEpoch(long epoch) {
-    Errno.ESTALE.unless(epoch == records.header().getPublicationEpoch());
+    Refusals.unless(Errno.ESTALE, epoch == records.header().getPublicationEpoch());
   }
 
   private FileReply.Builder inNextEpoch() {
@@ -176,6 +177,6 @@ record Admission(Records records, Liveness liveness, Runnable orphansMayGo) {
   }
 
   private static void requireName(ByteString name) {
-    Errno.EINVAL.when(name.isEmpty() || name.size() > FileLimits.NAME_BYTES);
+    Refusals.when(Errno.EINVAL, name.isEmpty() || name.size() > FileLimits.NAME_BYTES);
   }
 }

@@ -1,5 +1,6 @@
 package io.kurve.metaserver.namespace;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
@@ -94,7 +95,7 @@ final class Attempt {
       case SESSION_CHANGE -> once(() -> perform(caller));
       case FILE_CHANGE ->
           once(() -> {
-            Errno.EROFS.when(caller.getReadOnly());
+            Refusals.when(Errno.EROFS, caller.getReadOnly());
             return perform(caller);
           });
     };
@@ -108,19 +109,19 @@ final class Attempt {
   private Outcome once(Supplier<Optional<FileReply.Builder>> change) {
     Slot slot = request.getSlot();
     if (slot.getIndex() < 0 || slot.getIndex() >= FileLimits.SLOTS || slot.getSequence() == 0) {
-      return answered(Errno.EINVAL.reply());
+      return answered(Refusals.reply(Errno.EINVAL));
     }
     Key key = Table.SLOTS.key(request.getSession(), slot.getIndex());
     SlotRecord last = lastUse(key, slot);
     int order = Long.compareUnsigned(slot.getSequence(), last.getSequence());
     if (order <= 0) {
-      return order == 0 ? new Answered(last.getReply()) : answered(Errno.EALREADY.reply());
+      return order == 0 ? new Answered(last.getReply()) : answered(Refusals.reply(Errno.EALREADY));
     }
     Outcome outcome = guarded(change);
     if (!(outcome instanceof Answered(FileReply unpositioned))) {
       return outcome;
     }
-    if (request.hasLock() && Errno.EAGAIN.isIn(unpositioned) && records.writtenBytes() == 0) {
+    if (request.hasLock() && unpositioned.getErrno() == Errno.EAGAIN.number() && records.writtenBytes() == 0) {
       records.transaction().whenApplied(() -> liveness.lockRefused(request.getSession(), slot));
       return outcome;
     }
@@ -144,7 +145,7 @@ final class Attempt {
     return Long.compareUnsigned(refused, stored.getSequence()) > 0
         ? SlotRecord.newBuilder()
             .setSequence(refused)
-            .setReply(Errno.EAGAIN.reply().setPosition(records.position()))
+            .setReply(Refusals.reply(Errno.EAGAIN).setPosition(records.position()))
             .build()
         : stored;
   }
@@ -163,16 +164,16 @@ final class Attempt {
             request.getOperationCase() + " wrote before it was refused", interruption);
       }
       return switch (interruption.why()) {
-        case Interruption.Refused(Errno errno) -> answered(errno.reply());
+        case Interruption.Refused(Errno errno) -> answered(Refusals.reply(errno));
         case Interruption.Crowded(Block block) ->
             cannotBeCompacted.test(block)
-                ? answered(Errno.EIO.reply())
+                ? answered(Refusals.reply(Errno.EIO))
                 : Unanswered.AWAITS_COMPACTION;
         case Interruption.OverQuota() ->
             holders.reclaimQuota()
                     || (space == Space.MAY_WAIT && new Orphans(records, liveness).areAboutToGo())
                 ? Unanswered.AWAITS_DELETIONS
-                : answered(Errno.ENOSPC.reply());
+                : answered(Refusals.reply(Errno.ENOSPC));
       };
     }
   }
@@ -188,7 +189,7 @@ final class Attempt {
           "the file system's metadata volume is full and cannot grow",
           "delete files, or free space in the pool (see `kurve cluster status`)");
     }
-    return answered(Errno.ENOSPC.reply());
+    return answered(Refusals.reply(Errno.ENOSPC));
   }
 
   private Outcome answered(FileReply.Builder reply) {
@@ -291,7 +292,7 @@ final class Attempt {
       case PUBLISH -> Optional.of(admission.publish(request.getPublish()));
       case UNPUBLISH -> Optional.of(admission.unpublish(request.getUnpublish()));
       // These need the slices, and are answered by the maintenance package.
-      case CHECK, ADOPT, OPERATION_NOT_SET -> Optional.of(Errno.ENOSYS.reply());
+      case CHECK, ADOPT, OPERATION_NOT_SET -> Optional.of(Refusals.reply(Errno.ENOSYS));
     };
   }
 

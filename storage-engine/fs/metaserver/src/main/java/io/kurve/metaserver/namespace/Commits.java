@@ -2,6 +2,7 @@ package io.kurve.metaserver.namespace;
 
 import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.Writers;
 import io.kurve.fsprotocol.v1.Append;
@@ -40,10 +41,10 @@ final class Commits {
   FileReply.Builder commit(Commit commit) {
     Inode inode = regular(commit.getInode());
     Change change = overlay(inode, commit.getSlice(), commit.getExtentsList());
-    Errno.ESTALE.when(
+    Refusals.when(Errno.ESTALE,
         commit.hasExpectedDataVersion()
             && commit.getExpectedDataVersion() != inode.attributes().getDataVersion());
-    Errno.ESTALE.when(commit.hasBasis() && isOvertaken(commit.getBasis(), inode));
+    Refusals.when(Errno.ESTALE, commit.hasBasis() && isOvertaken(commit.getBasis(), inode));
     apply(inode, List.of(change), commit.getCredit());
     if (commit.hasWriter()) {
       inode.attributes().setLastWriter(commit.getWriter());
@@ -61,21 +62,21 @@ final class Commits {
   /** One transaction chooses the place and changes both blocks (F31). */
   FileReply.Builder append(Append append) {
     Inode inode = regular(append.getInode());
-    Errno.EINVAL.when(append.getWriter().getSession() == 0);
+    Refusals.when(Errno.EINVAL, append.getWriter().getSession() == 0);
     if (Writers.isApplied(inode.attributes(), append.getWriter())) {
       return Inodes.reply(inode);
     }
     Slice slice = append.getSlice();
     if (append.hasCopy()) {
       requireUnused(append.getCopy());
-      Errno.EINVAL.when(append.getCopy().equals(slice.getId()));
+      Refusals.when(Errno.EINVAL, append.getCopy().equals(slice.getId()));
     }
     long size = inode.attributes().getSize();
     int head = (int) Math.min(slice.getLength(), BLOCK_BYTES - size % BLOCK_BYTES);
     List<Change> changes = new ArrayList<>();
     changes.add(overlay(inode, slice, part(slice, size, 0, head)));
     if (head < slice.getLength()) {
-      Errno.EXDEV.unless(append.hasCopy());
+      Refusals.unless(Errno.EXDEV, append.hasCopy());
       Slice copy = slice.toBuilder().setId(append.getCopy()).build();
       changes.add(overlay(inode, copy, part(copy, size, head, slice.getLength())));
     }
@@ -113,7 +114,7 @@ final class Commits {
   }
 
   private void requireUnused(SliceId id) {
-    Errno.EINVAL.unless(
+    Refusals.unless(Errno.EINVAL,
         SliceIds.holder(records, id).equals(Optional.of(session.getId()))
             && id.getId() >= session.getSettledBelow()
             && !SliceIds.isRecorded(records, id));
@@ -121,7 +122,7 @@ final class Commits {
 
   /** The caller saves the inode. */
   private void apply(Inode inode, List<Change> changes, long offeredCredit) {
-    Errno.EINVAL.when(offeredCredit < 0);
+    Refusals.when(Errno.EINVAL, offeredCredit < 0);
     long credit = Math.min(offeredCredit, session.getCreditBytes());
     quota.require(
         changes.stream().mapToLong(one -> one.after().allocated() - one.before().allocated()).sum()
@@ -140,7 +141,7 @@ final class Commits {
 
   /** Validates the slice and its extents. */
   private static long blockOf(Slice slice, List<Extent> extents) {
-    Errno.EINVAL.unless(
+    Refusals.unless(Errno.EINVAL,
         slice.getLength() > 0
             && slice.getLength() <= BLOCK_BYTES
             && slice.getChecksumsCount()
@@ -149,8 +150,8 @@ final class Commits {
             && extents.size() <= FileLimits.EXTENTS_PER_COMMIT);
     long index = extents.getFirst().getFileOffset() / BLOCK_BYTES;
     for (Extent extent : extents) {
-      Errno.EFBIG.when(Long.compareUnsigned(extent.getFileOffset(), FileLimits.FILE_BYTES) >= 0);
-      Errno.EINVAL.unless(
+      Refusals.when(Errno.EFBIG, Long.compareUnsigned(extent.getFileOffset(), FileLimits.FILE_BYTES) >= 0);
+      Refusals.unless(Errno.EINVAL,
           extent.getSlice() == slice.getId().getId()
               && extent.getLength() > 0
               && extent.getSliceOffset() >= 0

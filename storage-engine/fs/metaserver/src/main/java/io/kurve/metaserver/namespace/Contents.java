@@ -4,6 +4,7 @@ import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.CHUNK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.FILE_BYTES;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.fsprotocol.v1.ChunkMap;
 import io.kurve.fsprotocol.v1.Fallocate;
 import io.kurve.fsprotocol.v1.FileReply;
@@ -39,7 +40,7 @@ final class Contents {
   FileReply.Builder readMap(ReadMap read) {
     Inode inode = Inodes.require(records, read.getInode());
     requireRegular(inode, Errno.EINVAL);
-    Errno.EINVAL.when(read.getChunk() < 0);
+    Refusals.when(Errno.EINVAL, read.getChunk() < 0);
     ChunkMap.Builder map = ChunkMap.newBuilder().setAttributes(inode.attributes());
     long start = Math.min(read.getChunk(), FILE_BYTES / CHUNK_BYTES) * CHUNK_BYTES;
     long end = Math.min(start + CHUNK_BYTES, inode.attributes().getSize());
@@ -53,8 +54,8 @@ final class Contents {
   /** False if another transaction must follow. The caller saves the inode. */
   boolean truncate(Inode inode, long size) {
     requireRegular(inode, Errno.EINVAL);
-    Errno.EINVAL.when(size < 0);
-    Errno.EFBIG.when(size > FILE_BYTES);
+    Refusals.when(Errno.EINVAL, size < 0);
+    Refusals.when(Errno.EFBIG, size > FILE_BYTES);
     if (size == inode.attributes().getSize()) {
       // A change all the same: the size does not include other mounts' pending data (F32).
       inode.contentChanged(records.now());
@@ -71,10 +72,10 @@ final class Contents {
   Optional<FileReply.Builder> fallocate(Fallocate request) {
     Inode inode = Inodes.require(records, request.getInode());
     int mode = request.getMode();
-    Errno.EINVAL.when(request.getOffset() < 0 || request.getLength() <= 0);
-    Errno.EOPNOTSUPP.unless(FALLOCATE_MODES.contains(mode));
+    Refusals.when(Errno.EINVAL, request.getOffset() < 0 || request.getLength() <= 0);
+    Refusals.unless(Errno.EOPNOTSUPP, FALLOCATE_MODES.contains(mode));
     requireRegular(inode, Errno.ENODEV);
-    Errno.EFBIG.when(request.getLength() > FILE_BYTES - request.getOffset());
+    Refusals.when(Errno.EFBIG, request.getLength() > FILE_BYTES - request.getOffset());
     if ((mode & PUNCH_HOLE) == 0) {
       // Nothing is reserved, but a range that cannot fit is refused.
       quota.require(request.getLength() - inode.attributes().getAllocated());
@@ -140,7 +141,7 @@ final class Contents {
   }
 
   static void requireRegular(Inode inode, Errno otherwise) {
-    Errno.EISDIR.when(inode.isDirectory());
-    otherwise.unless(inode.type() == Inode.REGULAR);
+    Refusals.when(Errno.EISDIR, inode.isDirectory());
+    Refusals.unless(otherwise, inode.type() == Inode.REGULAR);
   }
 }

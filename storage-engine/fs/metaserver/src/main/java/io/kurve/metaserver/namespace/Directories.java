@@ -1,6 +1,7 @@
 package io.kurve.metaserver.namespace;
 
 import com.google.protobuf.ByteString;
+import io.kurve.core.failure.Errno;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.DirectoryEntry;
 import io.kurve.fsprotocol.v1.DirectoryPage;
@@ -59,7 +60,7 @@ final class Directories {
   FileReply.Builder read(ReadDirectory read) {
     Inode directory = directory(read.getInode());
     long after = read.getAfterCookie();
-    Errno.EINVAL.when(after < 0 || read.getLimit() == 0);
+    Refusals.when(Errno.EINVAL, after < 0 || read.getLimit() == 0);
     int limit = (int) Math.min(Integer.toUnsignedLong(read.getLimit()), PAGE_ENTRIES);
     DirectoryPage.Builder page = DirectoryPage.newBuilder();
     if (after == 0) {
@@ -89,18 +90,18 @@ final class Directories {
 
   FileReply.Builder make(Make make) {
     Inode parent = directory(make.getParent());
-    Errno.EEXIST.when(isDot(make.getName()));
+    Refusals.when(Errno.EEXIST, isDot(make.getName()));
     Optional<EntryRecord> taken = find(parent, make.getName());
     if (taken.isPresent()) {
-      return Errno.EEXIST.reply().setAttributes(target(taken.get()).attributes());
+      return Refusals.reply(Errno.EEXIST).setAttributes(target(taken.get()).attributes());
     }
     int type = make.getMode() & Inode.TYPE_MASK;
-    Errno.EINVAL.unless(DEVICES.contains(type) || OTHER_TYPES.contains(type));
+    Refusals.unless(Errno.EINVAL, DEVICES.contains(type) || OTHER_TYPES.contains(type));
     ByteString linkTarget = make.getSymlinkTarget();
     if (type == Inode.SYMLINK) {
-      Errno.ENOENT.when(linkTarget.isEmpty());
-      Errno.ENAMETOOLONG.when(linkTarget.size() > FileLimits.SYMLINK_BYTES);
-      Errno.EINVAL.when(contains(linkTarget, '\0'));
+      Refusals.when(Errno.ENOENT, linkTarget.isEmpty());
+      Refusals.when(Errno.ENAMETOOLONG, linkTarget.size() > FileLimits.SYMLINK_BYTES);
+      Refusals.when(Errno.EINVAL, contains(linkTarget, '\0'));
     }
     quota.require(FileLimits.PAGE_BYTES);
 
@@ -126,10 +127,10 @@ final class Directories {
   FileReply.Builder link(Link link) {
     Inode inode = inode(link.getInode());
     Inode parent = directory(link.getParent());
-    Errno.EEXIST.when(isDot(link.getName()) || find(parent, link.getName()).isPresent());
-    Errno.EPERM.when(inode.isDirectory());
-    Errno.ENOENT.when(inode.isOrphan());
-    Errno.EMLINK.when(inode.attributes().getLinks() >= FileLimits.LINKS);
+    Refusals.when(Errno.EEXIST, isDot(link.getName()) || find(parent, link.getName()).isPresent());
+    Refusals.when(Errno.EPERM, inode.isDirectory());
+    Refusals.when(Errno.ENOENT, inode.isOrphan());
+    Refusals.when(Errno.EMLINK, inode.attributes().getLinks() >= FileLimits.LINKS);
     quota.require(FileLimits.PAGE_BYTES);
 
     attach(parent, link.getName(), nextCookie(parent), inode);
@@ -142,8 +143,8 @@ final class Directories {
   FileReply.Builder remove(Remove remove) {
     Inode parent = directory(remove.getParent());
     if (isDot(remove.getName())) {
-      Errno.EISDIR.unless(remove.getDirectory());
-      throw (remove.getName().equals(DOT) ? Errno.EINVAL : Errno.ENOTEMPTY).refusal();
+      Refusals.unless(Errno.EISDIR, remove.getDirectory());
+      throw Refusals.of(remove.getName().equals(DOT) ? Errno.EINVAL : Errno.ENOTEMPTY);
     }
     EntryRecord entry = existing(parent, remove.getName());
     Inode inode = target(entry);
@@ -158,23 +159,22 @@ final class Directories {
 
   FileReply.Builder rename(Rename rename) {
     int flags = rename.getFlags();
-    Errno.EINVAL.unless(flags == 0 || flags == NOREPLACE || flags == EXCHANGE);
+    Refusals.unless(Errno.EINVAL, flags == 0 || flags == NOREPLACE || flags == EXCHANGE);
     Inode from = directory(rename.getParent());
     Inode to = directory(rename.getNewParent());
     EntryRecord source = existing(from, rename.getName());
     Optional<EntryRecord> taken = find(to, rename.getNewName());
-    Errno.EEXIST.when(flags == NOREPLACE && taken.isPresent());
-    Errno.ENOENT.when(flags == EXCHANGE && taken.isEmpty());
+    Refusals.when(Errno.EEXIST, flags == NOREPLACE && taken.isPresent());
+    Refusals.when(Errno.ENOENT, flags == EXCHANGE && taken.isEmpty());
     Inode moved = target(source);
     boolean sameDirectory = from.id() == to.id();
-    Errno.EINVAL.when(!sameDirectory && isWithin(to, moved));
+    Refusals.when(Errno.EINVAL, !sameDirectory && isWithin(to, moved));
     if (taken.isPresent()) {
       Inode other = target(taken.get());
       if (other.id() == moved.id()) {
         return saved();
       }
-      (flags == EXCHANGE ? Errno.EINVAL : Errno.ENOTEMPTY)
-          .when(!sameDirectory && isWithin(from, other));
+      Refusals.when(flags == EXCHANGE ? Errno.EINVAL : Errno.ENOTEMPTY, !sameDirectory && isWithin(from, other));
       if (flags != EXCHANGE) {
         requireRemovable(other, moved.isDirectory());
       }
@@ -204,9 +204,9 @@ final class Directories {
   }
 
   private void requireRemovable(Inode inode, boolean asDirectory) {
-    Errno.ENOTDIR.when(asDirectory && !inode.isDirectory());
-    Errno.EISDIR.when(!asDirectory && inode.isDirectory());
-    Errno.ENOTEMPTY.when(asDirectory && !records.scan(Table.COOKIES.key(inode.id()), 1).isEmpty());
+    Refusals.when(Errno.ENOTDIR, asDirectory && !inode.isDirectory());
+    Refusals.when(Errno.EISDIR, !asDirectory && inode.isDirectory());
+    Refusals.when(Errno.ENOTEMPTY, asDirectory && !records.scan(Table.COOKIES.key(inode.id()), 1).isEmpty());
   }
 
   private boolean isWithin(Inode directory, Inode ancestor) {
@@ -282,19 +282,19 @@ final class Directories {
 
   private Inode directory(long id) {
     Inode inode = inode(id);
-    Errno.ENOTDIR.unless(inode.isDirectory());
-    Errno.ENOENT.when(inode.isOrphan());
+    Refusals.unless(Errno.ENOTDIR, inode.isDirectory());
+    Refusals.when(Errno.ENOENT, inode.isOrphan());
     return inode;
   }
 
   private EntryRecord existing(Inode parent, ByteString name) {
-    return find(parent, name).orElseThrow(Errno.ENOENT::refusal);
+    return find(parent, name).orElseThrow(() -> Refusals.of(Errno.ENOENT));
   }
 
   private Optional<EntryRecord> find(Inode parent, ByteString name) {
-    Errno.ENOENT.when(name.isEmpty());
-    Errno.ENAMETOOLONG.when(name.size() > FileLimits.NAME_BYTES);
-    Errno.EINVAL.when(isDot(name) || contains(name, '/') || contains(name, '\0'));
+    Refusals.when(Errno.ENOENT, name.isEmpty());
+    Refusals.when(Errno.ENAMETOOLONG, name.size() > FileLimits.NAME_BYTES);
+    Refusals.when(Errno.EINVAL, isDot(name) || contains(name, '/') || contains(name, '\0'));
     return records.get(Table.ENTRIES.key(parent.id()).and(name), EntryRecord.parser());
   }
 

@@ -1,5 +1,6 @@
 package io.kurve.metaserver.namespace;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.Access;
 import io.kurve.fsprotocol.v1.Accesses;
@@ -18,7 +19,7 @@ record Inodes(Records records) {
 
   /** ESTALE makes the kernel look the path up again. */
   static Inode require(Records records, long id) {
-    return records.inode(id).orElseThrow(Errno.ESTALE::refusal);
+    return records.inode(id).orElseThrow(() -> Refusals.of(Errno.ESTALE));
   }
 
   static FileReply.Builder reply(Inode inode) {
@@ -31,19 +32,19 @@ record Inodes(Records records) {
 
   FileReply.Builder open(long id) {
     Inode inode = require(records, id);
-    Errno.ESTALE.when(inode.isOrphan());
+    Refusals.when(Errno.ESTALE, inode.isOrphan());
     return reply(inode);
   }
 
   FileReply.Builder readLink(long id) {
-    Errno.EINVAL.unless(require(records, id).type() == Inode.SYMLINK);
+    Refusals.unless(Errno.EINVAL, require(records, id).type() == Inode.SYMLINK);
     return FileReply.newBuilder().setValue(records.split(Table.SYMLINKS.key(id)));
   }
 
   /** Empty if a truncation needs another transaction. */
   Optional<FileReply.Builder> set(SetAttributes change, Contents contents) {
     Inode inode = require(records, change.getInode());
-    Errno.EINVAL.unless(isValid(change.getAtime()) && isValid(change.getMtime()));
+    Refusals.unless(Errno.EINVAL, isValid(change.getAtime()) && isValid(change.getMtime()));
     if (!change.hasSize()) {
       inode.changed(records.now());
     } else if (!contents.truncate(inode, change.getSize())) {
@@ -71,7 +72,7 @@ record Inodes(Records records) {
   }
 
   FileReply.Builder noteAccesses(Accesses accesses) {
-    Errno.EINVAL.unless(
+    Refusals.unless(Errno.EINVAL,
         accesses.getAccessesCount() <= FileLimits.ACCESSES_PER_REQUEST
             && accesses.getAccessesList().stream().allMatch(access -> isValid(access.getTime())));
     for (Access access : accesses.getAccessesList()) {

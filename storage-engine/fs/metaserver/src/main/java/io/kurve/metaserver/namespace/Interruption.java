@@ -1,5 +1,6 @@
 package io.kurve.metaserver.namespace;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.metaserver.records.Block;
 
 /** Ends an operation before it has written anything. It is an outcome, so it has no stack trace. */

@@ -1,5 +1,6 @@
 package io.kurve.metaserver.namespace;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.Lock;
 import io.kurve.metaserver.records.Inode;
@@ -45,7 +46,7 @@ record Locks(Records records, Admission admission, Liveness liveness, long sessi
         // As in Linux: otherwise two holders that both convert would wait for each other.
         write(inode.id(), without(locks, wanted));
       }
-      return Errno.EAGAIN.reply();
+      return Refusals.reply(Errno.EAGAIN);
     }
     locks.removeIf(held -> holders.contains(held.getSession()));
     Lock joined = joined(locks, wanted);
@@ -70,7 +71,7 @@ record Locks(Records records, Admission admission, Liveness liveness, long sessi
     } else if (lock.getLast() < 0) {
       valid.setLast(Long.MAX_VALUE);
     }
-    Errno.EINVAL.when(valid.getFirst() < 0 || valid.getLast() < valid.getFirst());
+    Refusals.when(Errno.EINVAL, valid.getFirst() < 0 || valid.getLast() < valid.getFirst());
     return valid.build();
   }
 
@@ -136,7 +137,7 @@ record Locks(Records records, Admission admission, Liveness liveness, long sessi
   }
 
   private void write(long inode, List<Held> locks) {
-    Errno.ENOLCK.when(locks.size() > LOCKS_PER_FILE);
+    Refusals.when(Errno.ENOLCK, locks.size() > LOCKS_PER_FILE);
     records.putSplit(
         Table.LOCKS.key(inode), LocksRecord.newBuilder().addAllLocks(locks).build().toByteString());
   }

@@ -2,6 +2,7 @@ package io.kurve.metaserver.namespace;
 
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
@@ -128,7 +129,7 @@ public final class Namespace implements FileMetadata, AutoCloseable {
           DiscardUnknownFieldsParser.wrap(FileRequest.parser()).parseFrom(request.toByteString());
       loop.execute(() -> attempt(known, loop.nanoTime(), Attempt.Space.MAY_WAIT, answer));
     } catch (InvalidProtocolBufferException malformed) {
-      answer.complete(Errno.EINVAL.reply().build());
+      answer.complete(Refusals.reply(Errno.EINVAL).build());
     }
     return answer;
   }

@@ -1,5 +1,6 @@
 package io.kurve.metaserver.namespace;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.Usage;
@@ -24,7 +25,7 @@ record Quota(Records records, long limitBytes) {
 
   void require(long bytes) {
     // Neither waiting nor fencing could help.
-    Errno.ENOSPC.when(bytes > limitBytes);
+    Refusals.when(Errno.ENOSPC, bytes > limitBytes);
     if (bytes > free()) {
       throw new Interruption(new Interruption.OverQuota());
     }

@@ -1,6 +1,7 @@
 package io.kurve.metaserver.namespace;
 
 import com.google.protobuf.ByteString;
+import io.kurve.core.failure.Errno;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.SetXattr;
@@ -31,7 +32,7 @@ record Xattrs(Records records, Quota quota) {
     Inode inode = Inodes.require(records, xattr.getInode());
     validate(xattr.getName());
     ByteString value = read(inode).get(xattr.getName());
-    return value == null ? Errno.ENODATA.reply() : FileReply.newBuilder().setValue(value);
+    return value == null ? Refusals.reply(Errno.ENODATA) : FileReply.newBuilder().setValue(value);
   }
 
   FileReply.Builder list(long inode) {
@@ -40,15 +41,15 @@ record Xattrs(Records records, Quota quota) {
 
   FileReply.Builder set(SetXattr set) {
     Inode inode = Inodes.require(records, set.getInode());
-    Errno.EINVAL.when((set.getFlags() & ~(CREATE | REPLACE)) != 0);
+    Refusals.when(Errno.EINVAL, (set.getFlags() & ~(CREATE | REPLACE)) != 0);
     validate(set.getName());
-    Errno.E2BIG.when(set.getValue().size() > FileLimits.XATTR_VALUE_BYTES);
-    Errno.EPERM.when(
+    Refusals.when(Errno.E2BIG, set.getValue().size() > FileLimits.XATTR_VALUE_BYTES);
+    Refusals.when(Errno.EPERM,
         set.getName().startsWith(USER) && inode.type() != Inode.REGULAR && !inode.isDirectory());
     Map<ByteString, ByteString> xattrs = read(inode);
     boolean existed = xattrs.put(set.getName(), set.getValue()) != null;
-    Errno.EEXIST.when(existed && (set.getFlags() & CREATE) != 0);
-    Errno.ENODATA.when(!existed && (set.getFlags() & REPLACE) != 0);
+    Refusals.when(Errno.EEXIST, existed && (set.getFlags() & CREATE) != 0);
+    Refusals.when(Errno.ENODATA, !existed && (set.getFlags() & REPLACE) != 0);
     return write(inode, xattrs);
   }
 
@@ -56,15 +57,15 @@ record Xattrs(Records records, Quota quota) {
     Inode inode = Inodes.require(records, xattr.getInode());
     validate(xattr.getName());
     Map<ByteString, ByteString> xattrs = read(inode);
-    Errno.ENODATA.when(xattrs.remove(xattr.getName()) == null);
+    Refusals.when(Errno.ENODATA, xattrs.remove(xattr.getName()) == null);
     records.transaction().useReserve();
     return write(inode, xattrs);
   }
 
   private static void validate(ByteString name) {
-    Errno.ERANGE.when(name.isEmpty() || name.size() > FileLimits.NAME_BYTES);
-    Errno.EINVAL.when(Directories.contains(name, '\0') || PREFIXES.contains(name));
-    Errno.EOPNOTSUPP.unless(PREFIXES.stream().anyMatch(name::startsWith));
+    Refusals.when(Errno.ERANGE, name.isEmpty() || name.size() > FileLimits.NAME_BYTES);
+    Refusals.when(Errno.EINVAL, Directories.contains(name, '\0') || PREFIXES.contains(name));
+    Refusals.unless(Errno.EOPNOTSUPP, PREFIXES.stream().anyMatch(name::startsWith));
   }
 
   private Map<ByteString, ByteString> read(Inode inode) {
@@ -88,7 +89,7 @@ record Xattrs(Records records, Quota quota) {
     xattrs.forEach((name, value) ->
         record.addXattrs(XattrsRecord.Xattr.newBuilder().setName(name).setValue(value)));
     ByteString encoded = record.build().toByteString();
-    Errno.ENOSPC.when(encoded.size() > RECORD_BYTES || names(xattrs).size() > LIST_BYTES);
+    Refusals.when(Errno.ENOSPC, encoded.size() > RECORD_BYTES || names(xattrs).size() > LIST_BYTES);
     quota.require(encoded.size() - (long) inode.record().getXattrBytes());
 
     records.putSplit(Table.XATTRS.key(inode.id()), encoded);

@@ -2,13 +2,13 @@ package io.kurve.metaserver.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.fsprotocol.v1.Empty;
 import io.kurve.fsprotocol.v1.Fallocate;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Renew;
 import io.kurve.fsprotocol.v1.ReserveCredit;
-import io.kurve.metaserver.namespace.Errno;
 import io.kurve.metaserver.records.Inode;
 import io.kurve.metaserver.store.ReserveUse;
 import java.time.Duration;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** One host is paused while another runs out of space. */
 final class HeldSpaceTest {
-  private static final int ENOSPC = Errno.ENOSPC.reply().getErrno();
+  private static final int ENOSPC = Errno.ENOSPC.number();
   private static final int QUOTA_BYTES = 256 << 10;
   private static final int FILE_BYTES = 200 << 10;
 

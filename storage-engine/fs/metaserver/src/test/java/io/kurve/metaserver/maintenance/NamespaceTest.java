@@ -3,6 +3,7 @@ package io.kurve.metaserver.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.Empty;
@@ -16,7 +17,6 @@ import io.kurve.fsprotocol.v1.Renew;
 import io.kurve.fsprotocol.v1.ReserveCredit;
 import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.fsprotocol.v1.SliceIdRange;
-import io.kurve.metaserver.namespace.Errno;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.Inode;
 import io.kurve.metaserver.store.ReserveUse;
@@ -36,7 +36,7 @@ class NamespaceTest {
   private final Rig rig = new Rig();
 
   private static void expect(Errno errno, FileReply reply) {
-    assertThat(reply.getErrno()).isEqualTo(errno.reply().getErrno());
+    assertThat(reply.getErrno()).isEqualTo(errno.number());
   }
 
   private FileReply rename(long parent, String name, long newParent, String newName) {
@@ -185,7 +185,7 @@ class NamespaceTest {
     long a = rig.make(Rig.ROOT, "a", Inode.DIRECTORY);
     long b = rig.make(Rig.ROOT, "b", Inode.DIRECTORY);
     assertThat(race(renaming(Rig.ROOT, "a", b, "a"), renaming(Rig.ROOT, "b", a, "b")))
-        .containsExactly(0, Errno.EINVAL.reply().getErrno());
+        .containsExactly(0, Errno.EINVAL.number());
     assertThat(rig.check().getProblemsList()).isEmpty();
   }
 
@@ -193,7 +193,7 @@ class NamespaceTest {
   void f5NothingIsCreatedInADirectoryThatIsBeingRemoved() {
     long directory = rig.make(Rig.ROOT, "d", Inode.DIRECTORY);
     assertThat(race(rig.removing(Rig.ROOT, "d", true), rig.making(directory, "f", Inode.REGULAR)))
-        .containsExactly(0, Errno.ENOENT.reply().getErrno());
+        .containsExactly(0, Errno.ENOENT.number());
     assertThat(rig.check().getProblemsList()).isEmpty();
   }
 

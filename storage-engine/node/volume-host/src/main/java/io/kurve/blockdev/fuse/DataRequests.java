@@ -2,9 +2,9 @@ package io.kurve.blockdev.fuse;
 
 import io.kurve.blockdev.fuse.FuseMetrics.Operation;
 import io.kurve.client.BlockVolume;
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.linux.posix.Errno;
 import io.prometheus.client.Counter;
 import io.prometheus.client.Histogram;
 import java.lang.foreign.MemorySegment;

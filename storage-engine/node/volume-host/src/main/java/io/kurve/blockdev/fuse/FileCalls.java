@@ -2,6 +2,7 @@ package io.kurve.blockdev.fuse;
 
 import com.google.protobuf.ByteString;
 import io.kurve.blockdev.fuse.DirectoryNodes.Place;
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.FileOperations.Opened;
@@ -17,7 +18,6 @@ import io.kurve.fsprotocol.v1.SetAttributes;
 import io.kurve.fsprotocol.v1.SetXattr;
 import io.kurve.fsprotocol.v1.Time;
 import io.kurve.fsprotocol.v1.XattrRef;
-import io.kurve.linux.posix.Errno;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -139,7 +139,7 @@ final class FileCalls {
       case FuseWire.GETLK -> FileReplies.conflict(files.testLock(lock(request)));
       case FuseWire.SETLK, FuseWire.SETLKW -> done(() -> setLock(request, interrupted));
       // The kernel stops asking, and falls back to its generic code where it has any.
-      default -> throw new ErrnoException(Errno.ENOSYS.number());
+      default -> throw new ErrnoException(Errno.ENOSYS);
     };
   }
 

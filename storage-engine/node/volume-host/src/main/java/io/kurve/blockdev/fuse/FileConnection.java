@@ -1,11 +1,11 @@
 package io.kurve.blockdev.fuse;
 
 import io.kurve.blockdev.fuse.RequestBuffer.Size;
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.failure.KurveException;
 import io.kurve.fsclient.FileOperations;
-import io.kurve.linux.posix.Errno;
 import io.kurve.linux.posix.MountTable;
 import io.kurve.linux.posix.OwnedDescriptor;
 import io.kurve.linux.posix.Posix;

@@ -1,6 +1,7 @@
 package io.kurve.blockdev.fuse;
 
 import com.google.protobuf.ByteString;
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations.Opened;
 import io.kurve.fsprotocol.FileLimits;
@@ -8,7 +9,6 @@ import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.DirectoryEntry;
 import io.kurve.fsprotocol.v1.Lock;
 import io.kurve.fsprotocol.v1.Usage;
-import io.kurve.linux.posix.Errno;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
@@ -80,7 +80,7 @@ final class FileReplies {
       return body(8).putInt(value.size()).array();
     }
     if (value.size() > space) {
-      throw new ErrnoException(Errno.ERANGE.number());
+      throw new ErrnoException(Errno.ERANGE);
     }
     return value.toByteArray();
   }

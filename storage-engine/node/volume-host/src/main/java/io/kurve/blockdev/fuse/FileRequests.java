@@ -1,11 +1,11 @@
 package io.kurve.blockdev.fuse;
 
 import io.kurve.blockdev.fuse.RequestBuffer.Size;
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.SuspendedException;
-import io.kurve.linux.posix.Errno;
 import java.lang.foreign.MemorySegment;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -181,7 +181,7 @@ final class FileRequests {
     }
     RequestBuffer large = pool.take();
     if (large == null) {
-      throw new ErrnoException(Errno.ENOTCONN.number());
+      throw new ErrnoException(Errno.ENOTCONN);
     }
     try {
       readInto(large, call.request());

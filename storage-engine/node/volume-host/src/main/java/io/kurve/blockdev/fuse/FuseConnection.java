@@ -2,10 +2,10 @@ package io.kurve.blockdev.fuse;
 
 import io.kurve.blockdev.fuse.RequestBuffer.Size;
 import io.kurve.client.BlockVolume;
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.failure.KurveException;
-import io.kurve.linux.posix.Errno;
 import io.kurve.linux.posix.OwnedDescriptor;
 import io.kurve.linux.posix.Posix;
 import io.kurve.linux.posix.PosixException;

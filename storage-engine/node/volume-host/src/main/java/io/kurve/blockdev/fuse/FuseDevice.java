@@ -1,9 +1,9 @@
 package io.kurve.blockdev.fuse;
 
 import io.kurve.blockdev.fuse.RequestFile.Unanswered;
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.linux.posix.Errno;
 import io.kurve.linux.posix.OwnedDescriptor;
 import io.kurve.linux.posix.Posix;
 import io.kurve.linux.posix.PosixException;

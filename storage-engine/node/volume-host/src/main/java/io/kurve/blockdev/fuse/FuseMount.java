@@ -1,10 +1,10 @@
 package io.kurve.blockdev.fuse;
 
 import io.kurve.client.BlockVolume;
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.linux.posix.DescriptorOwner;
-import io.kurve.linux.posix.Errno;
 import io.kurve.linux.posix.OwnedDescriptor;
 import io.kurve.linux.posix.Posix;
 import io.kurve.linux.posix.PosixException;

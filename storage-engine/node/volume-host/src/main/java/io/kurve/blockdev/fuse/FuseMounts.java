@@ -2,13 +2,13 @@ package io.kurve.blockdev.fuse;
 
 import io.kurve.client.BlockVolume;
 import io.kurve.client.Resumption;
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Volume;
 import io.kurve.linux.posix.DescriptorOwner;
-import io.kurve.linux.posix.Errno;
 import io.kurve.linux.posix.MountTable;
 import io.kurve.linux.posix.OwnedDescriptor;
 import io.kurve.linux.posix.Posix;

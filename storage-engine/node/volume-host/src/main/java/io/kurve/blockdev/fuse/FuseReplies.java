@@ -1,6 +1,6 @@
 package io.kurve.blockdev.fuse;
 
-import io.kurve.linux.posix.Errno;
+import io.kurve.core.failure.Errno;
 import io.kurve.linux.posix.OwnedDescriptor;
 import io.kurve.linux.posix.Posix;
 import java.lang.foreign.Arena;

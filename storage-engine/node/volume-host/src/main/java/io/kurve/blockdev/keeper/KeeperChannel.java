@@ -1,6 +1,6 @@
 package io.kurve.blockdev.keeper;
 
-import io.kurve.linux.posix.Errno;
+import io.kurve.core.failure.Errno;
 import io.kurve.linux.posix.Posix;
 import io.kurve.linux.posix.PosixException;
 import io.kurve.linux.posix.PosixSockets;

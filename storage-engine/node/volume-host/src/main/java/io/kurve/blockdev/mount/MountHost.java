@@ -1,13 +1,13 @@
 package io.kurve.blockdev.mount;
 
 import io.kurve.blockdev.keeper.KeptAttachment;
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.MountService;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.MountSettings;
-import io.kurve.linux.posix.Errno;
 import io.kurve.linux.posix.MountPoints;
 import io.kurve.linux.posix.MountTable;
 import java.io.IOException;

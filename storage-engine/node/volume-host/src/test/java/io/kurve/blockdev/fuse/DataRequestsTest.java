@@ -4,8 +4,8 @@ import static java.lang.foreign.ValueLayout.JAVA_INT_UNALIGNED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.blockdev.host.MemoryVolume;
+import io.kurve.core.failure.Errno;
 import io.kurve.linux.posix.DescriptorOwner;
-import io.kurve.linux.posix.Errno;
 import io.kurve.linux.posix.OwnedDescriptor.Role;
 import io.kurve.linux.posix.Posix;
 import io.prometheus.client.CollectorRegistry;
