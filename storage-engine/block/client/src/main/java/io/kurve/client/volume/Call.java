@@ -7,6 +7,7 @@ import io.kurve.core.data.DataRequest;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.RequestId;
+import io.kurve.core.time.Backoff;
 import io.kurve.core.unit.Geometry;
 import java.time.Duration;
 import java.util.Arrays;
@@ -40,7 +41,7 @@ final class Call {
   private final DataCalls calls;
   private final Subject subject;
   private final Consumer<DataReply> answer;
-  private final BackOff backOff;
+  private final Backoff backOff;
   private final long startedNanos;
   private Optional<Route.Target> target = Optional.empty();
   private @Nullable WriteWindow window;
@@ -58,7 +59,7 @@ final class Call {
     this.calls = calls;
     this.subject = subject;
     this.answer = answer;
-    this.backOff = new BackOff(calls.ports().random(), calls.times());
+    this.backOff = calls.times().backoff(calls.ports().random());
     this.startedNanos = calls.ports().loop().nanoTime();
     this.timeout = calls.times().tryTimeout();
     this.atOnce = subject.place().route().size();

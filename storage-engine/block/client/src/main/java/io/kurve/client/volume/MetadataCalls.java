@@ -2,6 +2,7 @@ package io.kurve.client.volume;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.time.Backoff;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -69,7 +70,7 @@ final class MetadataCalls {
       Predicate<KurveException> isAskedAgain,
       Consumer<T> answered,
       Consumer<KurveException> failed) {
-    new Repeated<>(question, isAskedAgain, answered, failed, new BackOff(ports.random(), times))
+    new Repeated<>(question, isAskedAgain, answered, failed, times.backoff(ports.random()))
         .attempt();
   }
 
@@ -97,14 +98,14 @@ final class MetadataCalls {
     private final Predicate<KurveException> isAskedAgain;
     private final Consumer<T> answered;
     private final Consumer<KurveException> failed;
-    private final BackOff backOff;
+    private final Backoff backOff;
 
     Repeated(
         Supplier<CompletionStage<T>> question,
         Predicate<KurveException> isAskedAgain,
         Consumer<T> answered,
         Consumer<KurveException> failed,
-        BackOff backOff) {
+        Backoff backOff) {
       this.question = question;
       this.isAskedAgain = isAskedAgain;
       this.answered = answered;

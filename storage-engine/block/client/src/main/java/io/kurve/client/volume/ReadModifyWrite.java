@@ -5,6 +5,7 @@ import io.kurve.core.checksum.BlockChecksum;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
 import io.kurve.core.id.RequestId;
+import io.kurve.core.time.Backoff;
 import io.kurve.core.unit.Geometry;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -20,14 +21,14 @@ final class ReadModifyWrite {
   private final Ids ids;
   private final Change change;
   private final Consumer<DataReply> answer;
-  private final BackOff backOff;
+  private final Backoff backOff;
 
   ReadModifyWrite(DataCalls calls, Ids ids, Change change, Consumer<DataReply> answer) {
     this.calls = calls;
     this.ids = ids;
     this.change = change;
     this.answer = answer;
-    this.backOff = new BackOff(calls.ports().random(), calls.times());
+    this.backOff = calls.times().backoff(calls.ports().random());
   }
 
   /** A new id at each call. */

@@ -1,5 +1,7 @@
 package io.kurve.client.volume;
 
+import io.kurve.core.time.Backoff;
+import io.kurve.core.time.RandomSource;
 import java.time.Duration;
 
 /**
@@ -32,7 +34,11 @@ public record VolumeLimits(
       Duration tryTimeout,
       Duration longestTryTimeout,
       Duration metadataTimeout,
-      Duration attachmentDeadline) {}
+      Duration attachmentDeadline) {
+    Backoff backoff(RandomSource random) {
+      return Backoff.inclusive(random, firstBackOff, longestBackOff);
+    }
+  }
 
   public static VolumeLimits defaults() {
     return new VolumeLimits(

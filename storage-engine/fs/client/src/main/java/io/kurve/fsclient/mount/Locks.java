@@ -1,9 +1,10 @@
 package io.kurve.fsclient.mount;
 
 import io.kurve.core.failure.Errno;
-import io.kurve.fsclient.Backoff;
+import io.kurve.core.time.Backoff;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
+import io.kurve.fsclient.Retries;
 import io.kurve.fsclient.cache.Ledger;
 import io.kurve.fsclient.session.FileState;
 import io.kurve.fsclient.session.Inodes;
@@ -90,7 +91,7 @@ final class Locks {
     AtomicReference<CompletableFuture<Boolean>> wakeUp =
         new AtomicReference<>(new CompletableFuture<>());
     var _ = interruption.thenRun(() -> wake(wakeUp));
-    Backoff backoff = Backoff.whileBusy();
+    Backoff backoff = Retries.whileBusy();
     while (true) {
       CompletableFuture<Boolean> woken = new CompletableFuture<>();
       wakeUp.set(woken);

@@ -3,9 +3,10 @@ package io.kurve.fsclient.read;
 import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.fsclient.Backoff;
+import io.kurve.core.time.Backoff;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
+import io.kurve.fsclient.Retries;
 import io.kurve.fsclient.cache.SliceParts;
 import io.kurve.fsclient.session.MountContext;
 import io.kurve.fsprotocol.v1.Slice;
@@ -42,7 +43,7 @@ final class SliceReader {
     Optional<ByteBuffer> cached =
         mount.cache().memory().read(parts).or(() -> mount.cache().read(parts));
     mount.metrics().dataLookup(cached.isPresent());
-    return cached.or(() -> fetch(parts, Backoff.STORE_TIMEOUT));
+    return cached.or(() -> fetch(parts, Retries.STORE_TIMEOUT));
   }
 
   /** Tries once to fetch a whole slice ahead. The reader reports what is wrong with it. */
@@ -68,7 +69,7 @@ final class SliceReader {
     SliceId id = parts.slice().getId();
     long since = lifetime.nanoTime();
     int damaged = 0;
-    for (Backoff backoff = Backoff.afterFailure(); ; lifetime.pause(backoff.next())) {
+    for (Backoff backoff = Retries.afterFailure(); ; lifetime.pause(backoff.next())) {
       String problem;
       try {
         ByteBuffer content =

@@ -4,9 +4,10 @@ import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
-import io.kurve.fsclient.Backoff;
+import io.kurve.core.time.Backoff;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
+import io.kurve.fsclient.Retries;
 import io.kurve.fsclient.SuspendedException;
 import io.kurve.fsclient.cache.Ledger;
 import io.kurve.fsclient.v1.LogEntry;
@@ -171,7 +172,7 @@ public final class Session {
     synchronized (ledger) {
       slot = ledger.state().slotOfSlice(slice).orElseGet(() -> take(freeSlot(), 0, slice));
     }
-    for (Backoff backoff = Backoff.whileBusy(); ; lifetime.pause(backoff.next())) {
+    for (Backoff backoff = Retries.whileBusy(); ; lifetime.pause(backoff.next())) {
       FileReply reply = send(slot, commit);
       if (reply.getErrno() != Errno.EAGAIN.number()) {
         return reply;

@@ -2,7 +2,8 @@ package io.kurve.fsclient.write;
 
 import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.KurveException;
-import io.kurve.fsclient.Backoff;
+import io.kurve.core.time.Backoff;
+import io.kurve.fsclient.Retries;
 import io.kurve.fsclient.cache.LoggedSlice;
 import io.kurve.fsclient.cache.SliceParts;
 import io.kurve.fsclient.session.MountContext;
@@ -122,7 +123,7 @@ public final class Salvage {
   }
 
   private FileReply change(FileRequest.Builder commit) {
-    for (Backoff backoff = Backoff.whileBusy(); ; mount.lifetime().pause(backoff.next())) {
+    for (Backoff backoff = Retries.whileBusy(); ; mount.lifetime().pause(backoff.next())) {
       FileReply reply = mount.session().changeRepeatably(commit);
       if (reply.getErrno() != Errno.EAGAIN.number()) {
         return reply;
@@ -132,14 +133,14 @@ public final class Salvage {
 
   private void upload(SliceId id, ByteBuffer content) {
     long since = mount.lifetime().nanoTime();
-    for (Backoff backoff = Backoff.afterFailure(); ; mount.lifetime().pause(backoff.next())) {
+    for (Backoff backoff = Retries.afterFailure(); ; mount.lifetime().pause(backoff.next())) {
       try {
         mount.lifetime().await(mount.store().put(id, content));
         mount.metrics().transferred("put", content.remaining());
         return;
       } catch (KurveException e) {
         mount.metrics().storeError("put");
-        if (mount.lifetime().hasPassed(Backoff.STORE_TIMEOUT, since)) {
+        if (mount.lifetime().hasPassed(Retries.STORE_TIMEOUT, since)) {
           throw e;
         }
       }

@@ -5,9 +5,10 @@ import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.telemetry.Span;
-import io.kurve.fsclient.Backoff;
+import io.kurve.core.time.Backoff;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
+import io.kurve.fsclient.Retries;
 import io.kurve.fsclient.cache.Folders;
 import io.kurve.fsclient.cache.Ledger;
 import io.kurve.fsclient.cache.LoggedSlice;
@@ -171,7 +172,7 @@ public final class Uploads {
         if (condition.getAsBoolean()) {
           return true;
         }
-        if (!failing.isEmpty() && lifetime.hasPassed(Backoff.STORE_TIMEOUT, since)) {
+        if (!failing.isEmpty() && lifetime.hasPassed(Retries.STORE_TIMEOUT, since)) {
           throw new ErrnoException(Errno.EIO);
         }
         return false;
@@ -303,7 +304,7 @@ public final class Uploads {
 
   /** Repeats a call to the metaserver until it works. Meanwhile the slice counts as failing. */
   private <T> T persist(PendingSlice slice, String what, Supplier<T> call) {
-    for (Backoff backoff = Backoff.afterFailure(); ; lifetime.pause(backoff.next())) {
+    for (Backoff backoff = Retries.afterFailure(); ; lifetime.pause(backoff.next())) {
       try {
         T result = call.get();
         noteOutcome(slice, Optional.empty());
@@ -333,7 +334,7 @@ public final class Uploads {
     CompletionStage<Void> put = mount.store().put(described.getId(), content);
     lifetime.inCache(
         () -> mount.cache().link(described, mount.folder().slice(slice.logged.number())));
-    for (Backoff backoff = Backoff.afterFailure(); ; ) {
+    for (Backoff backoff = Retries.afterFailure(); ; ) {
       try {
         lifetime.await(put);
         mount.metrics().transferred("put", described.getLength());
@@ -366,7 +367,7 @@ public final class Uploads {
       return;
     }
     // A full disk must not fail the mount, whose other files can still be committed.
-    for (Backoff backoff = Backoff.afterFailure(); ; lifetime.pause(backoff.next())) {
+    for (Backoff backoff = Retries.afterFailure(); ; lifetime.pause(backoff.next())) {
       try {
         lifetime.inFolder(() -> {
           mount.folder().keepAsLost(slice.logged, mount.settings().fileSystem(), why);
