@@ -5,7 +5,7 @@
     </encoder>
   </appender>
   <!-- Of hosts in processes of their own: their tests read it. -->
-  <logger name="io.kurve.blockdev.host.Inheritance" level="INFO" additivity="false">
+  <logger name="io.kurve.blockdev.block.Inheritance" level="INFO" additivity="false">
     <appender-ref ref="OUT"/>
   </logger>
   <root level="OFF"/>

@@ -1,7 +1,7 @@
 /**
- * A volume as a kernel block device. {@code posix} makes the system calls and owns descriptors,
- * {@code fuse} answers the kernel's requests from a volume, {@code loop} turns the file into a
- * block device, {@code host} is the process that holds a node's attachments.
+ * The volume host. {@code fuse} answers the kernel's requests, {@code block} attaches volumes as
+ * devices, {@code mount} mounts shared file systems, {@code keeper} holds their descriptors across
+ * restarts, and {@code host} wires up the process.
  *
  * <p>The client enters through {@link io.kurve.client.BlockVolume} only. No library but the JDK's
  * own foreign function interface touches the kernel here.

@@ -1,7 +1,8 @@
 package io.kurve.blockdev.host;
 
+import io.kurve.blockdev.block.AttachmentState.Device;
+import io.kurve.blockdev.block.Keeping;
 import io.kurve.blockdev.fuse.FuseLimits;
-import io.kurve.blockdev.host.AttachmentState.Device;
 import io.kurve.blockdev.keeper.KeeperChannel;
 import io.kurve.blockdev.keeper.KeeperMessage;
 import io.kurve.blockdev.keeper.KeptAttachment;

@@ -1,5 +1,6 @@
 package io.kurve.blockdev.host;
 
+import io.kurve.blockdev.block.VolumeHost;
 import io.kurve.blockdev.mount.MountHost;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,5 +1,13 @@
 package io.kurve.blockdev.host;
 
+import io.kurve.blockdev.block.BlockDevices;
+import io.kurve.blockdev.block.GivingUp;
+import io.kurve.blockdev.block.Inheritance;
+import io.kurve.blockdev.block.Keeping;
+import io.kurve.blockdev.block.Leftovers;
+import io.kurve.blockdev.block.Openings;
+import io.kurve.blockdev.block.RunDirectory;
+import io.kurve.blockdev.block.VolumeHost;
 import io.kurve.blockdev.keeper.KeptAttachment;
 import io.kurve.blockdev.keeper.RestartedBy;
 import io.kurve.blockdev.mount.MountHost;

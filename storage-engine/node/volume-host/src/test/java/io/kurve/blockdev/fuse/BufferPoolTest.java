@@ -2,8 +2,8 @@ package io.kurve.blockdev.fuse;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.blockdev.block.HostFixture;
 import io.kurve.blockdev.fuse.RequestBuffer.Size;
-import io.kurve.blockdev.host.HostFixture;
 import java.io.IOException;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package io.kurve.blockdev.fuse;
 import static java.lang.foreign.ValueLayout.JAVA_INT_UNALIGNED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kurve.blockdev.host.MemoryVolume;
+import io.kurve.blockdev.block.MemoryVolume;
 import io.kurve.core.failure.Errno;
 import io.kurve.linux.posix.DescriptorOwner;
 import io.kurve.linux.posix.OwnedDescriptor.Role;

@@ -2,6 +2,13 @@ package io.kurve.blockdev.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.blockdev.block.BlockDevices;
+import io.kurve.blockdev.block.GivingUp;
+import io.kurve.blockdev.block.HostFixture;
+import io.kurve.blockdev.block.Inheritance;
+import io.kurve.blockdev.block.Openings;
+import io.kurve.blockdev.block.RunDirectory;
+import io.kurve.blockdev.block.VolumeHost;
 import io.kurve.blockdev.keeper.KeptAttachment;
 import io.kurve.blockdev.keeper.OldKernel;
 import io.kurve.core.metadata.VolumeHostService.AttachedDevice;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kurve.blockdev.block.HostFixture;
 import io.kurve.blockdev.fuse.SharedBuffers;
-import io.kurve.blockdev.host.HostFixture;
 import io.kurve.blockdev.keeper.KeptAttachment;
 import io.kurve.blockdev.keeper.OldKernel;
 import io.kurve.core.failure.ErrorCode;

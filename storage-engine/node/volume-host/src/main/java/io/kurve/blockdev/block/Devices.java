@@ -1,8 +1,8 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
+import io.kurve.blockdev.block.AttachmentState.Device;
 import io.kurve.blockdev.fuse.FuseMount;
 import io.kurve.blockdev.fuse.FuseMounts;
-import io.kurve.blockdev.host.AttachmentState.Device;
 import io.kurve.blockdev.keeper.KeptAttachment;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;

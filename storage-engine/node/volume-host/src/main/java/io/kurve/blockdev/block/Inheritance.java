@@ -1,4 +1,4 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
 import io.kurve.blockdev.fuse.FuseLimits;
 import io.kurve.blockdev.fuse.FuseMounts;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * Goes on with the attachments of the host before, who is dead. No attachment is taken anew: each
  * keeps its id, its mount and its device; if it was fenced meanwhile, the device answers EIO.
  */
-final class Inheritance {
+public final class Inheritance {
   private static final Logger LOG = LoggerFactory.getLogger(Inheritance.class);
   private static final long RESUME_SECONDS = 5;
 
@@ -38,7 +38,7 @@ final class Inheritance {
   private final Keeping keeping;
   private final Function<Resumption, CompletionStage<BlockVolume>> resume;
 
-  Inheritance(
+  public Inheritance(
       FuseMounts mounts,
       Devices devices,
       DescriptorOwner descriptors,
@@ -54,7 +54,7 @@ final class Inheritance {
   /**
    * @return those that go on; the others are leftovers
    */
-  List<AttachmentId> goOn(List<KeptAttachment> left, VolumeHost host) throws InterruptedException {
+  public List<AttachmentId> goOn(List<KeptAttachment> left, VolumeHost host) throws InterruptedException {
     List<AttachmentId> served = new ArrayList<>();
     List<Resumed> resumed = new ArrayList<>();
     for (KeptAttachment kept : left) {
@@ -86,7 +86,7 @@ final class Inheritance {
   }
 
   /** None of them is ours: their devices answer EIO from now on. */
-  void abandonAll(List<KeptAttachment> left) {
+  public void abandonAll(List<KeptAttachment> left) {
     left.forEach(this::abandon);
   }
 

@@ -1,4 +1,4 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -130,7 +130,7 @@ public final class HostFixture implements AutoCloseable {
     var unused = await(host.detach(name, true));
   }
 
-  static <T> T await(CompletionStage<T> stage) {
+  public static <T> T await(CompletionStage<T> stage) {
     try {
       return stage.toCompletableFuture().orTimeout(DEADLINE_SECONDS, TimeUnit.SECONDS).join();
     } catch (CompletionException e) {
@@ -154,13 +154,13 @@ public final class HostFixture implements AutoCloseable {
   }
 
   /** Runs a program to its end; a failure has its output. */
-  static String run(String... command) throws IOException, InterruptedException {
+  public static String run(String... command) throws IOException, InterruptedException {
     Result result = tryRun(command);
     assertThat(result.exitCode()).as(String.join(" ", command) + ": " + result.output()).isZero();
     return result.output();
   }
 
-  static Result tryRun(String... command) throws IOException, InterruptedException {
+  public static Result tryRun(String... command) throws IOException, InterruptedException {
     Path output = Files.createTempFile("kurve-test", ".out");
     try {
       Process process =
@@ -178,7 +178,7 @@ public final class HostFixture implements AutoCloseable {
     }
   }
 
-  record Result(int exitCode, String output) {}
+  public record Result(int exitCode, String output) {}
 
   public static void awaitTrue(String what, BooleanSupplier condition) {
     Conditions.await(what, Duration.ofSeconds(DEADLINE_SECONDS), condition);

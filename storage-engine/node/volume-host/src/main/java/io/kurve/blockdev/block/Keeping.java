@@ -1,13 +1,13 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
-import io.kurve.blockdev.host.AttachmentState.Device;
+import io.kurve.blockdev.block.AttachmentState.Device;
 import io.kurve.blockdev.keeper.KeptAttachment;
 import io.kurve.blockdev.mount.MountKeeping;
 import io.kurve.core.id.AttachmentId;
 import java.util.Set;
 
 /** Where an attachment's descriptors are held besides this process. */
-interface Keeping extends MountKeeping {
+public interface Keeping extends MountKeeping {
   /** Nobody holds them: devices die with this process. */
   Keeping NONE =
       new Keeping() {

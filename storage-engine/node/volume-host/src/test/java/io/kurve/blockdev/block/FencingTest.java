@@ -1,6 +1,6 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
-import static io.kurve.blockdev.host.HostFixture.run;
+import static io.kurve.blockdev.block.HostFixture.run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

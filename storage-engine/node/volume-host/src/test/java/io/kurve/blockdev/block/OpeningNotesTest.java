@@ -1,8 +1,8 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kurve.blockdev.host.OpeningNotes.Note;
+import io.kurve.blockdev.block.OpeningNotes.Note;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

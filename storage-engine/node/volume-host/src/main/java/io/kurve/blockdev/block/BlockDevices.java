@@ -1,4 +1,4 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
 import io.kurve.blockdev.fuse.FuseLimits;
 import io.kurve.blockdev.fuse.FuseMetrics;
@@ -22,7 +22,7 @@ public record BlockDevices(
   /**
    * @param run locked for as long as any of this is used
    */
-  static BlockDevices in(
+  public static BlockDevices in(
       RunDirectory run,
       Path linkDirectory,
       Held held,
@@ -51,5 +51,5 @@ public record BlockDevices(
   /**
    * @param keeping who holds them too
    */
-  record Held(DescriptorOwner descriptors, Keeping keeping) {}
+  public record Held(DescriptorOwner descriptors, Keeping keeping) {}
 }

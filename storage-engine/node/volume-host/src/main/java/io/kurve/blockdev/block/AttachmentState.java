@@ -1,4 +1,4 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
 import io.kurve.blockdev.fuse.FuseMount;
 import io.kurve.client.BlockVolume;
@@ -19,7 +19,7 @@ import java.util.Optional;
  *      +-------------------------------------------+
  * </pre>
  */
-sealed interface AttachmentState {
+public sealed interface AttachmentState {
   /** The volume is being opened; there is no device yet. */
   record Opening() implements AttachmentState {}
 

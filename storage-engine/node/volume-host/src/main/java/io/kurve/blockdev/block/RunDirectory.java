@@ -1,4 +1,4 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
 import io.kurve.core.disk.OwnersFile;
 import io.kurve.core.failure.ErrorCode;
@@ -61,7 +61,7 @@ public final class RunDirectory implements AutoCloseable {
   }
 
   /** The cluster whose attachments are in it, if that is another one. */
-  Optional<ClusterId> otherCluster(ClusterId own) throws IOException {
+  public Optional<ClusterId> otherCluster(ClusterId own) throws IOException {
     Path file = mounts.resolveSibling("cluster");
     return Files.exists(file)
         ? Optional.of(ClusterId.parse(Files.readString(file).strip()))
@@ -70,7 +70,7 @@ public final class RunDirectory implements AutoCloseable {
   }
 
   /** From now on its attachments are of this cluster. */
-  void claim(ClusterId own) throws IOException {
+  public void claim(ClusterId own) throws IOException {
     Path file = mounts.resolveSibling("cluster");
     Path fresh = mounts.resolveSibling("cluster.new");
     Files.writeString(fresh, own + "\n");

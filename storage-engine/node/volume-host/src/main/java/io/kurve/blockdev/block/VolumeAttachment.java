@@ -1,12 +1,15 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
-import io.kurve.blockdev.host.AttachmentState.Device;
-import io.kurve.blockdev.host.AttachmentState.Failed;
-import io.kurve.blockdev.host.AttachmentState.Opening;
-import io.kurve.blockdev.host.AttachmentState.Releasing;
-import io.kurve.blockdev.host.AttachmentState.Serving;
+import io.kurve.blockdev.block.AttachmentState.Device;
+import io.kurve.blockdev.block.AttachmentState.Failed;
+import io.kurve.blockdev.block.AttachmentState.Opening;
+import io.kurve.blockdev.block.AttachmentState.Releasing;
+import io.kurve.blockdev.block.AttachmentState.Serving;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
+import io.kurve.core.metadata.VolumeHostService.DeviceState;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -156,5 +159,28 @@ final class VolumeAttachment {
           "volume " + volumeName + " can't go from " + state + " to " + next);
     }
     state = next;
+  }
+
+  AttachedDevice describe(Device device) throws IOException {
+    return new AttachedDevice(
+        volumeName(),
+        device.volume().volume().id(),
+        device.volume().attachment(),
+        device.loop().path().toString(),
+        device.link().toString(),
+        device.volume().volume().sizeBytes(),
+        hasFailed() ? DeviceState.FAILED : DeviceState.READY,
+        device.loop().users().mountPoints());
+  }
+
+  Device requireDevice() {
+    return device().orElseThrow(() -> notAttached(volumeName));
+  }
+
+  static KurveException notAttached(String volumeName) {
+    return new KurveException(
+        ErrorCode.NOT_FOUND,
+        "volume " + volumeName + " is not attached to this host",
+        "`kurve volume info " + volumeName + "` says where it is attached");
   }
 }

@@ -1,4 +1,4 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
 import io.kurve.client.BlockVolume;
 import io.kurve.core.metadata.TakeOver;

@@ -1,6 +1,6 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
-import io.kurve.blockdev.host.OpeningNotes.Note;
+import io.kurve.blockdev.block.OpeningNotes.Note;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -113,7 +113,7 @@ public final class Openings {
    * which attachment that is. If it got none it gets one now, for a moment, and takes it from
    * nobody.
    */
-  List<CompletableFuture<Void>> giveUpLeftovers(String host, MetadataService metadata)
+  public List<CompletableFuture<Void>> giveUpLeftovers(String host, MetadataService metadata)
       throws IOException {
     List<CompletableFuture<Void>> all = new ArrayList<>();
     for (Note note : notes.left()) {
@@ -142,7 +142,7 @@ public final class Openings {
   }
 
   /** What was asked for in another cluster is nothing to this one. */
-  void forgetLeftovers() throws IOException {
+  public void forgetLeftovers() throws IOException {
     notes.left().forEach(this::end);
   }
 

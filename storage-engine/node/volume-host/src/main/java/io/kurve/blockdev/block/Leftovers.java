@@ -1,4 +1,4 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
 import io.kurve.core.id.AttachmentId;
 import io.kurve.linux.loop.BoundLoop;
@@ -47,7 +47,7 @@ public final class Leftovers {
   }
 
   /** They stay: this host serves them. */
-  void keep(List<AttachmentId> attachments) {
+  public void keep(List<AttachmentId> attachments) {
     inherited.addAll(attachments);
   }
 

@@ -1,4 +1,4 @@
-package io.kurve.blockdev.host;
+package io.kurve.blockdev.block;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
