@@ -5,7 +5,6 @@ import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kurve.core.failure.KurveException;
-import io.kurve.csi.v1.CallFeatures;
 import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,14 +55,5 @@ public final class Calls {
           "the caller has given up on this call for volume " + volume,
           "retry the call");
     }
-  }
-
-  /** The specification's numbers of the calls that a service has. */
-  public static CallFeatures features(int... numbers) {
-    CallFeatures.Builder all = CallFeatures.newBuilder();
-    for (int number : numbers) {
-      all.addFeaturesBuilder().getCallBuilder().setNumber(number);
-    }
-    return all.build();
   }
 }

@@ -2,12 +2,14 @@ package io.kurve.csi.call;
 
 import io.grpc.stub.StreamObserver;
 import io.kurve.core.Release;
-import io.kurve.csi.v1.DriverFeatures;
-import io.kurve.csi.v1.DriverName;
-import io.kurve.csi.v1.Empty;
-import io.kurve.csi.v1.Flag;
+import io.kurve.csi.v1.BoolValue;
+import io.kurve.csi.v1.GetPluginCapabilitiesRequest;
+import io.kurve.csi.v1.GetPluginCapabilitiesResponse;
+import io.kurve.csi.v1.GetPluginInfoRequest;
+import io.kurve.csi.v1.GetPluginInfoResponse;
 import io.kurve.csi.v1.IdentityGrpc;
-import io.kurve.csi.v1.Readiness;
+import io.kurve.csi.v1.ProbeRequest;
+import io.kurve.csi.v1.ProbeResponse;
 
 /** Who this driver is. */
 public final class IdentityService extends IdentityGrpc.IdentityImplBase {
@@ -18,15 +20,15 @@ public final class IdentityService extends IdentityGrpc.IdentityImplBase {
   private static final int ONLINE_EXPANSION = 1;
 
   @Override
-  public void getPluginInfo(Empty request, StreamObserver<DriverName> out) {
+  public void getPluginInfo(GetPluginInfoRequest request, StreamObserver<GetPluginInfoResponse> out) {
     Calls.answer(
         out,
-        () -> DriverName.newBuilder().setName(Driver.NAME).setVersion(Release.VERSION).build());
+        () -> GetPluginInfoResponse.newBuilder().setName(Driver.NAME).setVersion(Release.VERSION).build());
   }
 
   @Override
-  public void getPluginCapabilities(Empty request, StreamObserver<DriverFeatures> out) {
-    DriverFeatures.Builder all = DriverFeatures.newBuilder();
+  public void getPluginCapabilities(GetPluginCapabilitiesRequest request, StreamObserver<GetPluginCapabilitiesResponse> out) {
+    GetPluginCapabilitiesResponse.Builder all = GetPluginCapabilitiesResponse.newBuilder();
     all.addFeaturesBuilder().getServiceBuilder().setNumber(CONTROLLER_SERVICE);
     all.addFeaturesBuilder().getServiceBuilder().setNumber(VOLUME_ACCESSIBILITY_CONSTRAINTS);
     all.addFeaturesBuilder().getServiceBuilder().setNumber(GROUP_CONTROLLER_SERVICE);
@@ -36,8 +38,8 @@ public final class IdentityService extends IdentityGrpc.IdentityImplBase {
 
   /** Ready whatever the clusters do: starting it anew would help none of them. */
   @Override
-  public void probe(Empty request, StreamObserver<Readiness> out) {
+  public void probe(ProbeRequest request, StreamObserver<ProbeResponse> out) {
     Calls.answer(
-        out, () -> Readiness.newBuilder().setReady(Flag.newBuilder().setValue(true)).build());
+        out, () -> ProbeResponse.newBuilder().setReady(BoolValue.newBuilder().setValue(true)).build());
   }
 }

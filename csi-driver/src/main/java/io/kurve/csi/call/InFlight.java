@@ -20,6 +20,20 @@ public final class InFlight {
     }
   }
 
+  /** Work without a result. */
+  public interface Step {
+    void run() throws IOException, InterruptedException;
+  }
+
+  public void runAlone(String volume, Step step) throws IOException, InterruptedException {
+    enter(volume);
+    try {
+      step.run();
+    } finally {
+      leave(volume);
+    }
+  }
+
   /** Takes no more calls, and waits for those that it has. */
   public synchronized void close() throws InterruptedException {
     closed = true;

@@ -2,14 +2,18 @@ package io.kurve.csi.call;
 
 import io.grpc.ServerInterceptor;
 import io.kurve.core.telemetry.Tracer;
-import io.kurve.csi.v1.Creation;
-import io.kurve.csi.v1.Expansion;
-import io.kurve.csi.v1.OneVolume;
-import io.kurve.csi.v1.PodMount;
-import io.kurve.csi.v1.Publishing;
-import io.kurve.csi.v1.Stage;
-import io.kurve.csi.v1.Unpublishing;
-import io.kurve.csi.v1.VolumeAtPath;
+import io.kurve.csi.v1.ControllerExpandVolumeRequest;
+import io.kurve.csi.v1.ControllerGetVolumeRequest;
+import io.kurve.csi.v1.ControllerPublishVolumeRequest;
+import io.kurve.csi.v1.ControllerUnpublishVolumeRequest;
+import io.kurve.csi.v1.CreateVolumeRequest;
+import io.kurve.csi.v1.DeleteVolumeRequest;
+import io.kurve.csi.v1.NodeExpandVolumeRequest;
+import io.kurve.csi.v1.NodeGetVolumeStatsRequest;
+import io.kurve.csi.v1.NodePublishVolumeRequest;
+import io.kurve.csi.v1.NodeStageVolumeRequest;
+import io.kurve.csi.v1.NodeUnpublishVolumeRequest;
+import io.kurve.csi.v1.NodeUnstageVolumeRequest;
 import io.kurve.protocol.observability.CallObserver;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -30,14 +34,18 @@ final class ObservedCalls {
   private static Optional<String> volumeOf(Object request) {
     String volume =
         switch (request) {
-          case Creation call -> call.getName();
-          case OneVolume call -> call.getHandle();
-          case Publishing call -> call.getHandle();
-          case Unpublishing call -> call.getHandle();
-          case Expansion call -> call.getHandle();
-          case Stage call -> call.getHandle();
-          case PodMount call -> call.getHandle();
-          case VolumeAtPath call -> call.getHandle();
+          case CreateVolumeRequest call -> call.getName();
+          case DeleteVolumeRequest call -> call.getHandle();
+          case ControllerGetVolumeRequest call -> call.getHandle();
+          case ControllerPublishVolumeRequest call -> call.getHandle();
+          case ControllerUnpublishVolumeRequest call -> call.getHandle();
+          case ControllerExpandVolumeRequest call -> call.getHandle();
+          case NodeStageVolumeRequest call -> call.getHandle();
+          case NodePublishVolumeRequest call -> call.getHandle();
+          case NodeUnstageVolumeRequest call -> call.getHandle();
+          case NodeUnpublishVolumeRequest call -> call.getHandle();
+          case NodeGetVolumeStatsRequest call -> call.getHandle();
+          case NodeExpandVolumeRequest call -> call.getHandle();
           default -> "";
         };
     return volume.isEmpty() ? Optional.empty() : Optional.of(volume);

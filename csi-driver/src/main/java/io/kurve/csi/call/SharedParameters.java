@@ -10,7 +10,7 @@ import io.grpc.Status;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.metadata.StorageClassParameters;
 import io.kurve.core.object.Bucket;
-import io.kurve.csi.v1.Capability;
+import io.kurve.csi.v1.VolumeCapability;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,7 @@ public record SharedParameters(
     CacheMode cacheMode) {
 
   /** The parameters count too: a claim in Block mode comes without its class's fstype. */
-  public static boolean areMeant(Map<String, String> given, List<Capability> capabilities) {
+  public static boolean areMeant(Map<String, String> given, List<VolumeCapability> capabilities) {
     return StorageClassParameters.askForSharedFileSystem(given)
         || capabilities.stream()
             .anyMatch(one -> one.getFileSystem().getType().equalsIgnoreCase(Use.KURVEFS));

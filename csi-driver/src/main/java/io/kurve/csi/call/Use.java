@@ -1,8 +1,8 @@
 package io.kurve.csi.call;
 
 import io.grpc.Status;
-import io.kurve.csi.v1.Capability;
-import io.kurve.csi.v1.Mode;
+import io.kurve.csi.v1.VolumeCapability;
+import io.kurve.csi.v1.VolumeCapability.AccessMode.Mode;
 import java.util.List;
 import java.util.Locale;
 
@@ -25,14 +25,14 @@ public record Use(boolean block, String fileSystem, List<String> mountOptions, M
   /**
    * @throws CsiException INVALID_ARGUMENT
    */
-  public static Use of(Capability capability) {
+  public static Use of(VolumeCapability capability) {
     return of(capability, Status.Code.INVALID_ARGUMENT);
   }
 
   /**
    * @throws CsiException INVALID_ARGUMENT when there is none, else the code for what is not served
    */
-  public static Use of(Capability capability, Status.Code unserved) {
+  public static Use of(VolumeCapability capability, Status.Code unserved) {
     Use use = read(capability, unserved);
     use.requireServedFileSystem(unserved);
     if (use.manyWriters() && !use.block) {
@@ -49,7 +49,7 @@ public record Use(boolean block, String fileSystem, List<String> mountOptions, M
    *
    * @throws CsiException INVALID_ARGUMENT when there is none, else the code for what is not served
    */
-  public static Use ofShared(Capability capability, Status.Code unserved) {
+  public static Use ofShared(VolumeCapability capability, Status.Code unserved) {
     Use use = read(capability, unserved);
     if (use.block) {
       throw new CsiException(
@@ -66,7 +66,7 @@ public record Use(boolean block, String fileSystem, List<String> mountOptions, M
     return use;
   }
 
-  private static Use read(Capability capability, Status.Code unserved) {
+  private static Use read(VolumeCapability capability, Status.Code unserved) {
     CsiException.require(capability.hasBlock() || capability.hasFileSystem(), "volume capability");
     Use use =
         new Use(

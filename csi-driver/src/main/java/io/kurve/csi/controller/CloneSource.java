@@ -12,7 +12,7 @@ import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.tool.Mkfs;
-import io.kurve.csi.v1.ContentSource;
+import io.kurve.csi.v1.VolumeContentSource;
 import java.util.Optional;
 
 /**
@@ -29,7 +29,7 @@ record CloneSource(
    *
    * @param cluster that of the StorageClass
    */
-  static Source named(Cluster cluster, ContentSource source) {
+  static Source named(Cluster cluster, VolumeContentSource source) {
     if (source.hasVolume()) {
       VolumeHandle volume = SnapshotCalls.blockVolume(source.getVolume().getHandle());
       requireIn(cluster, volume.cluster(), "volume " + volume);

@@ -7,28 +7,35 @@ import io.kurve.csi.call.Calls;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.SharedParameters;
-import io.kurve.csi.v1.CallFeatures;
+import io.kurve.csi.v1.ControllerExpandVolumeRequest;
+import io.kurve.csi.v1.ControllerExpandVolumeResponse;
+import io.kurve.csi.v1.ControllerGetCapabilitiesRequest;
+import io.kurve.csi.v1.ControllerGetCapabilitiesResponse;
+import io.kurve.csi.v1.ControllerGetVolumeRequest;
+import io.kurve.csi.v1.ControllerGetVolumeResponse;
 import io.kurve.csi.v1.ControllerGrpc;
-import io.kurve.csi.v1.Creation;
-import io.kurve.csi.v1.Empty;
-import io.kurve.csi.v1.Expanded;
-import io.kurve.csi.v1.Expansion;
-import io.kurve.csi.v1.OneSnapshot;
-import io.kurve.csi.v1.OneVolume;
-import io.kurve.csi.v1.Page;
-import io.kurve.csi.v1.PageWanted;
-import io.kurve.csi.v1.Published;
-import io.kurve.csi.v1.Publishing;
-import io.kurve.csi.v1.Room;
-import io.kurve.csi.v1.RoomWanted;
-import io.kurve.csi.v1.SnapshotCreation;
-import io.kurve.csi.v1.SnapshotEntry;
-import io.kurve.csi.v1.SnapshotPage;
-import io.kurve.csi.v1.SnapshotQuery;
-import io.kurve.csi.v1.Unpublishing;
-import io.kurve.csi.v1.Validation;
-import io.kurve.csi.v1.Verdict;
-import io.kurve.csi.v1.VolumeEntry;
+import io.kurve.csi.v1.ControllerPublishVolumeRequest;
+import io.kurve.csi.v1.ControllerPublishVolumeResponse;
+import io.kurve.csi.v1.ControllerUnpublishVolumeRequest;
+import io.kurve.csi.v1.ControllerUnpublishVolumeResponse;
+import io.kurve.csi.v1.CreateSnapshotRequest;
+import io.kurve.csi.v1.CreateSnapshotResponse;
+import io.kurve.csi.v1.CreateVolumeRequest;
+import io.kurve.csi.v1.CreateVolumeResponse;
+import io.kurve.csi.v1.DeleteSnapshotRequest;
+import io.kurve.csi.v1.DeleteSnapshotResponse;
+import io.kurve.csi.v1.DeleteVolumeRequest;
+import io.kurve.csi.v1.DeleteVolumeResponse;
+import io.kurve.csi.v1.GetCapacityRequest;
+import io.kurve.csi.v1.GetCapacityResponse;
+import io.kurve.csi.v1.GetSnapshotRequest;
+import io.kurve.csi.v1.GetSnapshotResponse;
+import io.kurve.csi.v1.ListSnapshotsRequest;
+import io.kurve.csi.v1.ListSnapshotsResponse;
+import io.kurve.csi.v1.ListVolumesRequest;
+import io.kurve.csi.v1.ListVolumesResponse;
+import io.kurve.csi.v1.ValidateVolumeCapabilitiesRequest;
+import io.kurve.csi.v1.ValidateVolumeCapabilitiesResponse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,91 +60,91 @@ public final class ControllerDispatch extends ControllerGrpc.ControllerImplBase 
   }
 
   @Override
-  public void controllerGetCapabilities(Empty request, StreamObserver<CallFeatures> out) {
+  public void controllerGetCapabilities(ControllerGetCapabilitiesRequest request, StreamObserver<ControllerGetCapabilitiesResponse> out) {
     block.controllerGetCapabilities(request, out);
   }
 
   @Override
-  public void createVolume(Creation request, StreamObserver<VolumeEntry> out) {
+  public void createVolume(CreateVolumeRequest request, StreamObserver<CreateVolumeResponse> out) {
     boolean meant =
         SharedParameters.areMeant(request.getParametersMap(), request.getCapabilitiesList());
     (meant ? shared : block).createVolume(request, out);
   }
 
   @Override
-  public void getCapacity(RoomWanted request, StreamObserver<Room> out) {
+  public void getCapacity(GetCapacityRequest request, StreamObserver<GetCapacityResponse> out) {
     boolean meant = SharedParameters.areMeant(request.getParametersMap(), List.of());
     (meant ? shared : block).getCapacity(request, out);
   }
 
   @Override
-  public void deleteVolume(OneVolume request, StreamObserver<Empty> out) {
+  public void deleteVolume(DeleteVolumeRequest request, StreamObserver<DeleteVolumeResponse> out) {
     of(request.getHandle()).deleteVolume(request, out);
   }
 
   @Override
-  public void controllerPublishVolume(Publishing request, StreamObserver<Published> out) {
+  public void controllerPublishVolume(ControllerPublishVolumeRequest request, StreamObserver<ControllerPublishVolumeResponse> out) {
     of(request.getHandle()).controllerPublishVolume(request, out);
   }
 
   @Override
-  public void controllerUnpublishVolume(Unpublishing request, StreamObserver<Empty> out) {
+  public void controllerUnpublishVolume(ControllerUnpublishVolumeRequest request, StreamObserver<ControllerUnpublishVolumeResponse> out) {
     of(request.getHandle()).controllerUnpublishVolume(request, out);
   }
 
   @Override
-  public void validateVolumeCapabilities(Validation request, StreamObserver<Verdict> out) {
+  public void validateVolumeCapabilities(ValidateVolumeCapabilitiesRequest request, StreamObserver<ValidateVolumeCapabilitiesResponse> out) {
     of(request.getHandle()).validateVolumeCapabilities(request, out);
   }
 
   @Override
-  public void controllerGetVolume(OneVolume request, StreamObserver<VolumeEntry> out) {
+  public void controllerGetVolume(ControllerGetVolumeRequest request, StreamObserver<ControllerGetVolumeResponse> out) {
     of(request.getHandle()).controllerGetVolume(request, out);
   }
 
   @Override
-  public void controllerExpandVolume(Expansion request, StreamObserver<Expanded> out) {
+  public void controllerExpandVolume(ControllerExpandVolumeRequest request, StreamObserver<ControllerExpandVolumeResponse> out) {
     of(request.getHandle()).controllerExpandVolume(request, out);
   }
 
   @Override
-  public void listVolumes(PageWanted request, StreamObserver<Page> out) {
+  public void listVolumes(ListVolumesRequest request, StreamObserver<ListVolumesResponse> out) {
     Calls.answer(out, () -> page(request));
   }
 
   @Override
-  public void createSnapshot(SnapshotCreation request, StreamObserver<SnapshotEntry> out) {
+  public void createSnapshot(CreateSnapshotRequest request, StreamObserver<CreateSnapshotResponse> out) {
     Calls.answer(out, () -> snapshots.create(request));
   }
 
   @Override
-  public void deleteSnapshot(OneSnapshot request, StreamObserver<Empty> out) {
+  public void deleteSnapshot(DeleteSnapshotRequest request, StreamObserver<DeleteSnapshotResponse> out) {
     Calls.answer(out, () -> snapshots.delete(request));
   }
 
   @Override
-  public void getSnapshot(OneSnapshot request, StreamObserver<SnapshotEntry> out) {
+  public void getSnapshot(GetSnapshotRequest request, StreamObserver<GetSnapshotResponse> out) {
     Calls.answer(out, () -> snapshots.get(request));
   }
 
   @Override
-  public void listSnapshots(SnapshotQuery request, StreamObserver<SnapshotPage> out) {
+  public void listSnapshots(ListSnapshotsRequest request, StreamObserver<ListSnapshotsResponse> out) {
     Calls.answer(out, () -> snapshots.list(request));
   }
 
-  private Page page(PageWanted request) throws IOException {
+  private ListVolumesResponse page(ListVolumesRequest request) throws IOException {
     Paging paging =
         Paging.of(
             request.getToken(),
             request.getMostEntries(),
             token ->
                 VolumeHandle.parse(token).isPresent() || FileSystemHandle.parse(token).isPresent());
-    List<VolumeEntry> all = new ArrayList<>();
+    List<ListVolumesResponse.Entry> all = new ArrayList<>();
     for (Cluster cluster : clusters.all()) {
       all.addAll(ControllerService.entries(cluster));
       all.addAll(SharedController.entries(cluster));
     }
-    Paging.Slice<VolumeEntry> slice = paging.slice(all, entry -> entry.getVolume().getHandle());
-    return Page.newBuilder().addAllEntries(slice.entries()).setNextToken(slice.nextToken()).build();
+    Paging.Slice<ListVolumesResponse.Entry> slice = paging.slice(all, entry -> entry.getVolume().getHandle());
+    return ListVolumesResponse.newBuilder().addAllEntries(slice.entries()).setNextToken(slice.nextToken()).build();
   }
 }

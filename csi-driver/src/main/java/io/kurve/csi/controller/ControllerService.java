@@ -19,25 +19,29 @@ import io.kurve.csi.call.Driver;
 import io.kurve.csi.call.InFlight;
 import io.kurve.csi.call.Parameters;
 import io.kurve.csi.call.Use;
-import io.kurve.csi.v1.CallFeatures;
-import io.kurve.csi.v1.Capability;
+import io.kurve.csi.v1.CapacityRange;
+import io.kurve.csi.v1.ControllerExpandVolumeRequest;
+import io.kurve.csi.v1.ControllerExpandVolumeResponse;
+import io.kurve.csi.v1.ControllerGetCapabilitiesRequest;
+import io.kurve.csi.v1.ControllerGetCapabilitiesResponse;
+import io.kurve.csi.v1.ControllerGetVolumeRequest;
+import io.kurve.csi.v1.ControllerGetVolumeResponse;
 import io.kurve.csi.v1.ControllerGrpc;
-import io.kurve.csi.v1.Count;
-import io.kurve.csi.v1.Creation;
-import io.kurve.csi.v1.Empty;
-import io.kurve.csi.v1.Expanded;
-import io.kurve.csi.v1.Expansion;
-import io.kurve.csi.v1.OneVolume;
-import io.kurve.csi.v1.Published;
-import io.kurve.csi.v1.Publishing;
-import io.kurve.csi.v1.Room;
-import io.kurve.csi.v1.RoomWanted;
-import io.kurve.csi.v1.SizeRange;
-import io.kurve.csi.v1.Unpublishing;
-import io.kurve.csi.v1.Validation;
-import io.kurve.csi.v1.Verdict;
-import io.kurve.csi.v1.VolumeEntry;
-import io.kurve.csi.v1.VolumeFacts;
+import io.kurve.csi.v1.ControllerPublishVolumeRequest;
+import io.kurve.csi.v1.ControllerPublishVolumeResponse;
+import io.kurve.csi.v1.ControllerUnpublishVolumeRequest;
+import io.kurve.csi.v1.ControllerUnpublishVolumeResponse;
+import io.kurve.csi.v1.CreateVolumeRequest;
+import io.kurve.csi.v1.CreateVolumeResponse;
+import io.kurve.csi.v1.DeleteVolumeRequest;
+import io.kurve.csi.v1.DeleteVolumeResponse;
+import io.kurve.csi.v1.GetCapacityRequest;
+import io.kurve.csi.v1.GetCapacityResponse;
+import io.kurve.csi.v1.Int64Value;
+import io.kurve.csi.v1.ListVolumesResponse;
+import io.kurve.csi.v1.ValidateVolumeCapabilitiesRequest;
+import io.kurve.csi.v1.ValidateVolumeCapabilitiesResponse;
+import io.kurve.csi.v1.VolumeCapability;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -80,54 +84,44 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerGetCapabilities(Empty request, StreamObserver<CallFeatures> out) {
-    Calls.answer(
-        out,
-        () ->
-            Calls.features(
-                CREATE_DELETE_VOLUME,
-                PUBLISH_UNPUBLISH_VOLUME,
-                LIST_VOLUMES,
-                GET_CAPACITY,
-                CREATE_DELETE_SNAPSHOT,
-                LIST_SNAPSHOTS,
-                CLONE_VOLUME,
-                PUBLISH_READONLY,
-                EXPAND_VOLUME,
-                LIST_VOLUMES_PUBLISHED_NODES,
-                GET_VOLUME,
-                SINGLE_NODE_MULTI_WRITER,
-                GET_SNAPSHOT));
+  public void controllerGetCapabilities(ControllerGetCapabilitiesRequest request, StreamObserver<ControllerGetCapabilitiesResponse> out) {
+    ControllerGetCapabilitiesResponse.Builder all = ControllerGetCapabilitiesResponse.newBuilder();
+    for (int number : new int[] {CREATE_DELETE_VOLUME, PUBLISH_UNPUBLISH_VOLUME, LIST_VOLUMES, GET_CAPACITY, CREATE_DELETE_SNAPSHOT, LIST_SNAPSHOTS, CLONE_VOLUME, PUBLISH_READONLY, EXPAND_VOLUME, LIST_VOLUMES_PUBLISHED_NODES, GET_VOLUME, SINGLE_NODE_MULTI_WRITER, GET_SNAPSHOT}) {
+      all.addFeaturesBuilder().getCallBuilder().setNumber(number);
+    }
+    Calls.answer(out, all::build);
   }
 
   @Override
-  public void createVolume(Creation request, StreamObserver<VolumeEntry> out) {
+  public void createVolume(CreateVolumeRequest request, StreamObserver<CreateVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           CsiException.require(!request.getName().isEmpty(), "name");
-          VolumeFacts volume =
+          io.kurve.csi.v1.Volume volume =
               inFlight.alone(request.getName(), () -> Creations.create(clusters, request));
           LOG.info("{} is volume {}", request.getName(), volume.getHandle());
-          return VolumeEntry.newBuilder().setVolume(volume).build();
+          return CreateVolumeResponse.newBuilder().setVolume(volume).build();
         });
   }
 
   @Override
-  public void deleteVolume(OneVolume request, StreamObserver<Empty> out) {
+  public void deleteVolume(DeleteVolumeRequest request, StreamObserver<DeleteVolumeResponse> out) {
     Calls.answer(
         out,
-        () ->
-            unlessGone(
+        () -> {
+          unlessGone(
                 request.getHandle(),
                 (cluster, volume) -> {
                   Stages.await(cluster.volumes().delete(volume.volume().id(), Optional.empty()));
                   LOG.info("volume {} is deleted", volume.volume().name());
-                }));
+                });
+          return DeleteVolumeResponse.getDefaultInstance();
+        });
   }
 
   @Override
-  public void controllerPublishVolume(Publishing request, StreamObserver<Published> out) {
+  public void controllerPublishVolume(ControllerPublishVolumeRequest request, StreamObserver<ControllerPublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -143,7 +137,7 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
         });
   }
 
-  private Published publish(VolumeHandle handle, String host, Access access) throws IOException {
+  private ControllerPublishVolumeResponse publish(VolumeHandle handle, String host, Access access) throws IOException {
     Provisioning mds = clusters.of(handle).provisioning();
     Provisioned volume = read(mds, handle);
     Publication publication =
@@ -151,22 +145,22 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
             mds.publish(handle.volume(), volume.epoch(), host, access, volumesPerNode),
             Set.of(ErrorCode.REFUSED, ErrorCode.IN_USE));
     LOG.info("volume {} is published to {}", volume.volume().name(), host);
-    return Published.newBuilder()
+    return ControllerPublishVolumeResponse.newBuilder()
         .putContext(Driver.PUBLICATION, Long.toString(publication.id()))
         .build();
   }
 
   @Override
-  public void controllerUnpublishVolume(Unpublishing request, StreamObserver<Empty> out) {
+  public void controllerUnpublishVolume(ControllerUnpublishVolumeRequest request, StreamObserver<ControllerUnpublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           CsiException.require(!request.getHandle().isEmpty(), "volume id");
           Optional<String> host = Driver.hostOf(request.getNode());
           if (host.isEmpty() && !request.getNode().isEmpty()) {
-            return Empty.getDefaultInstance(); // nothing is published to what is no node of ours
+            return ControllerUnpublishVolumeResponse.getDefaultInstance(); // nothing is published to what is no node of ours
           }
-          return unlessGone(
+          unlessGone(
               request.getHandle(),
               host.map(name -> " on " + name).orElse(""),
               (cluster, volume) -> {
@@ -178,11 +172,12 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
                     volume.volume().name(),
                     host.orElse("all nodes"));
               });
+          return ControllerUnpublishVolumeResponse.getDefaultInstance();
         });
   }
 
   @Override
-  public void validateVolumeCapabilities(Validation request, StreamObserver<Verdict> out) {
+  public void validateVolumeCapabilities(ValidateVolumeCapabilitiesRequest request, StreamObserver<ValidateVolumeCapabilitiesResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -192,10 +187,10 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
         });
   }
 
-  private static Verdict verdict(Volume volume, Validation request) {
-    Verdict.Builder verdict = Verdict.newBuilder();
+  private static ValidateVolumeCapabilitiesResponse verdict(Volume volume, ValidateVolumeCapabilitiesRequest request) {
+    ValidateVolumeCapabilitiesResponse.Builder verdict = ValidateVolumeCapabilitiesResponse.newBuilder();
     try {
-      for (Capability capability : request.getCapabilitiesList()) {
+      for (VolumeCapability capability : request.getCapabilitiesList()) {
         Use use = Use.of(capability);
         Parameters.of(request.getVolumeContextMap()).allow(use);
         if (use.manyNodes() && !volume.shared()) {
@@ -218,26 +213,35 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
     return verdict.build();
   }
 
-  static List<VolumeEntry> entries(Cluster cluster) {
+  static List<ListVolumesResponse.Entry> entries(Cluster cluster) {
     return Stages.await(cluster.provisioning().allProvisioned()).stream()
         .map(volume -> entry(cluster, volume))
         .toList();
   }
 
   @Override
-  public void controllerGetVolume(OneVolume request, StreamObserver<VolumeEntry> out) {
+  public void controllerGetVolume(ControllerGetVolumeRequest request, StreamObserver<ControllerGetVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           VolumeHandle handle = Driver.handle(request.getHandle());
           Cluster cluster = clusters.of(handle);
-          return entry(cluster, read(cluster.provisioning(), handle));
+          return response(entry(cluster, read(cluster.provisioning(), handle)));
         });
   }
 
-  private static VolumeEntry entry(Cluster cluster, Provisioned volume) {
-    VolumeEntry.Builder entry =
-        VolumeEntry.newBuilder().setVolume(Creations.facts(cluster, volume));
+  static ControllerGetVolumeResponse response(ListVolumesResponse.Entry entry) {
+    return ControllerGetVolumeResponse.newBuilder()
+        .setVolume(entry.getVolume())
+        .setState(
+            ControllerGetVolumeResponse.VolumeStatus.newBuilder()
+                .addAllPublishedNodes(entry.getState().getPublishedNodesList()))
+        .build();
+  }
+
+  private static ListVolumesResponse.Entry entry(Cluster cluster, Provisioned volume) {
+    ListVolumesResponse.Entry.Builder entry =
+        ListVolumesResponse.Entry.newBuilder().setVolume(Creations.facts(cluster, volume));
     entry
         .getStateBuilder()
         .addAllPublishedNodes(
@@ -246,7 +250,7 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void getCapacity(RoomWanted request, StreamObserver<Room> out) {
+  public void getCapacity(GetCapacityRequest request, StreamObserver<GetCapacityResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -254,15 +258,15 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
           Cluster cluster = clusters.named(parameters.cluster());
           boolean reached = !request.hasFrom() || Driver.reaches(request.getFrom());
           long free = reached ? cluster.freeBytes(parameters.pool()) : 0;
-          return Room.newBuilder()
+          return GetCapacityResponse.newBuilder()
               .setFreeBytes(free)
-              .setLargestVolumeBytes(Count.newBuilder().setValue(free))
+              .setLargestVolumeBytes(Int64Value.newBuilder().setValue(free))
               .build();
         });
   }
 
   @Override
-  public void controllerExpandVolume(Expansion request, StreamObserver<Expanded> out) {
+  public void controllerExpandVolume(ControllerExpandVolumeRequest request, StreamObserver<ControllerExpandVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -271,11 +275,11 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
           long sizeBytes =
               inFlight.alone(handle.toString(), () -> expand(handle, request.getSize()));
           // A raw device, too, has to hear of it.
-          return Expanded.newBuilder().setSizeBytes(sizeBytes).setNodeMustFollow(true).build();
+          return ControllerExpandVolumeResponse.newBuilder().setSizeBytes(sizeBytes).setNodeMustFollow(true).build();
         });
   }
 
-  private long expand(VolumeHandle handle, SizeRange range) throws IOException {
+  private long expand(VolumeHandle handle, CapacityRange range) throws IOException {
     Cluster cluster = clusters.of(handle);
     Volume volume = read(cluster.provisioning(), handle).volume();
     if (volume.sizeBytes() >= range.getLeastBytes()) {
@@ -296,21 +300,21 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
     return volume;
   }
 
-  private Empty unlessGone(String handle, BiConsumer<Cluster, Provisioned> step)
+  private void unlessGone(String handle, BiConsumer<Cluster, Provisioned> step)
       throws IOException, InterruptedException {
-    return unlessGone(handle, "", step);
+    unlessGone(handle, "", step);
   }
 
   /** For calls whose wish is fulfilled when there is no such volume. */
-  private Empty unlessGone(String text, String where, BiConsumer<Cluster, Provisioned> step)
+  private void unlessGone(String text, String where, BiConsumer<Cluster, Provisioned> step)
       throws IOException, InterruptedException {
     CsiException.require(!text.isEmpty(), "volume id");
     Optional<VolumeHandle> handle = VolumeHandle.parse(text);
     if (handle.isEmpty()) {
-      return Empty.getDefaultInstance();
+      return;
     }
     Cluster cluster = clusters.of(handle.get());
-    return inFlight.alone(
+    inFlight.runAlone(
         text + where,
         () -> {
           try {
@@ -320,7 +324,6 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
               throw e;
             }
           }
-          return Empty.getDefaultInstance();
         });
   }
 

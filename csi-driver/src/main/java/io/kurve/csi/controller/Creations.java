@@ -22,9 +22,8 @@ import io.kurve.csi.call.Use;
 import io.kurve.csi.tool.Mkfs;
 import io.kurve.csi.tool.MountOptions;
 import io.kurve.csi.tool.Programs;
-import io.kurve.csi.v1.Creation;
+import io.kurve.csi.v1.CreateVolumeRequest;
 import io.kurve.csi.v1.Topology;
-import io.kurve.csi.v1.VolumeFacts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -51,13 +50,13 @@ final class Creations {
   private static final int MOST_PREDECESSORS = 100;
 
   private final Cluster cluster;
-  private final Creation request;
+  private final CreateVolumeRequest request;
   private final Parameters parameters;
   private final List<Use> uses;
   private final String name;
   private final boolean shared;
 
-  private Creations(Cluster cluster, Creation request, Parameters parameters, List<Use> uses) {
+  private Creations(Cluster cluster, CreateVolumeRequest request, Parameters parameters, List<Use> uses) {
     this.cluster = cluster;
     this.request = request;
     this.parameters = parameters;
@@ -66,7 +65,7 @@ final class Creations {
     this.shared = uses.stream().anyMatch(Use::manyNodes);
   }
 
-  static VolumeFacts create(Clusters clusters, Creation request)
+  static io.kurve.csi.v1.Volume create(Clusters clusters, CreateVolumeRequest request)
       throws IOException, InterruptedException {
     Parameters parameters = Parameters.of(request.getParametersMap());
     List<Use> uses =
@@ -83,7 +82,7 @@ final class Creations {
     Volume volume = request.hasSource() ? creation.cloned(existing) : creation.blank(existing);
     Provisioned made = Stages.await(cluster.provisioning().provisioned(volume.id()));
     creation.requireAsRequested(made);
-    VolumeFacts.Builder facts =
+    io.kurve.csi.v1.Volume.Builder facts =
         facts(cluster, made).toBuilder().putAllContext(parameters.volumeContext());
     if (request.hasSource()) {
       facts.setSource(request.getSource());
@@ -178,8 +177,8 @@ final class Creations {
         "use another name");
   }
 
-  static VolumeFacts facts(Cluster cluster, Provisioned volume) {
-    return VolumeFacts.newBuilder()
+  static io.kurve.csi.v1.Volume facts(Cluster cluster, Provisioned volume) {
+    return io.kurve.csi.v1.Volume.newBuilder()
         .setHandle(new VolumeHandle(cluster.id(), volume.firstId()).toString())
         .setSizeBytes(volume.volume().sizeBytes())
         .addReachableFrom(Driver.REACH)
@@ -219,7 +218,7 @@ final class Creations {
     }
   }
 
-  static void refuseWhatIsNotServed(Creation request) {
+  static void refuseWhatIsNotServed(CreateVolumeRequest request) {
     String name = request.getName();
     if (request.getModifiableCount() > 0) {
       throw new CsiException(

@@ -13,13 +13,16 @@ import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.InFlight;
-import io.kurve.csi.v1.CallFeatures;
-import io.kurve.csi.v1.Empty;
+import io.kurve.csi.v1.CreateVolumeGroupSnapshotRequest;
+import io.kurve.csi.v1.CreateVolumeGroupSnapshotResponse;
+import io.kurve.csi.v1.DeleteVolumeGroupSnapshotRequest;
+import io.kurve.csi.v1.DeleteVolumeGroupSnapshotResponse;
+import io.kurve.csi.v1.GetVolumeGroupSnapshotRequest;
+import io.kurve.csi.v1.GetVolumeGroupSnapshotResponse;
+import io.kurve.csi.v1.GroupControllerGetCapabilitiesRequest;
+import io.kurve.csi.v1.GroupControllerGetCapabilitiesResponse;
 import io.kurve.csi.v1.GroupControllerGrpc;
-import io.kurve.csi.v1.GroupCreation;
-import io.kurve.csi.v1.GroupEntry;
-import io.kurve.csi.v1.OneGroup;
-import io.kurve.csi.v1.SnapshotFacts;
+import io.kurve.csi.v1.VolumeGroupSnapshot;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -43,41 +46,43 @@ public final class GroupController extends GroupControllerGrpc.GroupControllerIm
   }
 
   @Override
-  public void groupControllerGetCapabilities(Empty request, StreamObserver<CallFeatures> out) {
-    Calls.answer(out, () -> Calls.features(CREATE_DELETE_GET_VOLUME_GROUP_SNAPSHOT));
+  public void groupControllerGetCapabilities(GroupControllerGetCapabilitiesRequest request, StreamObserver<GroupControllerGetCapabilitiesResponse> out) {
+    GroupControllerGetCapabilitiesResponse.Builder all = GroupControllerGetCapabilitiesResponse.newBuilder();
+    all.addFeaturesBuilder().getCallBuilder().setNumber(CREATE_DELETE_GET_VOLUME_GROUP_SNAPSHOT);
+    Calls.answer(out, all::build);
   }
 
   @Override
-  public void createVolumeGroupSnapshot(GroupCreation request, StreamObserver<GroupEntry> out) {
-    Calls.answer(out, () -> create(request));
+  public void createVolumeGroupSnapshot(CreateVolumeGroupSnapshotRequest request, StreamObserver<CreateVolumeGroupSnapshotResponse> out) {
+    Calls.answer(out, () -> CreateVolumeGroupSnapshotResponse.newBuilder().setGroup(create(request)).build());
   }
 
   @Override
-  public void getVolumeGroupSnapshot(OneGroup request, StreamObserver<GroupEntry> out) {
-    Calls.answer(out, () -> get(request));
+  public void getVolumeGroupSnapshot(GetVolumeGroupSnapshotRequest request, StreamObserver<GetVolumeGroupSnapshotResponse> out) {
+    Calls.answer(out, () -> GetVolumeGroupSnapshotResponse.newBuilder().setGroup(get(request)).build());
   }
 
   @Override
-  public void deleteVolumeGroupSnapshot(OneGroup request, StreamObserver<Empty> out) {
+  public void deleteVolumeGroupSnapshot(DeleteVolumeGroupSnapshotRequest request, StreamObserver<DeleteVolumeGroupSnapshotResponse> out) {
     Calls.answer(out, () -> delete(request));
   }
 
-  private GroupEntry create(GroupCreation request) throws IOException, InterruptedException {
+  private VolumeGroupSnapshot create(CreateVolumeGroupSnapshotRequest request) throws IOException, InterruptedException {
     String name = request.getName();
     CsiException.require(!name.isEmpty(), "name");
     List<VolumeHandle> volumes = volumesOf(request);
     SnapshotCalls.refuseParameters(request.getParametersMap());
     Cluster cluster = clusters.of(volumes.getFirst());
-    GroupEntry entry =
+    VolumeGroupSnapshot group =
         inFlight.alone(
             "group snapshot " + name,
-            () -> entry(SnapshotCalls.take(cluster, name, volumes, Kind.GROUP)));
-    LOG.info("{} is group snapshot {}", name, entry.getGroup().getHandle());
-    return entry;
+            () -> groupOf(SnapshotCalls.take(cluster, name, volumes, Kind.GROUP)));
+    LOG.info("{} is group snapshot {}", name, group.getHandle());
+    return group;
   }
 
   /** Sorted, because a retry may list the volumes in another order. */
-  private static List<VolumeHandle> volumesOf(GroupCreation request) {
+  private static List<VolumeHandle> volumesOf(CreateVolumeGroupSnapshotRequest request) {
     CsiException.require(request.getVolumeHandlesCount() > 0, "source volume id");
     List<VolumeHandle> volumes =
         request.getVolumeHandlesList().stream()
@@ -100,53 +105,53 @@ public final class GroupController extends GroupControllerGrpc.GroupControllerIm
     return volumes;
   }
 
-  private GroupEntry get(OneGroup request) throws IOException {
-    SnapshotHandle group = handleOf(request).orElseThrow(() -> notFound(request));
+  private VolumeGroupSnapshot get(GetVolumeGroupSnapshotRequest request) throws IOException {
+    SnapshotHandle group = handleOf(request.getHandle()).orElseThrow(() -> notFound(request.getHandle()));
     Cluster cluster = clusters.of(group);
-    List<SnapshotFacts> members =
+    List<io.kurve.csi.v1.Snapshot> members =
         allOf(cluster).stream()
             .filter(snapshot -> isMember(snapshot, group))
             .map(snapshot -> SnapshotCalls.facts(cluster, snapshot))
             .toList();
     if (members.isEmpty()) {
-      throw notFound(request);
+      throw notFound(request.getHandle());
     }
-    List<String> handles = members.stream().map(SnapshotFacts::getHandle).toList();
+    List<String> handles = members.stream().map(io.kurve.csi.v1.Snapshot::getHandle).toList();
     if (!Set.copyOf(handles).equals(Set.copyOf(request.getSnapshotHandlesList()))) {
-      throw mismatch(request, "consists of " + String.join(", ", handles));
+      throw mismatch(request.getHandle(), "consists of " + String.join(", ", handles));
     }
-    return entry(members);
+    return groupOf(members);
   }
 
   /** Listed snapshots may be missing: an earlier attempt may have deleted some of the members. */
-  private Empty delete(OneGroup request) throws IOException {
-    Optional<SnapshotHandle> group = handleOf(request);
+  private DeleteVolumeGroupSnapshotResponse delete(DeleteVolumeGroupSnapshotRequest request) throws IOException {
+    Optional<SnapshotHandle> group = handleOf(request.getHandle());
     if (group.isEmpty()) {
-      return Empty.getDefaultInstance();
+      return DeleteVolumeGroupSnapshotResponse.getDefaultInstance();
     }
     Cluster cluster = clusters.of(group.get());
     List<Snapshot> all = allOf(cluster);
     List<Snapshot> members = all.stream().filter(one -> isMember(one, group.get())).toList();
     if (members.isEmpty()) {
-      return Empty.getDefaultInstance();
+      return DeleteVolumeGroupSnapshotResponse.getDefaultInstance();
     }
     for (Snapshot snapshot : all) {
       String handle = Kind.SNAPSHOT.of(cluster.id(), snapshot.id()).toString();
       boolean member = members.contains(snapshot);
       if (member != request.getSnapshotHandlesList().contains(handle)) {
-        throw mismatch(request, (member ? "also has " : "does not have ") + handle);
+        throw mismatch(request.getHandle(), (member ? "also has " : "does not have ") + handle);
       }
     }
     for (Snapshot member : members) {
       Stages.await(cluster.snapshots().deleteSnapshot(member.id()));
     }
     LOG.info("group snapshot {} is deleted", request.getHandle());
-    return Empty.getDefaultInstance();
+    return DeleteVolumeGroupSnapshotResponse.getDefaultInstance();
   }
 
-  private static Optional<SnapshotHandle> handleOf(OneGroup request) {
-    CsiException.require(!request.getHandle().isEmpty(), "group snapshot id");
-    return Kind.GROUP.parse(request.getHandle());
+  private static Optional<SnapshotHandle> handleOf(String handle) {
+    CsiException.require(!handle.isEmpty(), "group snapshot id");
+    return Kind.GROUP.parse(handle);
   }
 
   private static List<Snapshot> allOf(Cluster cluster) {
@@ -157,29 +162,27 @@ public final class GroupController extends GroupControllerGrpc.GroupControllerIm
     return snapshot.group().filter(own -> own.id().equals(group.id())).isPresent();
   }
 
-  private static GroupEntry entry(List<SnapshotFacts> members) {
-    return GroupEntry.newBuilder()
-        .setGroup(
-            GroupEntry.Facts.newBuilder()
+  private static VolumeGroupSnapshot groupOf(List<io.kurve.csi.v1.Snapshot> members) {
+    return VolumeGroupSnapshot.newBuilder()
                 .setHandle(members.getFirst().getGroupHandle())
                 .addAllSnapshots(members)
                 .setCreated(members.getFirst().getCreated())
-                .setReady(true))
+                .setReady(true)
         .build();
   }
 
-  private static CsiException notFound(OneGroup request) {
+  private static CsiException notFound(String handle) {
     return new CsiException(
         Status.Code.NOT_FOUND,
-        "no Kurve group snapshot has the handle " + request.getHandle(),
+        "no Kurve group snapshot has the handle " + handle,
         "check the handle in the VolumeGroupSnapshotContent");
   }
 
-  private static CsiException mismatch(OneGroup request, String difference) {
+  private static CsiException mismatch(String handle, String difference) {
     return new CsiException(
         Status.Code.INVALID_ARGUMENT,
         "the listed snapshots do not match group snapshot %s, which %s"
-            .formatted(request.getHandle(), difference),
+            .formatted(handle, difference),
         "list exactly the group's snapshots in the VolumeGroupSnapshotContent");
   }
 }

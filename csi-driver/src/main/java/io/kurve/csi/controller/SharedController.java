@@ -19,24 +19,28 @@ import io.kurve.csi.call.InFlight;
 import io.kurve.csi.call.SharedAttachment;
 import io.kurve.csi.call.SharedParameters;
 import io.kurve.csi.call.Use;
-import io.kurve.csi.v1.Capability;
+import io.kurve.csi.v1.CapacityRange;
+import io.kurve.csi.v1.ControllerExpandVolumeRequest;
+import io.kurve.csi.v1.ControllerExpandVolumeResponse;
+import io.kurve.csi.v1.ControllerGetVolumeRequest;
+import io.kurve.csi.v1.ControllerGetVolumeResponse;
 import io.kurve.csi.v1.ControllerGrpc;
-import io.kurve.csi.v1.Count;
-import io.kurve.csi.v1.Creation;
-import io.kurve.csi.v1.Empty;
-import io.kurve.csi.v1.Expanded;
-import io.kurve.csi.v1.Expansion;
-import io.kurve.csi.v1.OneVolume;
-import io.kurve.csi.v1.Published;
-import io.kurve.csi.v1.Publishing;
-import io.kurve.csi.v1.Room;
-import io.kurve.csi.v1.RoomWanted;
-import io.kurve.csi.v1.SizeRange;
-import io.kurve.csi.v1.Unpublishing;
-import io.kurve.csi.v1.Validation;
-import io.kurve.csi.v1.Verdict;
-import io.kurve.csi.v1.VolumeEntry;
-import io.kurve.csi.v1.VolumeFacts;
+import io.kurve.csi.v1.ControllerPublishVolumeRequest;
+import io.kurve.csi.v1.ControllerPublishVolumeResponse;
+import io.kurve.csi.v1.ControllerUnpublishVolumeRequest;
+import io.kurve.csi.v1.ControllerUnpublishVolumeResponse;
+import io.kurve.csi.v1.CreateVolumeRequest;
+import io.kurve.csi.v1.CreateVolumeResponse;
+import io.kurve.csi.v1.DeleteVolumeRequest;
+import io.kurve.csi.v1.DeleteVolumeResponse;
+import io.kurve.csi.v1.GetCapacityRequest;
+import io.kurve.csi.v1.GetCapacityResponse;
+import io.kurve.csi.v1.Int64Value;
+import io.kurve.csi.v1.ListVolumesResponse;
+import io.kurve.csi.v1.ValidateVolumeCapabilitiesRequest;
+import io.kurve.csi.v1.ValidateVolumeCapabilitiesResponse;
+import io.kurve.csi.v1.Volume;
+import io.kurve.csi.v1.VolumeCapability;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -64,34 +68,35 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void createVolume(Creation request, StreamObserver<VolumeEntry> out) {
+  public void createVolume(CreateVolumeRequest request, StreamObserver<CreateVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           CsiException.require(!request.getName().isEmpty(), "name");
-          VolumeFacts made =
+          Volume made =
               inFlight.alone(request.getName(), () -> SharedCreations.create(clusters, request));
           LOG.info("{} is file system {}", request.getName(), made.getHandle());
-          return VolumeEntry.newBuilder().setVolume(made).build();
+          return CreateVolumeResponse.newBuilder().setVolume(made).build();
         });
   }
 
   @Override
-  public void deleteVolume(OneVolume request, StreamObserver<Empty> out) {
+  public void deleteVolume(DeleteVolumeRequest request, StreamObserver<DeleteVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           FileSystemHandle handle = handle(request.getHandle());
           Cluster.Shared cluster = clusters.of(handle).shared();
-          return unlessGone(() -> {
+          unlessGone(() -> {
             Stages.await(cluster.mds().deleteFileSystem(handle.id(), Optional.empty(), false));
             LOG.info("file system {} is deleted", handle);
           });
+          return DeleteVolumeResponse.getDefaultInstance();
         });
   }
 
   @Override
-  public void controllerPublishVolume(Publishing request, StreamObserver<Published> out) {
+  public void controllerPublishVolume(ControllerPublishVolumeRequest request, StreamObserver<ControllerPublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -117,7 +122,7 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
                         .access()
                         .publish(handle.id(), host, new Access(readOnly, use.manyNodes())));
                 LOG.info("file system {} is published to {}", handle, host);
-                return Published.newBuilder().putAllContext(attachment.publishContext()).build();
+                return ControllerPublishVolumeResponse.newBuilder().putAllContext(attachment.publishContext()).build();
               });
         });
   }
@@ -131,19 +136,20 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerUnpublishVolume(Unpublishing request, StreamObserver<Empty> out) {
+  public void controllerUnpublishVolume(ControllerUnpublishVolumeRequest request, StreamObserver<ControllerUnpublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           FileSystemHandle handle = handle(request.getHandle());
           Optional<String> host = Driver.hostOf(request.getNode());
           if (host.isEmpty() && !request.getNode().isEmpty()) {
-            return Empty.getDefaultInstance(); // nothing is published to what is no node of ours
+            return ControllerUnpublishVolumeResponse.getDefaultInstance(); // nothing is published to what is no node of ours
           }
           Cluster.Shared cluster = clusters.of(handle).shared();
-          return inFlight.alone(
+          inFlight.runAlone(
               handle + " on " + host.orElse("all nodes"),
               () -> unlessGone(() -> unpublish(cluster, handle, host)));
+          return ControllerUnpublishVolumeResponse.getDefaultInstance();
         });
   }
 
@@ -169,16 +175,16 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void validateVolumeCapabilities(Validation request, StreamObserver<Verdict> out) {
+  public void validateVolumeCapabilities(ValidateVolumeCapabilitiesRequest request, StreamObserver<ValidateVolumeCapabilitiesResponse> out) {
     Calls.answer(
         out,
         () -> {
           CsiException.require(request.getCapabilitiesCount() > 0, "volume capability");
           FileSystemHandle handle = handle(request.getHandle());
           var _ = read(clusters.of(handle).shared(), handle);
-          Verdict.Builder verdict = Verdict.newBuilder();
+          ValidateVolumeCapabilitiesResponse.Builder verdict = ValidateVolumeCapabilitiesResponse.newBuilder();
           try {
-            for (Capability capability : request.getCapabilitiesList()) {
+            for (VolumeCapability capability : request.getCapabilitiesList()) {
               var _ = Use.ofShared(capability, Status.Code.INVALID_ARGUMENT);
             }
           } catch (CsiException notServed) {
@@ -193,17 +199,17 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerGetVolume(OneVolume request, StreamObserver<VolumeEntry> out) {
+  public void controllerGetVolume(ControllerGetVolumeRequest request, StreamObserver<ControllerGetVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           FileSystemHandle handle = handle(request.getHandle());
           Cluster cluster = clusters.of(handle);
-          return Stages.await(entry(cluster, read(cluster.shared(), handle)));
+          return ControllerService.response(Stages.await(entry(cluster, read(cluster.shared(), handle))));
         });
   }
 
-  static List<VolumeEntry> entries(Cluster cluster) {
+  static List<ListVolumesResponse.Entry> entries(Cluster cluster) {
     List<SharedFileSystem> all;
     try {
       all = Stages.await(cluster.shared().mds().listFileSystems());
@@ -213,7 +219,7 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
       }
       return List.of(); // an MDS of a release without file systems
     }
-    List<CompletionStage<VolumeEntry>> asked =
+    List<CompletionStage<ListVolumesResponse.Entry>> asked =
         all.stream()
             .filter(one -> one.state() == SharedFileSystem.State.READY)
             .map(one -> entry(cluster, one))
@@ -225,9 +231,9 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
    * Names no node if the metaserver does not answer. The attacher then publishes again, which is
    * harmless; an error would keep it from checking all other volumes.
    */
-  private static CompletionStage<VolumeEntry> entry(Cluster cluster, SharedFileSystem fileSystem) {
-    VolumeEntry.Builder entry =
-        VolumeEntry.newBuilder().setVolume(SharedCreations.facts(cluster, fileSystem));
+  private static CompletionStage<ListVolumesResponse.Entry> entry(Cluster cluster, SharedFileSystem fileSystem) {
+    ListVolumesResponse.Entry.Builder entry =
+        ListVolumesResponse.Entry.newBuilder().setVolume(SharedCreations.facts(cluster, fileSystem));
     return cluster
         .shared()
         .access()
@@ -241,7 +247,7 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
           return List.of();
         })
         .thenApply(nodes ->
-            entry.setState(VolumeEntry.State.newBuilder().addAllPublishedNodes(nodes)).build());
+            entry.setState(ListVolumesResponse.VolumeStatus.newBuilder().addAllPublishedNodes(nodes)).build());
   }
 
   private static List<String> nodes(Admitted admitted) {
@@ -249,7 +255,7 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void getCapacity(RoomWanted request, StreamObserver<Room> out) {
+  public void getCapacity(GetCapacityRequest request, StreamObserver<GetCapacityResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -265,15 +271,15 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
                   : SharedFileSystem.quotaFor(forData);
           long largest =
               inBucket ? free : Math.min(free, SharedFileSystem.MAX_QUOTA_WITHOUT_BUCKET_BYTES);
-          return Room.newBuilder()
+          return GetCapacityResponse.newBuilder()
               .setFreeBytes(free)
-              .setLargestVolumeBytes(Count.newBuilder().setValue(largest))
+              .setLargestVolumeBytes(Int64Value.newBuilder().setValue(largest))
               .build();
         });
   }
 
   @Override
-  public void controllerExpandVolume(Expansion request, StreamObserver<Expanded> out) {
+  public void controllerExpandVolume(ControllerExpandVolumeRequest request, StreamObserver<ControllerExpandVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -283,11 +289,11 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
           long quota =
               inFlight.alone(handle.toString(), () -> expand(cluster, handle, request.getSize()));
           // Mounts learn the quota from the metaserver.
-          return Expanded.newBuilder().setSizeBytes(quota).setNodeMustFollow(false).build();
+          return ControllerExpandVolumeResponse.newBuilder().setSizeBytes(quota).setNodeMustFollow(false).build();
         });
   }
 
-  private static long expand(Cluster cluster, FileSystemHandle handle, SizeRange range) {
+  private static long expand(Cluster cluster, FileSystemHandle handle, CapacityRange range) {
     SharedFileSystem present = read(cluster.shared(), handle);
     if (present.quotaBytes() >= range.getLeastBytes()) {
       return present.quotaBytes();
@@ -308,7 +314,7 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   }
 
   /** For calls whose wish is fulfilled when there is no such file system. */
-  private static Empty unlessGone(Runnable step) {
+  private static void unlessGone(Runnable step) {
     try {
       step.run();
     } catch (KurveException e) {
@@ -316,6 +322,5 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
         throw e;
       }
     }
-    return Empty.getDefaultInstance();
   }
 }

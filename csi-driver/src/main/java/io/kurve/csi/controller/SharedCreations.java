@@ -18,8 +18,8 @@ import io.kurve.csi.call.Driver;
 import io.kurve.csi.call.SharedParameters;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.tool.MountOptions;
-import io.kurve.csi.v1.Creation;
-import io.kurve.csi.v1.VolumeFacts;
+import io.kurve.csi.v1.CreateVolumeRequest;
+import io.kurve.csi.v1.Volume;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +34,7 @@ final class SharedCreations {
 
   private SharedCreations() {}
 
-  static VolumeFacts create(Clusters clusters, Creation request) throws IOException {
+  static Volume create(Clusters clusters, CreateVolumeRequest request) throws IOException {
     SharedParameters parameters = SharedParameters.of(request.getParametersMap());
     List<Use> uses =
         request.getCapabilitiesList().stream()
@@ -97,8 +97,8 @@ final class SharedCreations {
     }
   }
 
-  static VolumeFacts facts(Cluster cluster, SharedFileSystem fileSystem) {
-    return VolumeFacts.newBuilder()
+  static Volume facts(Cluster cluster, SharedFileSystem fileSystem) {
+    return Volume.newBuilder()
         .setHandle(new FileSystemHandle(cluster.id(), fileSystem.id()).toString())
         .setSizeBytes(fileSystem.quotaBytes())
         .addReachableFrom(Driver.REACH)

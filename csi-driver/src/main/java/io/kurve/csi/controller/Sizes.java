@@ -12,7 +12,7 @@ import io.kurve.core.unit.Geometry;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Use;
-import io.kurve.csi.v1.SizeRange;
+import io.kurve.csi.v1.CapacityRange;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -28,7 +28,7 @@ final class Sizes {
   /**
    * @throws CsiException OUT_OF_RANGE when there is none
    */
-  static long within(String volume, SizeRange range, List<Use> uses) {
+  static long within(String volume, CapacityRange range, List<Use> uses) {
     refuseNegative(volume, range);
     long granule = Geometry.VOLUME_GRANULE_BYTES;
     long most =
@@ -55,7 +55,7 @@ final class Sizes {
    *
    * @throws CsiException OUT_OF_RANGE when there is none
    */
-  static long holding(CloneSource source, String volume, SizeRange range, List<Use> uses) {
+  static long holding(CloneSource source, String volume, CapacityRange range, List<Use> uses) {
     refuseNegative(volume, range);
     if (range.getMostBytes() != 0 && range.getMostBytes() < source.sizeBytes()) {
       throw new CsiException(
@@ -72,7 +72,7 @@ final class Sizes {
    *
    * @throws CsiException OUT_OF_RANGE when there is none
    */
-  static long quotaWithin(String volume, SizeRange range) {
+  static long quotaWithin(String volume, CapacityRange range) {
     refuseNegative(volume, range);
     long most =
         range.getMostBytes() == 0
@@ -94,7 +94,7 @@ final class Sizes {
         remedy);
   }
 
-  private static void refuseNegative(String volume, SizeRange range) {
+  private static void refuseNegative(String volume, CapacityRange range) {
     if (range.getLeastBytes() < 0 || range.getMostBytes() < 0) {
       throw new CsiException(
           Status.Code.INVALID_ARGUMENT,
@@ -149,7 +149,7 @@ final class Sizes {
         : CsiException.of(failure);
   }
 
-  static boolean fits(long sizeBytes, SizeRange range) {
+  static boolean fits(long sizeBytes, CapacityRange range) {
     return sizeBytes >= range.getLeastBytes()
         && (range.getMostBytes() == 0 || sizeBytes <= range.getMostBytes());
   }

@@ -5,7 +5,6 @@ import io.kurve.core.failure.Stages;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClaimSizes;
 import io.kurve.core.metadata.FileSystemHandle;
-import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.SnapshotHandle;
 import io.kurve.core.metadata.SnapshotHandle.Kind;
 import io.kurve.core.metadata.VolumeHandle;
@@ -13,8 +12,8 @@ import io.kurve.csi.call.Calls;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Driver;
-import io.kurve.csi.v1.SnapshotFacts;
-import io.kurve.csi.v1.Time;
+import io.kurve.csi.v1.Snapshot;
+import io.kurve.csi.v1.Timestamp;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -70,14 +69,14 @@ final class SnapshotCalls {
    * The request id depends on the name alone. The MDS therefore answers a retry with the same
    * snapshots, and refuses the name for other volumes.
    */
-  static List<SnapshotFacts> take(
+  static List<Snapshot> take(
       Cluster cluster, String askedName, List<VolumeHandle> volumes, Kind kind) {
     String name = Creations.storedName(askedName);
     boolean group = kind == Kind.GROUP;
     Calls.requireAwaited(volumes.getFirst().toString());
     String requestId = (group ? "csi/group/" : "csi/snapshot/") + name;
     List<VolumeId> ids = volumes.stream().map(VolumeHandle::volume).toList();
-    List<Snapshot> taken =
+    List<io.kurve.core.metadata.Snapshot> taken =
         Sizes.awaitSpace(
             cluster,
             () -> Stages.await(cluster.provisioning().provisioned(ids.getFirst())).volume().pool(),
@@ -87,7 +86,7 @@ final class SnapshotCalls {
         .toList();
   }
 
-  static SnapshotFacts facts(Cluster cluster, Snapshot snapshot) {
+  static Snapshot facts(Cluster cluster, io.kurve.core.metadata.Snapshot snapshot) {
     return facts(snapshot, new VolumeHandle(cluster.id(), snapshot.volume()));
   }
 
@@ -95,14 +94,14 @@ final class SnapshotCalls {
    * @param volume as the caller knows it: a rollback changes a volume's id, but not the handle in
    *     its PersistentVolume
    */
-  static SnapshotFacts facts(Snapshot snapshot, VolumeHandle volume) {
+  static Snapshot facts(io.kurve.core.metadata.Snapshot snapshot, VolumeHandle volume) {
     Instant created = snapshot.created();
-    return SnapshotFacts.newBuilder()
+    return Snapshot.newBuilder()
         .setHandle(Kind.SNAPSHOT.of(volume.cluster(), snapshot.id()).toString())
         .setVolumeHandle(volume.toString())
         .setSizeBytes(ClaimSizes.smallestRequestFor(snapshot.sizeBytes()))
         .setCreated(
-            Time.newBuilder().setSeconds(created.getEpochSecond()).setNanos(created.getNano()))
+            Timestamp.newBuilder().setSeconds(created.getEpochSecond()).setNanos(created.getNano()))
         .setReady(true)
         .setGroupHandle(
             snapshot

@@ -1,7 +1,6 @@
 package io.kurve.csi.controller;
 
 import io.kurve.core.failure.Stages;
-import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.SnapshotHandle;
 import io.kurve.core.metadata.SnapshotHandle.Kind;
 import io.kurve.core.metadata.VolumeHandle;
@@ -9,13 +8,15 @@ import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.InFlight;
-import io.kurve.csi.v1.Empty;
-import io.kurve.csi.v1.OneSnapshot;
-import io.kurve.csi.v1.SnapshotCreation;
-import io.kurve.csi.v1.SnapshotEntry;
-import io.kurve.csi.v1.SnapshotFacts;
-import io.kurve.csi.v1.SnapshotPage;
-import io.kurve.csi.v1.SnapshotQuery;
+import io.kurve.csi.v1.CreateSnapshotRequest;
+import io.kurve.csi.v1.CreateSnapshotResponse;
+import io.kurve.csi.v1.DeleteSnapshotRequest;
+import io.kurve.csi.v1.DeleteSnapshotResponse;
+import io.kurve.csi.v1.GetSnapshotRequest;
+import io.kurve.csi.v1.GetSnapshotResponse;
+import io.kurve.csi.v1.ListSnapshotsRequest;
+import io.kurve.csi.v1.ListSnapshotsResponse;
+import io.kurve.csi.v1.Snapshot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,21 +36,21 @@ final class SnapshotController {
     this.clusters = clusters;
   }
 
-  SnapshotEntry create(SnapshotCreation request) throws IOException, InterruptedException {
+  CreateSnapshotResponse create(CreateSnapshotRequest request) throws IOException, InterruptedException {
     String name = request.getName();
     CsiException.require(!name.isEmpty(), "name");
     VolumeHandle volume = SnapshotCalls.blockVolume(request.getVolumeHandle());
     SnapshotCalls.refuseParameters(request.getParametersMap());
     Cluster cluster = clusters.of(volume);
-    SnapshotFacts snapshot =
+    Snapshot snapshot =
         inFlight.alone(
             "snapshot " + name,
             () -> SnapshotCalls.take(cluster, name, List.of(volume), Kind.SNAPSHOT).getFirst());
     LOG.info("{} is snapshot {}", name, snapshot.getHandle());
-    return entry(snapshot);
+    return CreateSnapshotResponse.newBuilder().setSnapshot(withoutGroup(snapshot)).build();
   }
 
-  Empty delete(OneSnapshot request) throws IOException {
+  DeleteSnapshotResponse delete(DeleteSnapshotRequest request) throws IOException {
     CsiException.require(!request.getHandle().isEmpty(), "snapshot id");
     Optional<SnapshotHandle> handle = Kind.SNAPSHOT.parse(request.getHandle());
     if (handle.isPresent()) {
@@ -57,35 +58,36 @@ final class SnapshotController {
       Lookups.find(cluster.snapshots().snapshotById(handle.get().id()))
           .ifPresent(snapshot -> delete(cluster, snapshot));
     }
-    return Empty.getDefaultInstance();
+    return DeleteSnapshotResponse.getDefaultInstance();
   }
 
-  private static void delete(Cluster cluster, Snapshot snapshot) {
+  private static void delete(Cluster cluster, io.kurve.core.metadata.Snapshot snapshot) {
     Stages.await(cluster.snapshots().deleteSnapshot(snapshot.id()));
     LOG.info("snapshot {} is deleted", snapshot.fullName());
   }
 
-  SnapshotEntry get(OneSnapshot request) throws IOException {
+  GetSnapshotResponse get(GetSnapshotRequest request) throws IOException {
     SnapshotHandle handle = SnapshotCalls.snapshot(request.getHandle());
     Cluster cluster = clusters.of(handle);
-    return entry(
-        SnapshotCalls.facts(cluster, Stages.await(cluster.snapshots().snapshotById(handle.id()))));
+    Snapshot snapshot =
+        SnapshotCalls.facts(cluster, Stages.await(cluster.snapshots().snapshotById(handle.id())));
+    return GetSnapshotResponse.newBuilder().setSnapshot(withoutGroup(snapshot)).build();
   }
 
-  SnapshotPage list(SnapshotQuery query) throws IOException {
+  ListSnapshotsResponse list(ListSnapshotsRequest query) throws IOException {
     Paging paging =
         Paging.of(
             query.getToken(),
             query.getMostEntries(),
             token -> Kind.SNAPSHOT.parse(token).isPresent());
-    Paging.Slice<SnapshotFacts> slice = paging.slice(matching(query), SnapshotFacts::getHandle);
-    return SnapshotPage.newBuilder()
+    Paging.Slice<Snapshot> slice = paging.slice(matching(query), Snapshot::getHandle);
+    return ListSnapshotsResponse.newBuilder()
         .addAllEntries(slice.entries().stream().map(SnapshotController::entry).toList())
         .setNextToken(slice.nextToken())
         .build();
   }
 
-  private List<SnapshotFacts> matching(SnapshotQuery query) throws IOException {
+  private List<Snapshot> matching(ListSnapshotsRequest query) throws IOException {
     String handle = query.getHandle();
     if (query.getVolumeHandle().isEmpty()) {
       return handle.isEmpty() ? all() : withHandle(handle);
@@ -95,17 +97,17 @@ final class SnapshotController {
         .toList();
   }
 
-  private List<SnapshotFacts> all() throws IOException {
-    List<SnapshotFacts> all = new ArrayList<>();
+  private List<Snapshot> all() throws IOException {
+    List<Snapshot> all = new ArrayList<>();
     for (Cluster cluster : clusters.all()) {
-      for (Snapshot snapshot : Stages.await(cluster.snapshots().listSnapshots(Optional.empty()))) {
+      for (io.kurve.core.metadata.Snapshot snapshot : Stages.await(cluster.snapshots().listSnapshots(Optional.empty()))) {
         all.add(SnapshotCalls.facts(cluster, snapshot));
       }
     }
     return all;
   }
 
-  private List<SnapshotFacts> withHandle(String text) throws IOException {
+  private List<Snapshot> withHandle(String text) throws IOException {
     Optional<SnapshotHandle> handle = Kind.SNAPSHOT.parse(text);
     if (handle.isEmpty()) {
       return List.of();
@@ -116,7 +118,7 @@ final class SnapshotController {
         .toList();
   }
 
-  private List<SnapshotFacts> ofVolume(String text) throws IOException {
+  private List<Snapshot> ofVolume(String text) throws IOException {
     Optional<VolumeHandle> handle = VolumeHandle.parse(text);
     if (handle.isEmpty()) {
       return List.of();
@@ -133,7 +135,11 @@ final class SnapshotController {
    * Omits the group, because the snapshotter never deletes a snapshot that is listed with one.
    * Velero discards a group's objects, and later imports and deletes each member separately.
    */
-  private static SnapshotEntry entry(SnapshotFacts snapshot) {
-    return SnapshotEntry.newBuilder().setSnapshot(snapshot.toBuilder().clearGroupHandle()).build();
+  private static Snapshot withoutGroup(Snapshot snapshot) {
+    return snapshot.toBuilder().clearGroupHandle().build();
+  }
+
+  private static ListSnapshotsResponse.Entry entry(Snapshot snapshot) {
+    return ListSnapshotsResponse.Entry.newBuilder().setSnapshot(withoutGroup(snapshot)).build();
   }
 }

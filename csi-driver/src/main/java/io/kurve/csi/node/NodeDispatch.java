@@ -2,15 +2,23 @@ package io.kurve.csi.node;
 
 import io.grpc.stub.StreamObserver;
 import io.kurve.core.metadata.FileSystemHandle;
-import io.kurve.csi.v1.CallFeatures;
-import io.kurve.csi.v1.Count;
-import io.kurve.csi.v1.Empty;
-import io.kurve.csi.v1.NodeFacts;
+import io.kurve.csi.v1.NodeExpandVolumeRequest;
+import io.kurve.csi.v1.NodeExpandVolumeResponse;
+import io.kurve.csi.v1.NodeGetCapabilitiesRequest;
+import io.kurve.csi.v1.NodeGetCapabilitiesResponse;
+import io.kurve.csi.v1.NodeGetInfoRequest;
+import io.kurve.csi.v1.NodeGetInfoResponse;
+import io.kurve.csi.v1.NodeGetVolumeStatsRequest;
+import io.kurve.csi.v1.NodeGetVolumeStatsResponse;
 import io.kurve.csi.v1.NodeGrpc;
-import io.kurve.csi.v1.PodMount;
-import io.kurve.csi.v1.Stage;
-import io.kurve.csi.v1.Statistics;
-import io.kurve.csi.v1.VolumeAtPath;
+import io.kurve.csi.v1.NodePublishVolumeRequest;
+import io.kurve.csi.v1.NodePublishVolumeResponse;
+import io.kurve.csi.v1.NodeStageVolumeRequest;
+import io.kurve.csi.v1.NodeStageVolumeResponse;
+import io.kurve.csi.v1.NodeUnpublishVolumeRequest;
+import io.kurve.csi.v1.NodeUnpublishVolumeResponse;
+import io.kurve.csi.v1.NodeUnstageVolumeRequest;
+import io.kurve.csi.v1.NodeUnstageVolumeResponse;
 
 /** Hands each call to the service of block volumes or of shared file systems, by its handle. */
 public final class NodeDispatch extends NodeGrpc.NodeImplBase {
@@ -28,42 +36,42 @@ public final class NodeDispatch extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeGetCapabilities(Empty request, StreamObserver<CallFeatures> out) {
+  public void nodeGetCapabilities(NodeGetCapabilitiesRequest request, StreamObserver<NodeGetCapabilitiesResponse> out) {
     block.nodeGetCapabilities(request, out);
   }
 
   @Override
-  public void nodeGetInfo(Empty request, StreamObserver<NodeFacts> out) {
+  public void nodeGetInfo(NodeGetInfoRequest request, StreamObserver<NodeGetInfoResponse> out) {
     block.nodeGetInfo(request, out);
   }
 
   @Override
-  public void nodeStageVolume(Stage request, StreamObserver<Empty> out) {
+  public void nodeStageVolume(NodeStageVolumeRequest request, StreamObserver<NodeStageVolumeResponse> out) {
     of(request.getHandle()).nodeStageVolume(request, out);
   }
 
   @Override
-  public void nodeUnstageVolume(VolumeAtPath request, StreamObserver<Empty> out) {
+  public void nodeUnstageVolume(NodeUnstageVolumeRequest request, StreamObserver<NodeUnstageVolumeResponse> out) {
     of(request.getHandle()).nodeUnstageVolume(request, out);
   }
 
   @Override
-  public void nodePublishVolume(PodMount request, StreamObserver<Empty> out) {
+  public void nodePublishVolume(NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> out) {
     of(request.getHandle()).nodePublishVolume(request, out);
   }
 
   @Override
-  public void nodeUnpublishVolume(VolumeAtPath request, StreamObserver<Empty> out) {
+  public void nodeUnpublishVolume(NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> out) {
     of(request.getHandle()).nodeUnpublishVolume(request, out);
   }
 
   @Override
-  public void nodeExpandVolume(VolumeAtPath request, StreamObserver<Count> out) {
+  public void nodeExpandVolume(NodeExpandVolumeRequest request, StreamObserver<NodeExpandVolumeResponse> out) {
     of(request.getHandle()).nodeExpandVolume(request, out);
   }
 
   @Override
-  public void nodeGetVolumeStats(VolumeAtPath request, StreamObserver<Statistics> out) {
+  public void nodeGetVolumeStats(NodeGetVolumeStatsRequest request, StreamObserver<NodeGetVolumeStatsResponse> out) {
     of(request.getHandle()).nodeGetVolumeStats(request, out);
   }
 }

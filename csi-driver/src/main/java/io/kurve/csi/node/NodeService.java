@@ -15,15 +15,24 @@ import io.kurve.csi.call.Parameters;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.node.StagedNotes.Note;
 import io.kurve.csi.tool.Programs;
-import io.kurve.csi.v1.CallFeatures;
-import io.kurve.csi.v1.Count;
-import io.kurve.csi.v1.Empty;
-import io.kurve.csi.v1.NodeFacts;
+import io.kurve.csi.v1.NodeExpandVolumeRequest;
+import io.kurve.csi.v1.NodeExpandVolumeResponse;
+import io.kurve.csi.v1.NodeGetCapabilitiesRequest;
+import io.kurve.csi.v1.NodeGetCapabilitiesResponse;
+import io.kurve.csi.v1.NodeGetInfoRequest;
+import io.kurve.csi.v1.NodeGetInfoResponse;
+import io.kurve.csi.v1.NodeGetVolumeStatsRequest;
+import io.kurve.csi.v1.NodeGetVolumeStatsResponse;
 import io.kurve.csi.v1.NodeGrpc;
-import io.kurve.csi.v1.PodMount;
-import io.kurve.csi.v1.Stage;
-import io.kurve.csi.v1.Statistics;
-import io.kurve.csi.v1.VolumeAtPath;
+import io.kurve.csi.v1.NodePublishVolumeRequest;
+import io.kurve.csi.v1.NodePublishVolumeResponse;
+import io.kurve.csi.v1.NodeStageVolumeRequest;
+import io.kurve.csi.v1.NodeStageVolumeResponse;
+import io.kurve.csi.v1.NodeUnpublishVolumeRequest;
+import io.kurve.csi.v1.NodeUnpublishVolumeResponse;
+import io.kurve.csi.v1.NodeUnstageVolumeRequest;
+import io.kurve.csi.v1.NodeUnstageVolumeResponse;
+import io.kurve.csi.v1.VolumeUsage;
 import io.kurve.linux.loop.HeldDevice;
 import io.kurve.linux.posix.MountTable.Mount;
 import java.io.IOException;
@@ -130,24 +139,20 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeGetCapabilities(Empty request, StreamObserver<CallFeatures> out) {
-    Calls.answer(
-        out,
-        () ->
-            Calls.features(
-                STAGE_UNSTAGE_VOLUME,
-                GET_VOLUME_STATS,
-                EXPAND_VOLUME,
-                VOLUME_CONDITION,
-                SINGLE_NODE_MULTI_WRITER));
+  public void nodeGetCapabilities(NodeGetCapabilitiesRequest request, StreamObserver<NodeGetCapabilitiesResponse> out) {
+    NodeGetCapabilitiesResponse.Builder all = NodeGetCapabilitiesResponse.newBuilder();
+    for (int number : new int[] {STAGE_UNSTAGE_VOLUME, GET_VOLUME_STATS, EXPAND_VOLUME, VOLUME_CONDITION, SINGLE_NODE_MULTI_WRITER}) {
+      all.addFeaturesBuilder().getCallBuilder().setNumber(number);
+    }
+    Calls.answer(out, all::build);
   }
 
   @Override
-  public void nodeGetInfo(Empty request, StreamObserver<NodeFacts> out) {
+  public void nodeGetInfo(NodeGetInfoRequest request, StreamObserver<NodeGetInfoResponse> out) {
     Calls.answer(
         out,
         () ->
-            NodeFacts.newBuilder()
+            NodeGetInfoResponse.newBuilder()
                 .setNode(Driver.nodeId(host))
                 .setMostVolumes(mostVolumes)
                 .setTopology(Driver.REACH)
@@ -155,17 +160,18 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeStageVolume(Stage request, StreamObserver<Empty> out) {
+  public void nodeStageVolume(NodeStageVolumeRequest request, StreamObserver<NodeStageVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           Staging.Wanted wanted = wanted(request);
           kubelet.requireSeen(wanted.staging());
-          return alone(wanted.handle(), () -> staging.stage(wanted).close());
+          alone(wanted.handle(), () -> staging.stage(wanted).close());
+          return NodeStageVolumeResponse.getDefaultInstance();
         });
   }
 
-  private static Staging.Wanted wanted(Stage request) {
+  private static Staging.Wanted wanted(NodeStageVolumeRequest request) {
     Path path = path(request.getStagingPath(), "staging path");
     Use use = Use.of(request.getCapability(), Status.Code.FAILED_PRECONDITION);
     Parameters parameters = Parameters.of(request.getVolumeContextMap());
@@ -178,18 +184,19 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeUnstageVolume(VolumeAtPath request, StreamObserver<Empty> out) {
+  public void nodeUnstageVolume(NodeUnstageVolumeRequest request, StreamObserver<NodeUnstageVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           Path path = path(request.getPath(), "staging path");
           VolumeHandle handle = Driver.handle(request.getHandle());
-          return alone(handle, () -> staging.unstage(handle, path));
+          alone(handle, () -> staging.unstage(handle, path));
+          return NodeUnstageVolumeResponse.getDefaultInstance();
         });
   }
 
   @Override
-  public void nodePublishVolume(PodMount request, StreamObserver<Empty> out) {
+  public void nodePublishVolume(NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -199,7 +206,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
           }
           Staging.Wanted wanted =
               wanted(
-                  Stage.newBuilder()
+                  NodeStageVolumeRequest.newBuilder()
                       .setHandle(request.getHandle())
                       .putAllPublishContext(request.getPublishContextMap())
                       .putAllVolumeContext(request.getVolumeContextMap())
@@ -209,7 +216,8 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
           kubelet.requireSeen(wanted.staging());
           kubelet.requireSeen(target);
           boolean readOnly = request.getReadOnly() || wanted.use().readsOnly();
-          return alone(wanted.handle(), () -> publish(wanted, target, readOnly));
+          alone(wanted.handle(), () -> publish(wanted, target, readOnly));
+          return NodePublishVolumeResponse.getDefaultInstance();
         });
   }
 
@@ -276,18 +284,19 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeUnpublishVolume(VolumeAtPath request, StreamObserver<Empty> out) {
+  public void nodeUnpublishVolume(NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           Path target = path(request.getPath(), "target path");
-          return alone(
+          alone(
               Driver.handle(request.getHandle()),
               () -> {
                 writeOut(target);
                 mounts.unmount(target);
                 Files.deleteIfExists(target);
               });
+          return NodeUnpublishVolumeResponse.getDefaultInstance();
         });
   }
 
@@ -306,19 +315,19 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeExpandVolume(VolumeAtPath request, StreamObserver<Count> out) {
+  public void nodeExpandVolume(NodeExpandVolumeRequest request, StreamObserver<NodeExpandVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           Path path = path(request.getPath(), "volume path");
           VolumeHandle handle = Driver.handle(request.getHandle());
           long sizeBytes = inFlight.alone(handle.toString(), () -> staging.expand(handle, path));
-          return Count.newBuilder().setValue(sizeBytes).build();
+          return NodeExpandVolumeResponse.newBuilder().setValue(sizeBytes).build();
         });
   }
 
   @Override
-  public void nodeGetVolumeStats(VolumeAtPath request, StreamObserver<Statistics> out) {
+  public void nodeGetVolumeStats(NodeGetVolumeStatsRequest request, StreamObserver<NodeGetVolumeStatsResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -328,8 +337,8 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   /** Of what the kernel has in memory: a volume that stalls holds nothing up. */
-  private Statistics statistics(Note note, Path path) throws IOException, InterruptedException {
-    Statistics.Builder statistics = Statistics.newBuilder();
+  private NodeGetVolumeStatsResponse statistics(Note note, Path path) throws IOException, InterruptedException {
+    NodeGetVolumeStatsResponse.Builder statistics = NodeGetVolumeStatsResponse.newBuilder();
     Optional<AttachedDevice> device =
         staging.device(note).filter(one -> one.state() == DeviceState.READY);
     if (device.isEmpty() || !(note.block() || isOn(path, device.get()))) {
@@ -346,7 +355,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     if (note.block()) {
       statistics
           .addUsageBuilder()
-          .setUnit(Statistics.Unit.BYTES)
+          .setUnit(VolumeUsage.Unit.BYTES)
           .setTotal(device.get().sizeBytes());
       return statistics.build();
     }
@@ -355,23 +364,23 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     long blockBytes = figures[0];
     statistics
         .addUsageBuilder()
-        .setUnit(Statistics.Unit.BYTES)
+        .setUnit(VolumeUsage.Unit.BYTES)
         .setTotal(figures[1] * blockBytes)
         .setUsed((figures[1] - figures[2]) * blockBytes)
         .setAvailable(figures[3] * blockBytes);
     statistics
         .addUsageBuilder()
-        .setUnit(Statistics.Unit.INODES)
+        .setUnit(VolumeUsage.Unit.INODES)
         .setTotal(figures[4])
         .setUsed(figures[4] - figures[5])
         .setAvailable(figures[5]);
     return statistics.build();
   }
 
-  static Statistics abnormal(String text) {
-    Statistics.Builder statistics = Statistics.newBuilder();
+  static NodeGetVolumeStatsResponse abnormal(String text) {
+    NodeGetVolumeStatsResponse.Builder statistics = NodeGetVolumeStatsResponse.newBuilder();
     statistics.getConditionBuilder().setAbnormal(true).setText(text);
-    statistics.addUsageBuilder().setUnit(Statistics.Unit.BYTES);
+    statistics.addUsageBuilder().setUnit(VolumeUsage.Unit.BYTES);
     return statistics.build();
   }
 
@@ -389,16 +398,7 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     return Path.of(text).toAbsolutePath().normalize();
   }
 
-  private interface Step {
-    void run() throws IOException, InterruptedException;
-  }
-
-  private Empty alone(VolumeHandle handle, Step step) throws IOException, InterruptedException {
-    return inFlight.alone(
-        handle.toString(),
-        () -> {
-          step.run();
-          return Empty.getDefaultInstance();
-        });
+  private void alone(VolumeHandle handle, InFlight.Step step) throws IOException, InterruptedException {
+    inFlight.runAlone(handle.toString(), step);
   }
 }

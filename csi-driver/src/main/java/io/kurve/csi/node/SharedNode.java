@@ -16,13 +16,20 @@ import io.kurve.csi.call.SharedAttachment;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.tool.MountOptions;
 import io.kurve.csi.tool.Programs;
-import io.kurve.csi.v1.Count;
-import io.kurve.csi.v1.Empty;
+import io.kurve.csi.v1.NodeExpandVolumeRequest;
+import io.kurve.csi.v1.NodeExpandVolumeResponse;
+import io.kurve.csi.v1.NodeGetVolumeStatsRequest;
+import io.kurve.csi.v1.NodeGetVolumeStatsResponse;
 import io.kurve.csi.v1.NodeGrpc;
-import io.kurve.csi.v1.PodMount;
-import io.kurve.csi.v1.Stage;
-import io.kurve.csi.v1.Statistics;
-import io.kurve.csi.v1.VolumeAtPath;
+import io.kurve.csi.v1.NodePublishVolumeRequest;
+import io.kurve.csi.v1.NodePublishVolumeResponse;
+import io.kurve.csi.v1.NodeStageVolumeRequest;
+import io.kurve.csi.v1.NodeStageVolumeResponse;
+import io.kurve.csi.v1.NodeUnpublishVolumeRequest;
+import io.kurve.csi.v1.NodeUnpublishVolumeResponse;
+import io.kurve.csi.v1.NodeUnstageVolumeRequest;
+import io.kurve.csi.v1.NodeUnstageVolumeResponse;
+import io.kurve.csi.v1.VolumeUsage;
 import io.kurve.linux.posix.MountTable.Mount;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -101,33 +108,35 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeStageVolume(Stage request, StreamObserver<Empty> out) {
+  public void nodeStageVolume(NodeStageVolumeRequest request, StreamObserver<NodeStageVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           CsiException.require(!request.getStagingPath().isEmpty(), "staging path");
           var _ = Use.ofShared(request.getCapability(), Status.Code.FAILED_PRECONDITION);
           FileSystemHandle handle = handle(request.getHandle());
-          return alone(handle, () -> staging.stage(handle));
+          alone(handle, () -> staging.stage(handle));
+          return NodeStageVolumeResponse.getDefaultInstance();
         });
   }
 
   @Override
-  public void nodeUnstageVolume(VolumeAtPath request, StreamObserver<Empty> out) {
+  public void nodeUnstageVolume(NodeUnstageVolumeRequest request, StreamObserver<NodeUnstageVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           CsiException.require(!request.getPath().isEmpty(), "staging path");
-          return unstage(handle(request.getHandle()));
+          unstage(handle(request.getHandle()));
+          return NodeUnstageVolumeResponse.getDefaultInstance();
         });
   }
 
-  private Empty unstage(FileSystemHandle handle) throws IOException, InterruptedException {
-    return alone(handle, () -> staging.unstage(handle));
+  private void unstage(FileSystemHandle handle) throws IOException, InterruptedException {
+    alone(handle, () -> staging.unstage(handle));
   }
 
   @Override
-  public void nodePublishVolume(PodMount request, StreamObserver<Empty> out) {
+  public void nodePublishVolume(NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -138,13 +147,14 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
           }
           kubelet.requireSeen(target);
           FileSystemHandle handle = handle(request.getHandle());
-          return aloneAt(
+          aloneAt(
               handle, target, () -> alone(handle, () -> publish(handle, target, use, request)));
+          return NodePublishVolumeResponse.getDefaultInstance();
         });
   }
 
   /** Stages too: the mount may have died, or have been swept, since the kubelet staged it. */
-  private void publish(FileSystemHandle handle, Path target, Use use, PodMount request)
+  private void publish(FileSystemHandle handle, Path target, Use use, NodePublishVolumeRequest request)
       throws IOException, InterruptedException {
     Mount staged = staging.stage(handle);
     Optional<Mount> there = boundAt(target, staged);
@@ -179,7 +189,7 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
   }
 
   /** A copy of the provisioned PersistentVolume has its attributes, but not its name. */
-  private boolean isOriginalVolume(FileSystemHandle handle, PodMount request) throws IOException {
+  private boolean isOriginalVolume(FileSystemHandle handle, NodePublishVolumeRequest request) throws IOException {
     return SharedAttachment.isProvisioned(request.getVolumeContextMap())
         && KubeletFolder.volumeAt(request.getTargetPath())
             .equals(Optional.of(clusters.of(handle).shared().ready(handle).name()));
@@ -199,56 +209,56 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeUnpublishVolume(VolumeAtPath request, StreamObserver<Empty> out) {
+  public void nodeUnpublishVolume(NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           Path target = NodeService.path(request.getPath(), "target path");
           // By pod: an unstage or another pod's publish may be waiting for a metaserver.
-          return aloneAt(
+          aloneAt(
               handle(request.getHandle()),
               target,
               () -> {
                 mounts.unmount(target);
                 Files.deleteIfExists(target);
-                return Empty.getDefaultInstance();
               });
+          return NodeUnpublishVolumeResponse.getDefaultInstance();
         });
   }
 
   /** There is nothing to do: a mount learns its quota from the metaserver. */
   @Override
-  public void nodeExpandVolume(VolumeAtPath request, StreamObserver<Count> out) {
+  public void nodeExpandVolume(NodeExpandVolumeRequest request, StreamObserver<NodeExpandVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           CsiException.require(!request.getPath().isEmpty(), "volume path");
           // The path may be the staging path, where nothing is mounted.
           if (staging.staged(handle(request.getHandle())).isEmpty()) {
-            var _ = published(request);
+            var _ = published(request.getHandle(), request.getPath());
           }
-          return Count.getDefaultInstance();
+          return NodeExpandVolumeResponse.getDefaultInstance();
         });
   }
 
   @Override
-  public void nodeGetVolumeStats(VolumeAtPath request, StreamObserver<Statistics> out) {
-    Calls.answer(out, () -> statistics(handle(request.getHandle()), published(request)));
+  public void nodeGetVolumeStats(NodeGetVolumeStatsRequest request, StreamObserver<NodeGetVolumeStatsResponse> out) {
+    Calls.answer(out, () -> statistics(handle(request.getHandle()), published(request.getHandle(), request.getPath())));
   }
 
-  private Mount published(VolumeAtPath request) throws IOException {
-    Path path = NodeService.path(request.getPath(), "volume path");
+  private Mount published(String handle, String volumePath) throws IOException {
+    Path path = NodeService.path(volumePath, "volume path");
     return mounts
         .at(path)
         .orElseThrow(() ->
             new CsiException(
                 Status.Code.NOT_FOUND,
-                "volume %s is not at %s on node %s".formatted(request.getHandle(), path, host),
+                "volume %s is not at %s on node %s".formatted(handle, path, host),
                 "start a pod that uses it there"));
   }
 
   /** From the volume host, which never waits for a metaserver. */
-  private Statistics statistics(FileSystemHandle handle, Mount pod) throws IOException {
+  private NodeGetVolumeStatsResponse statistics(FileSystemHandle handle, Mount pod) throws IOException {
     boolean current =
         staging.staged(handle).filter(staged -> staged.device().equals(pod.device())).isPresent();
     Optional<Mounted> working =
@@ -262,20 +272,20 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
     String problem = working.get().problem();
     MountUsage usage = working.get().usage();
     long free = Math.max(0, usage.quotaBytes() - usage.usedBytes());
-    Statistics.Builder statistics = Statistics.newBuilder();
+    NodeGetVolumeStatsResponse.Builder statistics = NodeGetVolumeStatsResponse.newBuilder();
     statistics
         .getConditionBuilder()
         .setAbnormal(!problem.isEmpty())
         .setText(problem.isEmpty() ? "mounted" : problem);
     statistics
         .addUsageBuilder()
-        .setUnit(Statistics.Unit.BYTES)
+        .setUnit(VolumeUsage.Unit.BYTES)
         .setTotal(usage.quotaBytes())
         .setUsed(usage.usedBytes())
         .setAvailable(free);
     statistics
         .addUsageBuilder()
-        .setUnit(Statistics.Unit.INODES)
+        .setUnit(VolumeUsage.Unit.INODES)
         .setTotal(usage.inodes() + free / INODE_BYTES)
         .setUsed(usage.inodes())
         .setAvailable(free / INODE_BYTES);
@@ -286,22 +296,17 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
    * A publish can outlast its caller. If the pod's unpublish overtook it, its bind mount would stay
    * for ever and keep the file system on this node.
    */
-  private Empty aloneAt(FileSystemHandle handle, Path target, Calls.Work<Empty> work)
+  private void aloneAt(FileSystemHandle handle, Path target, InFlight.Step step)
       throws IOException, InterruptedException {
-    return inFlight.alone(handle + " at " + target, work);
+    inFlight.runAlone(handle + " at " + target, step);
   }
 
-  private interface Step {
-    void run() throws IOException, InterruptedException;
-  }
-
-  private Empty alone(FileSystemHandle handle, Step step) throws IOException, InterruptedException {
-    return inFlight.alone(
+  private void alone(FileSystemHandle handle, InFlight.Step step) throws IOException, InterruptedException {
+    inFlight.runAlone(
         handle.toString(),
         () -> {
           step.run();
           idle.remove(handle);
-          return Empty.getDefaultInstance();
         });
   }
 }

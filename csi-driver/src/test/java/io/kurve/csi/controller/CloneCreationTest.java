@@ -11,16 +11,15 @@ import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Snapshots.Source;
 import io.kurve.csi.call.Answer;
 import io.kurve.csi.call.Use;
-import io.kurve.csi.v1.Capability;
-import io.kurve.csi.v1.ContentSource;
-import io.kurve.csi.v1.Creation;
-import io.kurve.csi.v1.Empty;
-import io.kurve.csi.v1.Mode;
-import io.kurve.csi.v1.SizeRange;
-import io.kurve.csi.v1.SnapshotCreation;
-import io.kurve.csi.v1.SnapshotFacts;
-import io.kurve.csi.v1.VolumeEntry;
-import io.kurve.csi.v1.VolumeFacts;
+import io.kurve.csi.v1.CapacityRange;
+import io.kurve.csi.v1.CreateSnapshotRequest;
+import io.kurve.csi.v1.CreateVolumeRequest;
+import io.kurve.csi.v1.CreateVolumeResponse;
+import io.kurve.csi.v1.Snapshot;
+import io.kurve.csi.v1.Volume;
+import io.kurve.csi.v1.VolumeCapability;
+import io.kurve.csi.v1.VolumeCapability.AccessMode.Mode;
+import io.kurve.csi.v1.VolumeContentSource;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -39,31 +38,31 @@ class CloneCreationTest {
   private final String snapshot =
       Answer.of(
               controller::createSnapshot,
-              SnapshotCreation.newBuilder().setName("s").setVolumeHandle(volume).build())
+              CreateSnapshotRequest.newBuilder().setName("s").setVolumeHandle(volume).build())
           .ok()
           .getSnapshot()
           .getHandle();
 
-  private static Creation.Builder request() {
-    Creation.Builder request = Creation.newBuilder().setName("pvc-1");
-    Capability.Builder capability = request.addCapabilitiesBuilder();
+  private static CreateVolumeRequest.Builder request() {
+    CreateVolumeRequest.Builder request = CreateVolumeRequest.newBuilder().setName("pvc-1");
+    VolumeCapability.Builder capability = request.addCapabilitiesBuilder();
     capability.getFileSystemBuilder();
     capability.getSharingBuilder().setMode(Mode.SINGLE_NODE_WRITER);
     return request;
   }
 
-  private Answer<VolumeEntry> restore(Consumer<Creation.Builder> change) {
-    Creation.Builder request = request();
+  private Answer<CreateVolumeResponse> restore(Consumer<CreateVolumeRequest.Builder> change) {
+    CreateVolumeRequest.Builder request = request();
     request.getSourceBuilder().getSnapshotBuilder().setHandle(snapshot);
     change.accept(request);
     return Answer.of(controller::createVolume, request.build());
   }
 
-  private Answer<VolumeEntry> cloneOf(String handle) {
+  private Answer<CreateVolumeResponse> cloneOf(String handle) {
     return restore(request -> request.getSourceBuilder().getVolumeBuilder().setHandle(handle));
   }
 
-  private Answer<VolumeEntry> restoreFrom(String handle) {
+  private Answer<CreateVolumeResponse> restoreFrom(String handle) {
     return restore(request -> request.getSourceBuilder().getSnapshotBuilder().setHandle(handle));
   }
 
@@ -87,22 +86,22 @@ class CloneCreationTest {
         256L << 40
       })
   void theRequestOfTheSourceRestoresItsSnapshotAndClonesIt(long requestBytes) {
-    SizeRange range = SizeRange.newBuilder().setLeastBytes(requestBytes).build();
+    CapacityRange range = CapacityRange.newBuilder().setLeastBytes(requestBytes).build();
     for (String type : List.of(Use.EXT4, Use.XFS)) {
       Use use = new Use(false, type, List.of(), Mode.SINGLE_NODE_WRITER);
       long deviceBytes = Sizes.within("source", range, List.of(use));
       String source = mds.volume(deviceBytes, type);
-      SnapshotFacts taken =
+      Snapshot taken =
           Answer.of(
                   controller::createSnapshot,
-                  SnapshotCreation.newBuilder().setName(type).setVolumeHandle(source).build())
+                  CreateSnapshotRequest.newBuilder().setName(type).setVolumeHandle(source).build())
               .ok()
               .getSnapshot();
-      Creation.Builder restored = request().setName("restored-" + type).setSize(range);
+      CreateVolumeRequest.Builder restored = request().setName("restored-" + type).setSize(range);
       restored.getSourceBuilder().getSnapshotBuilder().setHandle(taken.getHandle());
-      Creation.Builder cloned = request().setName("cloned-" + type).setSize(range);
+      CreateVolumeRequest.Builder cloned = request().setName("cloned-" + type).setSize(range);
       cloned.getSourceBuilder().getVolumeBuilder().setHandle(source);
-      Creation.Builder smallest = restored.clone().setName("smallest-" + type);
+      CreateVolumeRequest.Builder smallest = restored.clone().setName("smallest-" + type);
       smallest.getSizeBuilder().setLeastBytes(taken.getSizeBytes());
 
       // The provisioner makes this comparison before it calls the driver.
@@ -120,7 +119,7 @@ class CloneCreationTest {
     restoreFrom(snapshot).is(Code.UNAVAILABLE, "cause");
     mds.snapshots.clear();
 
-    VolumeFacts facts = restoreFrom(snapshot).ok().getVolume();
+    Volume facts = restoreFrom(snapshot).ok().getVolume();
 
     assertThat(facts.getSource().getSnapshot().getHandle()).isEqualTo(snapshot);
     assertThat(mds.clones)
@@ -135,7 +134,7 @@ class CloneCreationTest {
 
     restoreFrom(snapshot).is(Code.ALREADY_EXISTS, "in use");
     cloneOf(mds.volume()).is(Code.ALREADY_EXISTS, "in use");
-    restore(Creation.Builder::clearSource).is(Code.ALREADY_EXISTS, "another source");
+    restore(CreateVolumeRequest.Builder::clearSource).is(Code.ALREADY_EXISTS, "another source");
     restore(request -> request.setName("v1")).is(Code.ALREADY_EXISTS, "in use");
     assertThat(mds.clones)
         .map(Snapshots.NewClone::source)
@@ -178,17 +177,17 @@ class CloneCreationTest {
     assertThat(mds.clones).hasSize(1);
   }
 
-  private Answer<VolumeEntry> restoreRaw(Mode mode) {
+  private Answer<CreateVolumeResponse> restoreRaw(Mode mode) {
     return restore(request ->
         request
             .putParameters("allowSharedBlock", "true")
             .getCapabilitiesBuilder(0)
-            .setBlock(Empty.getDefaultInstance())
+            .setBlock(VolumeCapability.BlockVolume.getDefaultInstance())
             .getSharingBuilder()
             .setMode(mode));
   }
 
-  private Answer<VolumeEntry> restoreWith(String mkfsOptions, Mode mode) {
+  private Answer<CreateVolumeResponse> restoreWith(String mkfsOptions, Mode mode) {
     return restore(request ->
         request
             .putParameters("mkfsOptions", mkfsOptions)
@@ -221,7 +220,7 @@ class CloneCreationTest {
                 .setName("raw")
                 .putParameters("fsType", "ext4")
                 .getCapabilitiesBuilder(0)
-                .setBlock(Empty.getDefaultInstance()))
+                .setBlock(VolumeCapability.BlockVolume.getDefaultInstance()))
         .ok();
     restore(request ->
             request
@@ -244,7 +243,7 @@ class CloneCreationTest {
     cloneOf(CLUSTER + ":fs:1").is(Code.INVALID_ARGUMENT, "is a shared file system");
     restore(request -> request.putParameters("fsType", "kurvefs"))
         .is(Code.INVALID_ARGUMENT, "can't be created from a snapshot");
-    restore(request -> request.setSource(ContentSource.getDefaultInstance()))
+    restore(request -> request.setSource(VolumeContentSource.getDefaultInstance()))
         .is(Code.INVALID_ARGUMENT, "no snapshot id");
     assertThat(mds.clones).isEmpty();
   }

@@ -20,16 +20,17 @@ import io.kurve.csi.call.Answer;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Driver;
 import io.kurve.csi.call.FakeFileSystems;
-import io.kurve.csi.v1.Capability;
-import io.kurve.csi.v1.Creation;
-import io.kurve.csi.v1.Empty;
-import io.kurve.csi.v1.Expanded;
-import io.kurve.csi.v1.Expansion;
-import io.kurve.csi.v1.Mode;
-import io.kurve.csi.v1.OneVolume;
-import io.kurve.csi.v1.RoomWanted;
-import io.kurve.csi.v1.Unpublishing;
-import io.kurve.csi.v1.VolumeEntry;
+import io.kurve.csi.v1.ControllerExpandVolumeRequest;
+import io.kurve.csi.v1.ControllerExpandVolumeResponse;
+import io.kurve.csi.v1.ControllerUnpublishVolumeRequest;
+import io.kurve.csi.v1.ControllerUnpublishVolumeResponse;
+import io.kurve.csi.v1.CreateVolumeRequest;
+import io.kurve.csi.v1.CreateVolumeResponse;
+import io.kurve.csi.v1.DeleteVolumeRequest;
+import io.kurve.csi.v1.DeleteVolumeResponse;
+import io.kurve.csi.v1.GetCapacityRequest;
+import io.kurve.csi.v1.VolumeCapability;
+import io.kurve.csi.v1.VolumeCapability.AccessMode.Mode;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -165,13 +166,13 @@ class ControllerServiceTest {
     return said.toString();
   }
 
-  private String create(Consumer<Creation.Builder> change) {
-    Creation.Builder request = Creation.newBuilder().setName("pvc-1");
-    Capability.Builder capability = request.addCapabilitiesBuilder();
+  private String create(Consumer<CreateVolumeRequest.Builder> change) {
+    CreateVolumeRequest.Builder request = CreateVolumeRequest.newBuilder().setName("pvc-1");
+    VolumeCapability.Builder capability = request.addCapabilitiesBuilder();
     capability.getFileSystemBuilder().setType("xfs");
     capability.getSharingBuilder().setMode(Mode.SINGLE_NODE_WRITER);
     change.accept(request);
-    return ControllerServiceTest.<VolumeEntry>said(
+    return ControllerServiceTest.<CreateVolumeResponse>said(
         out -> controller.createVolume(request.build(), out));
   }
 
@@ -196,7 +197,7 @@ class ControllerServiceTest {
     assertThat(inPool("hdd")).startsWith("OK");
     assertThat(inPool("")).startsWith("ALREADY_EXISTS").contains("other parameters");
     assertThat(asked).map(NewVolume::pool).containsExactly("hdd");
-    RoomWanted room = RoomWanted.newBuilder().putParameters("pool", "hdd").build();
+    GetCapacityRequest room = GetCapacityRequest.newBuilder().putParameters("pool", "hdd").build();
     assertThat(Answer.of(controller::getCapacity, room).ok().getFreeBytes()).isEqualTo(5L << 30);
   }
 
@@ -241,10 +242,10 @@ class ControllerServiceTest {
   void rule34AnUnpublishThatIsNotCommittedEverywhereIsAbortedAndNamesTheCopyset() {
     create();
     refuse("unpublish", ErrorCode.UNAVAILABLE);
-    Unpublishing request =
-        Unpublishing.newBuilder().setHandle(CLUSTER + ":1").setNode(Driver.nodeId("a")).build();
+    ControllerUnpublishVolumeRequest request =
+        ControllerUnpublishVolumeRequest.newBuilder().setHandle(CLUSTER + ":1").setNode(Driver.nodeId("a")).build();
     assertThat(
-            ControllerServiceTest.<Empty>said(
+            ControllerServiceTest.<ControllerUnpublishVolumeResponse>said(
                 out -> controller.controllerUnpublishVolume(request, out)))
         .startsWith("ABORTED")
         .contains("copyset-4");
@@ -253,8 +254,8 @@ class ControllerServiceTest {
   @Test
   void aVolumeOfAClusterThatIsNotKnownIsNotSaidToBeGone() {
     clusters.clear();
-    OneVolume request = OneVolume.newBuilder().setHandle(CLUSTER + ":1").build();
-    assertThat(ControllerServiceTest.<Empty>said(out -> controller.deleteVolume(request, out)))
+    DeleteVolumeRequest request = DeleteVolumeRequest.newBuilder().setHandle(CLUSTER + ":1").build();
+    assertThat(ControllerServiceTest.<DeleteVolumeResponse>said(out -> controller.deleteVolume(request, out)))
         .startsWith("UNAVAILABLE");
   }
 
@@ -262,10 +263,10 @@ class ControllerServiceTest {
   void aGrowthWithoutSpaceGetsACodeThatTheResizerTakesForFinal() {
     create();
     refuse("resize", ErrorCode.NO_SPACE);
-    Expansion.Builder request = Expansion.newBuilder().setHandle(CLUSTER + ":1");
+    ControllerExpandVolumeRequest.Builder request = ControllerExpandVolumeRequest.newBuilder().setHandle(CLUSTER + ":1");
     request.getSizeBuilder().setLeastBytes(2L << 40);
     assertThat(
-            ControllerServiceTest.<Expanded>said(
+            ControllerServiceTest.<ControllerExpandVolumeResponse>said(
                 out -> controller.controllerExpandVolume(request.build(), out)))
         .startsWith("OUT_OF_RANGE")
         .contains("GiB free");
@@ -277,7 +278,7 @@ class ControllerServiceTest {
         .startsWith("OK");
     create(request -> {
       request.setName("pvc-2").putParameters("allowSharedBlock", "true");
-      request.getCapabilitiesBuilder(0).setBlock(Empty.getDefaultInstance());
+      request.getCapabilitiesBuilder(0).setBlock(VolumeCapability.BlockVolume.getDefaultInstance());
       also(request, Mode.MULTI_NODE_READER_ONLY);
       also(request, Mode.MULTI_NODE_MULTI_WRITER);
     });
@@ -286,7 +287,7 @@ class ControllerServiceTest {
         .containsExactly("false 512", "true 4096");
   }
 
-  private static void also(Creation.Builder request, Mode mode) {
+  private static void also(CreateVolumeRequest.Builder request, Mode mode) {
     request
         .addCapabilitiesBuilder()
         .mergeFrom(request.getCapabilities(0))

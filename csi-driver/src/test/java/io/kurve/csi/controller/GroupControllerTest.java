@@ -7,13 +7,16 @@ import io.grpc.Status.Code;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.csi.call.Answer;
-import io.kurve.csi.v1.GroupCreation;
-import io.kurve.csi.v1.GroupEntry;
-import io.kurve.csi.v1.OneGroup;
-import io.kurve.csi.v1.OneSnapshot;
-import io.kurve.csi.v1.SnapshotEntry;
-import io.kurve.csi.v1.SnapshotFacts;
-import io.kurve.csi.v1.SnapshotQuery;
+import io.kurve.csi.v1.CreateVolumeGroupSnapshotRequest;
+import io.kurve.csi.v1.CreateVolumeGroupSnapshotResponse;
+import io.kurve.csi.v1.DeleteSnapshotRequest;
+import io.kurve.csi.v1.DeleteVolumeGroupSnapshotRequest;
+import io.kurve.csi.v1.GetSnapshotRequest;
+import io.kurve.csi.v1.GetVolumeGroupSnapshotRequest;
+import io.kurve.csi.v1.GetVolumeGroupSnapshotResponse;
+import io.kurve.csi.v1.ListSnapshotsRequest;
+import io.kurve.csi.v1.ListSnapshotsResponse;
+import io.kurve.csi.v1.Snapshot;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -26,30 +29,39 @@ class GroupControllerTest {
   private final String first = mds.volume();
   private final String second = mds.volume();
 
-  private Answer<GroupEntry> create(String name, String... volumes) {
+  private Answer<CreateVolumeGroupSnapshotResponse> create(String name, String... volumes) {
     return Answer.of(
         controller::createVolumeGroupSnapshot,
-        GroupCreation.newBuilder().setName(name).addAllVolumeHandles(List.of(volumes)).build());
+        CreateVolumeGroupSnapshotRequest.newBuilder().setName(name).addAllVolumeHandles(List.of(volumes)).build());
   }
 
-  private static OneGroup named(GroupEntry entry) {
-    return OneGroup.newBuilder()
+  private Answer<GetVolumeGroupSnapshotResponse> get(DeleteVolumeGroupSnapshotRequest group) {
+    return Answer.of(
+        controller::getVolumeGroupSnapshot,
+        GetVolumeGroupSnapshotRequest.newBuilder()
+            .setHandle(group.getHandle())
+            .addAllSnapshotHandles(group.getSnapshotHandlesList())
+            .build());
+  }
+
+  private static DeleteVolumeGroupSnapshotRequest named(CreateVolumeGroupSnapshotResponse entry) {
+    return DeleteVolumeGroupSnapshotRequest.newBuilder()
         .setHandle(entry.getGroup().getHandle())
         .addAllSnapshotHandles(
-            entry.getGroup().getSnapshotsList().stream().map(SnapshotFacts::getHandle).toList())
+            entry.getGroup().getSnapshotsList().stream().map(Snapshot::getHandle).toList())
         .build();
   }
 
   @Test
   void aRetryInAnotherOrderGetsTheSameGroup() {
-    GroupEntry entry = create("g", second, first).ok();
+    CreateVolumeGroupSnapshotResponse entry = create("g", second, first).ok();
 
     assertThat(create("g", first, second).ok()).isEqualTo(entry);
-    assertThat(Answer.of(controller::getVolumeGroupSnapshot, named(entry)).ok()).isEqualTo(entry);
+    assertThat(get(named(entry)).ok().getGroup()).isEqualTo(entry.getGroup());
     assertThat(entry.getGroup().getHandle()).isEqualTo(CLUSTER + ":group:3");
     assertThat(entry.getGroup().getSnapshotsList())
         .allMatch(member -> member.getGroupHandle().equals(entry.getGroup().getHandle()))
-        .map(SnapshotFacts::getVolumeHandle)
+        .map(Snapshot::getVolumeHandle)
         .containsExactly(first, second);
     create("g", first).is(Code.ALREADY_EXISTS, "other volumes");
   }
@@ -68,30 +80,30 @@ class GroupControllerTest {
 
   @Test
   void anInterruptedDeletionIsFinishedByItsRetry() {
-    OneGroup group = named(create("g", first, second).ok());
+    DeleteVolumeGroupSnapshotRequest group = named(create("g", first, second).ok());
     mds.answerOnce("deleteSnapshot", ErrorCode.UNAVAILABLE);
     Answer.of(controller::deleteVolumeGroupSnapshot, group).is(Code.UNAVAILABLE, "cause");
-    Answer.of(controller::getVolumeGroupSnapshot, group).is(Code.INVALID_ARGUMENT, "consists of");
+    get(group).is(Code.INVALID_ARGUMENT, "consists of");
 
     Answer.of(controller::deleteVolumeGroupSnapshot, group).ok();
 
     assertThat(mds.snapshots).isEmpty();
     Answer.of(controller::deleteVolumeGroupSnapshot, group).ok();
-    Answer.of(controller::getVolumeGroupSnapshot, group).is(Code.NOT_FOUND, group.getHandle());
+    get(group).is(Code.NOT_FOUND, group.getHandle());
   }
 
   @Test
   void membersAreListedWithoutTheirGroupAndCanBeDeletedOneByOne() {
     ControllerDispatch single = new ControllerDispatch(mds::clusters, 10);
-    OneGroup group = named(create("g", first, second).ok());
+    DeleteVolumeGroupSnapshotRequest group = named(create("g", first, second).ok());
 
     for (String member : group.getSnapshotHandlesList()) {
-      OneSnapshot one = OneSnapshot.newBuilder().setHandle(member).build();
-      SnapshotQuery query = SnapshotQuery.newBuilder().setHandle(member).build();
-      SnapshotEntry listed = Answer.of(single::listSnapshots, query).ok().getEntries(0);
+      GetSnapshotRequest one = GetSnapshotRequest.newBuilder().setHandle(member).build();
+      ListSnapshotsRequest query = ListSnapshotsRequest.newBuilder().setHandle(member).build();
+      ListSnapshotsResponse.Entry listed = Answer.of(single::listSnapshots, query).ok().getEntries(0);
       assertThat(listed.getSnapshot().getGroupHandle()).isEmpty();
-      assertThat(Answer.of(single::getSnapshot, one).ok()).isEqualTo(listed);
-      Answer.of(single::deleteSnapshot, one).ok();
+      assertThat(Answer.of(single::getSnapshot, one).ok().getSnapshot()).isEqualTo(listed.getSnapshot());
+      Answer.of(single::deleteSnapshot, DeleteSnapshotRequest.newBuilder().setHandle(member).build()).ok();
     }
 
     assertThat(mds.snapshots).isEmpty();
@@ -100,14 +112,14 @@ class GroupControllerTest {
 
   @Test
   void aMemberFitsTheClaimThatItWasTakenOf() {
-    GroupEntry entry = create("g", mds.volume(112L << 20, "ext4")).ok();
+    CreateVolumeGroupSnapshotResponse entry = create("g", mds.volume(112L << 20, "ext4")).ok();
 
     assertThat(entry.getGroup().getSnapshots(0).getSizeBytes()).isBetween(1L, 100L << 20);
   }
 
   @Test
   void aGroupIsDeletedOnlyWithTheListOfItsMembers() {
-    OneGroup group = named(create("g", first, second).ok());
+    DeleteVolumeGroupSnapshotRequest group = named(create("g", first, second).ok());
     String member = group.getSnapshotHandles(0);
     String stranger = named(create("other", first).ok()).getSnapshotHandles(0);
 

@@ -10,22 +10,23 @@ import io.kurve.core.metadata.SharedFileSystem.State;
 import io.kurve.core.object.Bucket;
 import io.kurve.csi.call.Answer;
 import io.kurve.csi.call.FakeFileSystems;
-import io.kurve.csi.v1.Capability;
-import io.kurve.csi.v1.Creation;
-import io.kurve.csi.v1.Empty;
-import io.kurve.csi.v1.Expanded;
-import io.kurve.csi.v1.Expansion;
-import io.kurve.csi.v1.Mode;
-import io.kurve.csi.v1.OneVolume;
-import io.kurve.csi.v1.Page;
-import io.kurve.csi.v1.PageWanted;
-import io.kurve.csi.v1.Published;
-import io.kurve.csi.v1.Publishing;
-import io.kurve.csi.v1.RoomWanted;
-import io.kurve.csi.v1.SizeRange;
-import io.kurve.csi.v1.Unpublishing;
-import io.kurve.csi.v1.Validation;
-import io.kurve.csi.v1.VolumeEntry;
+import io.kurve.csi.v1.CapacityRange;
+import io.kurve.csi.v1.ControllerExpandVolumeRequest;
+import io.kurve.csi.v1.ControllerExpandVolumeResponse;
+import io.kurve.csi.v1.ControllerGetVolumeRequest;
+import io.kurve.csi.v1.ControllerPublishVolumeRequest;
+import io.kurve.csi.v1.ControllerPublishVolumeResponse;
+import io.kurve.csi.v1.ControllerUnpublishVolumeRequest;
+import io.kurve.csi.v1.ControllerUnpublishVolumeResponse;
+import io.kurve.csi.v1.CreateVolumeRequest;
+import io.kurve.csi.v1.CreateVolumeResponse;
+import io.kurve.csi.v1.DeleteVolumeRequest;
+import io.kurve.csi.v1.GetCapacityRequest;
+import io.kurve.csi.v1.ListVolumesRequest;
+import io.kurve.csi.v1.ListVolumesResponse;
+import io.kurve.csi.v1.ValidateVolumeCapabilitiesRequest;
+import io.kurve.csi.v1.VolumeCapability;
+import io.kurve.csi.v1.VolumeCapability.AccessMode.Mode;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -36,24 +37,24 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SharedControllerTest {
 
   private static final String HANDLE = FakeFileSystems.CLUSTER + ":fs:1";
-  private static final OneVolume FIRST = OneVolume.newBuilder().setHandle(HANDLE).build();
+  private static final DeleteVolumeRequest FIRST = DeleteVolumeRequest.newBuilder().setHandle(HANDLE).build();
   private static final String URL = "https://s3.example/data";
 
   private final FakeFileSystems cluster = new FakeFileSystems();
   private final ControllerDispatch controller = new ControllerDispatch(cluster.clusters(), 10);
 
-  private static Capability capability(String type, Mode mode) {
-    Capability.Builder capability = Capability.newBuilder();
+  private static VolumeCapability capability(String type, Mode mode) {
+    VolumeCapability.Builder capability = VolumeCapability.newBuilder();
     capability.getFileSystemBuilder().setType(type);
     capability.getSharingBuilder().setMode(mode);
     return capability.build();
   }
 
-  private Answer<VolumeEntry> create(Consumer<Creation.Builder> change) {
-    Creation.Builder request =
-        Creation.newBuilder()
+  private Answer<CreateVolumeResponse> create(Consumer<CreateVolumeRequest.Builder> change) {
+    CreateVolumeRequest.Builder request =
+        CreateVolumeRequest.newBuilder()
             .setName("pvc-1")
-            .setSize(SizeRange.newBuilder().setLeastBytes(100 << 20))
+            .setSize(CapacityRange.newBuilder().setLeastBytes(100 << 20))
             .addCapabilities(capability("kurvefs", Mode.MULTI_NODE_MULTI_WRITER));
     change.accept(request);
     return Answer.of(controller::createVolume, request.build());
@@ -63,35 +64,35 @@ class SharedControllerTest {
     return create(_ -> {}).ok().getVolume().getHandle();
   }
 
-  private Answer<Published> publish(String node, Mode mode) {
+  private Answer<ControllerPublishVolumeResponse> publish(String node, Mode mode) {
     return Answer.of(
         controller::controllerPublishVolume,
-        Publishing.newBuilder()
+        ControllerPublishVolumeRequest.newBuilder()
             .setHandle(HANDLE)
             .setNode(node)
             .setCapability(capability("", mode))
             .build());
   }
 
-  private Answer<Empty> unpublish(String node) {
+  private Answer<ControllerUnpublishVolumeResponse> unpublish(String node) {
     return Answer.of(
         controller::controllerUnpublishVolume,
-        Unpublishing.newBuilder().setHandle(HANDLE).setNode(node).build());
+        ControllerUnpublishVolumeRequest.newBuilder().setHandle(HANDLE).setNode(node).build());
   }
 
-  private Answer<Expanded> expand(long bytes) {
+  private Answer<ControllerExpandVolumeResponse> expand(long bytes) {
     return Answer.of(
         controller::controllerExpandVolume,
-        Expansion.newBuilder()
+        ControllerExpandVolumeRequest.newBuilder()
             .setHandle(HANDLE)
-            .setSize(SizeRange.newBuilder().setLeastBytes(bytes))
+            .setSize(CapacityRange.newBuilder().setLeastBytes(bytes))
             .build());
   }
 
-  private Page list(int most, String token) {
+  private ListVolumesResponse list(int most, String token) {
     return Answer.of(
             controller::listVolumes,
-            PageWanted.newBuilder().setMostEntries(most).setToken(token).build())
+            ListVolumesRequest.newBuilder().setMostEntries(most).setToken(token).build())
         .ok();
   }
 
@@ -164,7 +165,7 @@ class SharedControllerTest {
             request
                 .putParameters("cacheMode", "through")
                 .getCapabilitiesBuilder(0)
-                .setBlock(Empty.getDefaultInstance()))
+                .setBlock(VolumeCapability.BlockVolume.getDefaultInstance()))
         .is(Code.INVALID_ARGUMENT, "raw device");
     create(request ->
             request
@@ -185,7 +186,7 @@ class SharedControllerTest {
     create();
     Answer.of(controller::deleteVolume, FIRST).ok();
     assertThat(cluster.made.getFirst().state).isEqualTo(State.DELETED);
-    Answer.of(controller::controllerGetVolume, FIRST).is(Code.NOT_FOUND, "is deleted");
+    Answer.of(controller::controllerGetVolume, ControllerGetVolumeRequest.newBuilder().setHandle(HANDLE).build()).is(Code.NOT_FOUND, "is deleted");
     assertThat(list(0, "").getEntriesList()).isEmpty();
     cluster.fail("admitted", ErrorCode.NOT_FOUND, "no such file system");
     unpublish("node/a").ok();
@@ -201,7 +202,7 @@ class SharedControllerTest {
     publish("stranger", Mode.MULTI_NODE_MULTI_WRITER).is(Code.NOT_FOUND, "stranger");
     assertThat(cluster.readOnlyByHost).isEqualTo(Map.of("a", false, "b", false));
 
-    Page first = list(1, "");
+    ListVolumesResponse first = list(1, "");
     assertThat(first.getEntries(0).getState().getPublishedNodesList())
         .containsExactly("node/a", "node/b");
     assertThat(list(1, first.getNextToken()).getEntries(0).getVolume().getHandle())
@@ -255,8 +256,8 @@ class SharedControllerTest {
   @CsvSource({"kurvefs, true", "'', true", "ext4, false"})
   void itIsConfirmedOnlyAsKurvefs(String type, boolean confirmed) {
     create();
-    Validation request =
-        Validation.newBuilder()
+    ValidateVolumeCapabilitiesRequest request =
+        ValidateVolumeCapabilitiesRequest.newBuilder()
             .setHandle(HANDLE)
             .addCapabilities(capability(type, Mode.MULTI_NODE_MULTI_WRITER))
             .build();
@@ -267,7 +268,7 @@ class SharedControllerTest {
   @Test
   void theCapacityIsTheLargestQuotaThatFits() {
     cluster.objectStores.put("main", URL);
-    RoomWanted.Builder request = RoomWanted.newBuilder().putParameters("cacheMode", "through");
+    GetCapacityRequest.Builder request = GetCapacityRequest.newBuilder().putParameters("cacheMode", "through");
     assertThat(Answer.of(controller::getCapacity, request.build()).ok().getFreeBytes())
         .isEqualTo(1L << 30);
     request.putParameters("objectStore", "main");
@@ -277,7 +278,7 @@ class SharedControllerTest {
 
   @Test
   void aQuotaAboveEightTebibytesNeedsAnObjectStore() {
-    SizeRange large = SizeRange.newBuilder().setLeastBytes((8L << 40) + 1).build();
+    CapacityRange large = CapacityRange.newBuilder().setLeastBytes((8L << 40) + 1).build();
     create(request -> request.setSize(large)).is(Code.OUT_OF_RANGE, "at most 8Ti");
     create();
     expand(large.getLeastBytes()).is(Code.OUT_OF_RANGE, "at most 8Ti");
@@ -295,6 +296,6 @@ class SharedControllerTest {
     cluster.shared().mds().resizeFileSystem(1, bytes).toCompletableFuture().join();
 
     assertThat(expand(bytes).ok().getSizeBytes()).isEqualTo(bytes);
-    create(request -> request.setSize(SizeRange.newBuilder().setLeastBytes(bytes))).ok();
+    create(request -> request.setSize(CapacityRange.newBuilder().setLeastBytes(bytes))).ok();
   }
 }

@@ -6,13 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Status.Code;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.csi.call.Answer;
-import io.kurve.csi.v1.Empty;
-import io.kurve.csi.v1.OneSnapshot;
-import io.kurve.csi.v1.SnapshotCreation;
-import io.kurve.csi.v1.SnapshotEntry;
-import io.kurve.csi.v1.SnapshotFacts;
-import io.kurve.csi.v1.SnapshotPage;
-import io.kurve.csi.v1.SnapshotQuery;
+import io.kurve.csi.v1.CreateSnapshotRequest;
+import io.kurve.csi.v1.CreateSnapshotResponse;
+import io.kurve.csi.v1.DeleteSnapshotRequest;
+import io.kurve.csi.v1.DeleteSnapshotResponse;
+import io.kurve.csi.v1.GetSnapshotRequest;
+import io.kurve.csi.v1.ListSnapshotsRequest;
+import io.kurve.csi.v1.ListSnapshotsResponse;
+import io.kurve.csi.v1.Snapshot;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -25,24 +26,24 @@ class SnapshotControllerTest {
   private final ControllerDispatch controller = new ControllerDispatch(mds::clusters, 10);
   private final String volume = mds.volume();
 
-  private Answer<SnapshotEntry> create(String name, String source) {
+  private Answer<CreateSnapshotResponse> create(String name, String source) {
     return Answer.of(
         controller::createSnapshot,
-        SnapshotCreation.newBuilder().setName(name).setVolumeHandle(source).build());
+        CreateSnapshotRequest.newBuilder().setName(name).setVolumeHandle(source).build());
   }
 
-  private Answer<Empty> delete(String handle) {
+  private Answer<DeleteSnapshotResponse> delete(String handle) {
     return Answer.of(
-        controller::deleteSnapshot, OneSnapshot.newBuilder().setHandle(handle).build());
+        controller::deleteSnapshot, DeleteSnapshotRequest.newBuilder().setHandle(handle).build());
   }
 
-  private Answer<SnapshotPage> list(Consumer<SnapshotQuery.Builder> change) {
-    SnapshotQuery.Builder query = SnapshotQuery.newBuilder();
+  private Answer<ListSnapshotsResponse> list(Consumer<ListSnapshotsRequest.Builder> change) {
+    ListSnapshotsRequest.Builder query = ListSnapshotsRequest.newBuilder();
     change.accept(query);
     return Answer.of(controller::listSnapshots, query.build());
   }
 
-  private List<String> listed(Consumer<SnapshotQuery.Builder> change) {
+  private List<String> listed(Consumer<ListSnapshotsRequest.Builder> change) {
     return list(change).ok().getEntriesList().stream()
         .map(entry -> entry.getSnapshot().getHandle())
         .toList();
@@ -53,7 +54,7 @@ class SnapshotControllerTest {
     mds.answerOnce("createSnapshots", ErrorCode.UNKNOWN_OUTCOME);
     create("s", volume).is(Code.UNAVAILABLE, "the MDS's cause");
 
-    SnapshotFacts snapshot = create("s", volume).ok().getSnapshot();
+    Snapshot snapshot = create("s", volume).ok().getSnapshot();
 
     assertThat(mds.snapshots).hasSize(1);
     assertThat(snapshot.getHandle()).isEqualTo(CLUSTER + ":snapshot:2");
@@ -76,7 +77,7 @@ class SnapshotControllerTest {
 
   @Test
   void aSecondCallInFlightIsAborted() {
-    List<Answer<SnapshotEntry>> second = new ArrayList<>();
+    List<Answer<CreateSnapshotResponse>> second = new ArrayList<>();
     mds.after.put("createSnapshots", () -> second.add(create("s", volume)));
 
     create("s", volume).ok();
@@ -92,7 +93,7 @@ class SnapshotControllerTest {
     create("s", CLUSTER + ":99").is(Code.NOT_FOUND, "does not exist");
     Answer.of(
             controller::createSnapshot,
-            SnapshotCreation.newBuilder()
+            CreateSnapshotRequest.newBuilder()
                 .setName("s")
                 .setVolumeHandle(volume)
                 .putParameters("retention", "1h")
@@ -120,10 +121,10 @@ class SnapshotControllerTest {
 
   @Test
   void aSnapshotIsFoundUntilItIsDeleted() {
-    SnapshotEntry entry = create("s", volume).ok();
-    OneSnapshot request =
-        OneSnapshot.newBuilder().setHandle(entry.getSnapshot().getHandle()).build();
-    assertThat(Answer.of(controller::getSnapshot, request).ok()).isEqualTo(entry);
+    CreateSnapshotResponse entry = create("s", volume).ok();
+    GetSnapshotRequest request =
+        GetSnapshotRequest.newBuilder().setHandle(entry.getSnapshot().getHandle()).build();
+    assertThat(Answer.of(controller::getSnapshot, request).ok().getSnapshot()).isEqualTo(entry.getSnapshot());
 
     delete(request.getHandle()).ok();
 

@@ -11,14 +11,20 @@ import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.Volume;
 import io.kurve.csi.call.Driver;
 import io.kurve.csi.tool.Programs;
-import io.kurve.csi.v1.Capability;
-import io.kurve.csi.v1.Count;
-import io.kurve.csi.v1.Empty;
-import io.kurve.csi.v1.Mode;
-import io.kurve.csi.v1.PodMount;
-import io.kurve.csi.v1.Stage;
-import io.kurve.csi.v1.Statistics;
-import io.kurve.csi.v1.VolumeAtPath;
+import io.kurve.csi.v1.NodeExpandVolumeRequest;
+import io.kurve.csi.v1.NodeExpandVolumeResponse;
+import io.kurve.csi.v1.NodeGetVolumeStatsRequest;
+import io.kurve.csi.v1.NodeGetVolumeStatsResponse;
+import io.kurve.csi.v1.NodePublishVolumeRequest;
+import io.kurve.csi.v1.NodePublishVolumeResponse;
+import io.kurve.csi.v1.NodeStageVolumeRequest;
+import io.kurve.csi.v1.NodeStageVolumeResponse;
+import io.kurve.csi.v1.NodeUnpublishVolumeRequest;
+import io.kurve.csi.v1.NodeUnpublishVolumeResponse;
+import io.kurve.csi.v1.NodeUnstageVolumeRequest;
+import io.kurve.csi.v1.NodeUnstageVolumeResponse;
+import io.kurve.csi.v1.VolumeCapability;
+import io.kurve.csi.v1.VolumeCapability.AccessMode.Mode;
 import io.kurve.linux.posix.MountTable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -55,7 +61,7 @@ class NodeServiceTest {
   private Runnable beforeProgram = () -> {};
   private String mkfsOptions = "";
   private String staging = "staging";
-  private Capability capability = capability("ext4", Mode.SINGLE_NODE_MULTI_WRITER);
+  private VolumeCapability capability = capability("ext4", Mode.SINGLE_NODE_MULTI_WRITER);
 
   /** Nothing catches it, so nothing is undone. */
   private static final class Killed extends Error {
@@ -95,8 +101,8 @@ class NodeServiceTest {
     LoopVolume.run("umount", "--lazy", folder.toString());
   }
 
-  private static Capability capability(String type, Mode mode) {
-    Capability.Builder capability = Capability.newBuilder();
+  private static VolumeCapability capability(String type, Mode mode) {
+    VolumeCapability.Builder capability = VolumeCapability.newBuilder();
     capability.getFileSystemBuilder().setType(type);
     capability.getSharingBuilder().setMode(mode);
     return capability.build();
@@ -122,43 +128,68 @@ class NodeServiceTest {
     return Objects.requireNonNull(status.get());
   }
 
-  private static Status call(Consumer<StreamObserver<Empty>> call) {
+  private static <T> Status call(Consumer<StreamObserver<T>> call) {
     return call(call, _ -> {});
   }
 
   private Status stage() {
-    Stage request =
-        Stage.newBuilder()
+    NodeStageVolumeRequest request =
+        NodeStageVolumeRequest.newBuilder()
             .setHandle(LoopVolume.HANDLE.toString())
             .putPublishContext(Driver.PUBLICATION, "1")
             .putVolumeContext("mkfsOptions", mkfsOptions)
             .setStagingPath(folder.resolve(staging).toString())
             .setCapability(capability)
             .build();
-    return call(out -> node.nodeStageVolume(request, out));
+    return NodeServiceTest.<NodeStageVolumeResponse>call(out -> node.nodeStageVolume(request, out));
   }
 
   private Status publish(String target, boolean readOnly) {
-    PodMount request =
-        PodMount.newBuilder()
+    NodePublishVolumeRequest request =
+        NodePublishVolumeRequest.newBuilder()
             .setHandle(LoopVolume.HANDLE.toString())
             .setStagingPath(folder.resolve(staging).toString())
             .setTargetPath(folder.resolve(target).toString())
             .setCapability(capability)
             .setReadOnly(readOnly)
             .build();
-    return call(out -> node.nodePublishVolume(request, out));
+    return NodeServiceTest.<NodePublishVolumeResponse>call(out -> node.nodePublishVolume(request, out));
   }
 
-  private VolumeAtPath at(String name) {
-    return VolumeAtPath.newBuilder()
+  private NodeUnstageVolumeRequest unstageAt(String name) {
+    return NodeUnstageVolumeRequest.newBuilder()
         .setHandle(LoopVolume.HANDLE.toString())
         .setPath(folder + "/" + name)
         .build();
   }
 
+  private NodeUnpublishVolumeRequest unpublishAt(String name) {
+    return NodeUnpublishVolumeRequest.newBuilder()
+        .setHandle(LoopVolume.HANDLE.toString())
+        .setPath(folder + "/" + name)
+        .build();
+  }
+
+  private NodeGetVolumeStatsRequest statsAt(String name) {
+    return NodeGetVolumeStatsRequest.newBuilder()
+        .setHandle(LoopVolume.HANDLE.toString())
+        .setPath(folder + "/" + name)
+        .build();
+  }
+
+  private NodeExpandVolumeRequest expandAt(String name) {
+    return NodeExpandVolumeRequest.newBuilder()
+        .setHandle(LoopVolume.HANDLE.toString())
+        .setPath(folder + "/" + name)
+        .build();
+  }
+
+  private Status unpublish(String target) {
+    return NodeServiceTest.<NodeUnpublishVolumeResponse>call(out -> node.nodeUnpublishVolume(unpublishAt(target), out));
+  }
+
   private Status unstage() {
-    return call(out -> node.nodeUnstageVolume(at("staging"), out));
+    return NodeServiceTest.<NodeUnstageVolumeResponse>call(out -> node.nodeUnstageVolume(unstageAt("staging"), out));
   }
 
   private static void ok(Status status) {
@@ -228,11 +259,11 @@ class NodeServiceTest {
     assertThatThrownBy(this::stage).isInstanceOf(Killed.class);
     fatal = "";
     ok(unstage());
-    Capability asFileSystem = capability;
-    capability = capability.toBuilder().setBlock(Empty.getDefaultInstance()).build();
+    VolumeCapability asFileSystem = capability;
+    capability = capability.toBuilder().setBlock(VolumeCapability.BlockVolume.getDefaultInstance()).build();
     ok(publish("pod", false));
     LoopVolume.run("dd", "if=/dev/zero", "of=" + folder + "/pod", "bs=1M", "count=1");
-    ok(call(out -> node.nodeUnpublishVolume(at("pod"), out)));
+    ok(unpublish("pod"));
     ok(unstage());
     capability = asFileSystem;
 
@@ -309,7 +340,7 @@ class NodeServiceTest {
   void nothingIsMountedWhereTheKubeletWouldNotSeeIt(boolean block, @TempDir Path elsewhere)
       throws IOException {
     if (block) {
-      capability = capability.toBuilder().setBlock(Empty.getDefaultInstance()).build();
+      capability = capability.toBuilder().setBlock(VolumeCapability.BlockVolume.getDefaultInstance()).build();
     }
     Files.createSymbolicLink(folder.resolve("link"), elsewhere);
     Files.createSymbolicLink(folder.resolve("dangling"), elsewhere.resolve("absent"));
@@ -341,7 +372,7 @@ class NodeServiceTest {
   @Test
   void optionsReachMkfsAndMount() {
     mkfsOptions = "-L asked";
-    Capability.Builder wanted = capability.toBuilder();
+    VolumeCapability.Builder wanted = capability.toBuilder();
     wanted.getFileSystemBuilder().addMountOptions("noatime").addMountOptions("noexec");
     capability = wanted.build();
 
@@ -358,7 +389,7 @@ class NodeServiceTest {
   }
 
   private void ask(String type, String... mountOptions) {
-    Capability.Builder wanted = capability(type, Mode.SINGLE_NODE_MULTI_WRITER).toBuilder();
+    VolumeCapability.Builder wanted = capability(type, Mode.SINGLE_NODE_MULTI_WRITER).toBuilder();
     wanted.getFileSystemBuilder().addAllMountOptions(List.of(mountOptions));
     capability = wanted.build();
   }
@@ -413,7 +444,7 @@ class NodeServiceTest {
     is(
         Status.Code.FAILED_PRECONDITION,
         "next mounted writable",
-        NodeServiceTest.<Count>call(out -> node.nodeExpandVolume(at("pod"), out), _ -> {}));
+        NodeServiceTest.<NodeExpandVolumeResponse>call(out -> node.nodeExpandVolume(expandAt("pod"), out), _ -> {}));
   }
 
   @ParameterizedTest
@@ -445,17 +476,17 @@ class NodeServiceTest {
     }
 
     node.reportFailures();
-    List<Statistics> statistics = new ArrayList<>();
+    List<NodeGetVolumeStatsResponse> statistics = new ArrayList<>();
     ok(
-        NodeServiceTest.<Statistics>call(
-            out -> node.nodeGetVolumeStats(at("pod"), out), statistics::add));
+        NodeServiceTest.<NodeGetVolumeStatsResponse>call(
+            out -> node.nodeGetVolumeStats(statsAt("pod"), out), statistics::add));
     assertThat(statistics.getFirst().getCondition().getAbnormal()).isTrue();
     assertThat(statistics.getFirst().getCondition().getText()).contains(said);
     is(Status.Code.FAILED_PRECONDITION, said, publish("second", false));
     assertThat(folder.resolve("second")).doesNotExist();
     ok(publish("pod", false));
 
-    ok(call(out -> node.nodeUnpublishVolume(at("pod"), out)));
+    ok(unpublish("pod"));
     ok(publish("second", false));
     assertThat(folder.resolve("second/file")).hasContent("kept");
     Files.writeString(folder.resolve("second/new"), "written");
@@ -557,7 +588,7 @@ class NodeServiceTest {
 
     assertThat(folder.resolve("pod/file")).hasContent("kept");
     assertThat(note).hasContent("kurve-staged 2\nv\nmount\n" + folder + "/staging\n99");
-    ok(call(out -> node.nodeUnpublishVolume(at("pod"), out)));
+    ok(unpublish("pod"));
     ok(unstage());
     assertThat(volume.device).isEmpty();
   }
@@ -577,8 +608,8 @@ class NodeServiceTest {
 
   @Test
   void whatCanNotBeServedHereIsAFailedPrecondition() {
-    PodMount unstaged =
-        PodMount.newBuilder()
+    NodePublishVolumeRequest unstaged =
+        NodePublishVolumeRequest.newBuilder()
             .setHandle(LoopVolume.HANDLE.toString())
             .setTargetPath(folder + "/pod")
             .setCapability(capability)
@@ -586,7 +617,7 @@ class NodeServiceTest {
     is(
         Status.Code.FAILED_PRECONDITION,
         "stage the volume first",
-        call(out -> node.nodePublishVolume(unstaged, out)));
+        NodeServiceTest.<NodePublishVolumeResponse>call(out -> node.nodePublishVolume(unstaged, out)));
     capability = capability("btrfs", Mode.SINGLE_NODE_WRITER);
     is(Status.Code.FAILED_PRECONDITION, "use ext4 or xfs", stage());
   }
@@ -637,7 +668,7 @@ class NodeServiceTest {
     capability = capability("ext4", Mode.SINGLE_NODE_SINGLE_WRITER);
     is(Status.Code.FAILED_PRECONDITION, "limited to one pod", publish("second", false));
 
-    ok(call(out -> node.nodeUnpublishVolume(at("pod"), out)));
+    ok(unpublish("pod"));
     assertThat(folder.resolve("pod")).doesNotExist();
     ok(publish("second", false));
     Files.writeString(folder.resolve("second/file"), "yes");
@@ -646,14 +677,14 @@ class NodeServiceTest {
   @Test
   void statisticsSayWhenTheDeviceIsDead() throws IOException {
     fill();
-    List<Statistics> said = new ArrayList<>();
+    List<NodeGetVolumeStatsResponse> said = new ArrayList<>();
     ok(
-        NodeServiceTest.<Statistics>call(
-            out -> node.nodeGetVolumeStats(at("staging"), out), said::add));
+        NodeServiceTest.<NodeGetVolumeStatsResponse>call(
+            out -> node.nodeGetVolumeStats(statsAt("staging"), out), said::add));
     volume.loseDevice();
     ok(
-        NodeServiceTest.<Statistics>call(
-            out -> node.nodeGetVolumeStats(at("staging"), out), said::add));
+        NodeServiceTest.<NodeGetVolumeStatsResponse>call(
+            out -> node.nodeGetVolumeStats(statsAt("staging"), out), said::add));
 
     assertThat(said.getFirst().getUsage(0).getTotal()).isBetween(256L << 20, 320L << 20);
     assertThat(said).map(one -> one.getCondition().getAbnormal()).containsExactly(false, true);
@@ -686,7 +717,7 @@ class NodeServiceTest {
     node.sweep();
     assertThat(source("staging")).isPresent();
     programs.clear();
-    ok(call(out -> node.nodeUnpublishVolume(at("pod"), out)));
+    ok(unpublish("pod"));
     assertThat(programs).containsExactly("sync", "umount");
     node.sweep();
     assertThat(folder.resolve("staging")).doesNotExist();
@@ -705,7 +736,7 @@ class NodeServiceTest {
 
   @Test
   void aPodKeepsTheNumberOfItsDeadRawDevice() throws IOException {
-    capability = capability.toBuilder().setBlock(Empty.getDefaultInstance()).build();
+    capability = capability.toBuilder().setBlock(VolumeCapability.BlockVolume.getDefaultInstance()).build();
     ok(publish("pod", false));
     try (InputStream _ =
         Files.newInputStream(folder.resolve("pod"))) { // as the kubelet's lock does

@@ -17,15 +17,21 @@ import io.kurve.csi.call.Answer;
 import io.kurve.csi.call.ClusterFolder;
 import io.kurve.csi.call.FakeFileSystems;
 import io.kurve.csi.controller.ControllerDispatch;
-import io.kurve.csi.v1.Capability;
-import io.kurve.csi.v1.Empty;
-import io.kurve.csi.v1.Mode;
-import io.kurve.csi.v1.PodMount;
-import io.kurve.csi.v1.Published;
-import io.kurve.csi.v1.Publishing;
-import io.kurve.csi.v1.Stage;
-import io.kurve.csi.v1.Statistics;
-import io.kurve.csi.v1.VolumeAtPath;
+import io.kurve.csi.v1.ControllerPublishVolumeRequest;
+import io.kurve.csi.v1.ControllerPublishVolumeResponse;
+import io.kurve.csi.v1.NodeExpandVolumeRequest;
+import io.kurve.csi.v1.NodeGetVolumeStatsRequest;
+import io.kurve.csi.v1.NodeGetVolumeStatsResponse;
+import io.kurve.csi.v1.NodePublishVolumeRequest;
+import io.kurve.csi.v1.NodePublishVolumeResponse;
+import io.kurve.csi.v1.NodeStageVolumeRequest;
+import io.kurve.csi.v1.NodeStageVolumeResponse;
+import io.kurve.csi.v1.NodeUnpublishVolumeRequest;
+import io.kurve.csi.v1.NodeUnpublishVolumeResponse;
+import io.kurve.csi.v1.NodeUnstageVolumeRequest;
+import io.kurve.csi.v1.NodeUnstageVolumeResponse;
+import io.kurve.csi.v1.VolumeCapability;
+import io.kurve.csi.v1.VolumeCapability.AccessMode.Mode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +60,7 @@ class SharedNodeTest {
 
   private final FakeFileSystems cluster = new FakeFileSystems();
   private final Host host = new Host();
-  private final Capability.Builder capability = Capability.newBuilder();
+  private final VolumeCapability.Builder capability = VolumeCapability.newBuilder();
   private SharedNode shared;
   private NodeDispatch node;
   private Path kubelet;
@@ -157,20 +163,20 @@ class SharedNodeTest {
     LoopVolume.run("umount", "--lazy", folder.toString());
   }
 
-  private Answer<Empty> stage() {
+  private Answer<NodeStageVolumeResponse> stage() {
     return Answer.of(
         node::nodeStageVolume,
-        Stage.newBuilder()
+        NodeStageVolumeRequest.newBuilder()
             .setHandle(HANDLE)
             .setStagingPath(kubelet + "/staging")
             .setCapability(capability)
             .build());
   }
 
-  private Answer<Empty> publish(String pod, boolean readOnly) {
+  private Answer<NodePublishVolumeResponse> publish(String pod, boolean readOnly) {
     return Answer.of(
         node::nodePublishVolume,
-        PodMount.newBuilder()
+        NodePublishVolumeRequest.newBuilder()
             .setHandle(HANDLE)
             .setStagingPath(kubelet + "/staging")
             .setTargetPath(kubelet + "/" + pod)
@@ -179,16 +185,28 @@ class SharedNodeTest {
             .build());
   }
 
-  private VolumeAtPath at(String name) {
-    return VolumeAtPath.newBuilder().setHandle(HANDLE).setPath(kubelet + "/" + name).build();
+  private NodeUnstageVolumeRequest unstageAt(String name) {
+    return NodeUnstageVolumeRequest.newBuilder().setHandle(HANDLE).setPath(kubelet + "/" + name).build();
   }
 
-  private Answer<Empty> unstage() {
-    return Answer.of(node::nodeUnstageVolume, at("staging"));
+  private NodeUnpublishVolumeRequest unpublishAt(String name) {
+    return NodeUnpublishVolumeRequest.newBuilder().setHandle(HANDLE).setPath(kubelet + "/" + name).build();
   }
 
-  private Statistics statistics(String pod) {
-    return Answer.of(node::nodeGetVolumeStats, at(pod)).ok();
+  private NodeGetVolumeStatsRequest statsAt(String name) {
+    return NodeGetVolumeStatsRequest.newBuilder().setHandle(HANDLE).setPath(kubelet + "/" + name).build();
+  }
+
+  private NodeExpandVolumeRequest expandAt(String name) {
+    return NodeExpandVolumeRequest.newBuilder().setHandle(HANDLE).setPath(kubelet + "/" + name).build();
+  }
+
+  private Answer<NodeUnstageVolumeResponse> unstage() {
+    return Answer.of(node::nodeUnstageVolume, unstageAt("staging"));
+  }
+
+  private NodeGetVolumeStatsResponse statistics(String pod) {
+    return Answer.of(node::nodeGetVolumeStats, statsAt(pod)).ok();
   }
 
   @Test
@@ -207,7 +225,7 @@ class SharedNodeTest {
     unstage().is(Code.FAILED_PRECONDITION, "still published");
 
     for (String pod : List.of("writer", "reader", "reader")) {
-      Answer.of(node::nodeUnpublishVolume, at(pod)).ok();
+      Answer.of(node::nodeUnpublishVolume, unpublishAt(pod)).ok();
     }
     unstage().ok();
     unstage().ok();
@@ -279,18 +297,18 @@ class SharedNodeTest {
     }
   }
 
-  private Capability onManyNodes(boolean writes) {
+  private VolumeCapability onManyNodes(boolean writes) {
     capability
         .getSharingBuilder()
         .setMode(writes ? Mode.MULTI_NODE_MULTI_WRITER : Mode.MULTI_NODE_READER_ONLY);
     return capability.build();
   }
 
-  private Published attach(PersistentVolume volume) {
+  private ControllerPublishVolumeResponse attach(PersistentVolume volume) {
     cluster.readOnlyByHost.clear();
     return Answer.of(
             new ControllerDispatch(cluster.clusters(), 1)::controllerPublishVolume,
-            Publishing.newBuilder()
+            ControllerPublishVolumeRequest.newBuilder()
                 .setHandle(HANDLE)
                 .setNode("node/node1")
                 .setCapability(onManyNodes(volume.modes.contains("RWX")))
@@ -300,12 +318,12 @@ class SharedNodeTest {
         .ok();
   }
 
-  private void assertOwnAccess(String pod, PersistentVolume volume, Published attachment)
+  private void assertOwnAccess(String pod, PersistentVolume volume, ControllerPublishVolumeResponse attachment)
       throws IOException {
     Path target = Files.createDirectories(kubelet.resolve(volume.target(pod)));
     Answer.of(
             node::nodePublishVolume,
-            PodMount.newBuilder()
+            NodePublishVolumeRequest.newBuilder()
                 .setHandle(HANDLE)
                 .setStagingPath(kubelet + "/staging")
                 .setTargetPath(target.toString())
@@ -329,13 +347,13 @@ class SharedNodeTest {
   })
   void eachPersistentVolumeHasItsOwnAccessAndOutlastsTheOther(
       PersistentVolume first, PersistentVolume second) throws IOException {
-    Published attachment = attach(first);
+    ControllerPublishVolumeResponse attachment = attach(first);
     assertOwnAccess("a", first, attachment);
     assertOwnAccess("b", second, attachment);
     assertOwnAccess("a", first, attachment);
     Files.writeString(place.resolve("file"), "shared");
 
-    Answer.of(node::nodeUnpublishVolume, at(first.target("a"))).ok();
+    Answer.of(node::nodeUnpublishVolume, unpublishAt(first.target("a"))).ok();
 
     assertThat(kubelet.resolve(second.target("b")).resolve("file")).hasContent("shared");
     assertOwnAccess("b", second, attachment);
@@ -344,11 +362,11 @@ class SharedNodeTest {
   @Test
   void anUnpublishDoesNotOvertakeThePublishOfTheSamePod() {
     publish("other", false).ok();
-    List<Answer<Empty>> meanwhile = new ArrayList<>();
+    List<Answer<NodeUnpublishVolumeResponse>> meanwhile = new ArrayList<>();
     host.beforeMount =
         () -> {
-          meanwhile.add(Answer.of(node::nodeUnpublishVolume, at("pod")));
-          meanwhile.add(Answer.of(node::nodeUnpublishVolume, at("other")));
+          meanwhile.add(Answer.of(node::nodeUnpublishVolume, unpublishAt("pod")));
+          meanwhile.add(Answer.of(node::nodeUnpublishVolume, unpublishAt("other")));
         };
 
     publish("pod", false).ok();
@@ -394,9 +412,9 @@ class SharedNodeTest {
 
   @Test
   void statisticsAndProblemsComeFromTheHost() {
-    Answer.of(node::nodeGetVolumeStats, at("pod")).is(Code.NOT_FOUND, "is not at");
+    Answer.of(node::nodeGetVolumeStats, statsAt("pod")).is(Code.NOT_FOUND, "is not at");
     publish("pod", false).ok();
-    Answer.of(node::nodeExpandVolume, at("pod")).ok();
+    Answer.of(node::nodeExpandVolume, expandAt("pod")).ok();
     assertThat(statistics("pod").getUsageList())
         .map(usage -> List.of(usage.getTotal(), usage.getUsed(), usage.getAvailable()))
         .containsExactly(List.of(40960L, 8192L, 32768L), List.of(10L, 2L, 8L));
@@ -467,7 +485,7 @@ class SharedNodeTest {
     publish("pod", false).ok();
     shared.sweep();
     shared.sweep();
-    Answer.of(node::nodeUnpublishVolume, at("pod")).ok();
+    Answer.of(node::nodeUnpublishVolume, unpublishAt("pod")).ok();
     shared.sweep();
     assertThat(host.state).contains(MountState.READY);
     shared.sweep();

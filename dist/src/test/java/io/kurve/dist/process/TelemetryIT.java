@@ -5,16 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.kurve.csi.v1.Capability;
-import io.kurve.csi.v1.Creation;
-import io.kurve.csi.v1.Mode;
-import io.kurve.csi.v1.OneVolume;
-import io.kurve.csi.v1.Published;
-import io.kurve.csi.v1.Publishing;
-import io.kurve.csi.v1.SizeRange;
-import io.kurve.csi.v1.Stage;
-import io.kurve.csi.v1.Unpublishing;
-import io.kurve.csi.v1.VolumeAtPath;
+import io.kurve.csi.v1.CapacityRange;
+import io.kurve.csi.v1.ControllerGetVolumeRequest;
+import io.kurve.csi.v1.ControllerPublishVolumeRequest;
+import io.kurve.csi.v1.ControllerPublishVolumeResponse;
+import io.kurve.csi.v1.ControllerUnpublishVolumeRequest;
+import io.kurve.csi.v1.CreateVolumeRequest;
+import io.kurve.csi.v1.DeleteVolumeRequest;
+import io.kurve.csi.v1.NodeStageVolumeRequest;
+import io.kurve.csi.v1.NodeUnstageVolumeRequest;
+import io.kurve.csi.v1.VolumeCapability;
+import io.kurve.csi.v1.VolumeCapability.AccessMode.Mode;
 import io.kurve.telemetry.trace.OtlpReceiver;
 import io.kurve.telemetry.trace.OtlpReceiver.Received;
 import java.nio.file.Files;
@@ -315,7 +316,7 @@ final class TelemetryIT {
   private static String useAVolume(TestCsiDriver driver) throws Exception {
     var controller = driver.startController();
     var node = driver.startNode();
-    Capability.Builder ext4 = Capability.newBuilder();
+    VolumeCapability.Builder ext4 = VolumeCapability.newBuilder();
     ext4.getFileSystemBuilder().setType("ext4");
     ext4.getSharingBuilder().setMode(Mode.SINGLE_NODE_WRITER);
     String staging = Files.createDirectory(driver.kubelet().resolve("staging")).toString();
@@ -323,24 +324,24 @@ final class TelemetryIT {
     String handle =
         controller
             .createVolume(
-                Creation.newBuilder()
+                CreateVolumeRequest.newBuilder()
                     .setName("pvc-traced")
-                    .setSize(SizeRange.newBuilder().setLeastBytes(16 << 20))
+                    .setSize(CapacityRange.newBuilder().setLeastBytes(16 << 20))
                     .addCapabilities(ext4)
                     .putParameters("retention", "0")
                     .build())
             .getVolume()
             .getHandle();
-    Published published =
+    ControllerPublishVolumeResponse published =
         controller.controllerPublishVolume(
-            Publishing.newBuilder()
+            ControllerPublishVolumeRequest.newBuilder()
                 .setHandle(handle)
                 .setNode("node/host-1")
                 .setCapability(ext4)
                 .build());
     var _ =
         node.nodeStageVolume(
-            Stage.newBuilder()
+            NodeStageVolumeRequest.newBuilder()
                 .setHandle(handle)
                 .putAllPublishContext(published.getContextMap())
                 .setStagingPath(staging)
@@ -348,13 +349,13 @@ final class TelemetryIT {
                 .build());
     var _ =
         node.nodeUnstageVolume(
-            VolumeAtPath.newBuilder().setHandle(handle).setPath(staging).build());
+            NodeUnstageVolumeRequest.newBuilder().setHandle(handle).setPath(staging).build());
     var _ =
         controller.controllerUnpublishVolume(
-            Unpublishing.newBuilder().setHandle(handle).setNode("node/host-1").build());
-    OneVolume volume = OneVolume.newBuilder().setHandle(handle).build();
+            ControllerUnpublishVolumeRequest.newBuilder().setHandle(handle).setNode("node/host-1").build());
+    DeleteVolumeRequest volume = DeleteVolumeRequest.newBuilder().setHandle(handle).build();
     var _ = controller.deleteVolume(volume);
-    assertThatThrownBy(() -> controller.controllerGetVolume(volume))
+    assertThatThrownBy(() -> controller.controllerGetVolume(ControllerGetVolumeRequest.newBuilder().setHandle(handle).build()))
         .hasMessageContaining("NOT_FOUND");
     return handle;
   }
