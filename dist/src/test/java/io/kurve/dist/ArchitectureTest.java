@@ -176,6 +176,26 @@ final class ArchitectureTest {
           .because("a server without traces loads none of its classes (ADR 125)");
 
   @ArchTest
+  static final ArchRule onlyDistWiresTelemetry =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages("io.kurve.telemetry..", "io.kurve.dist..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("io.kurve.telemetry..")
+          .because("servers use the ports in io.kurve.core.telemetry (ADR 144)");
+
+  @ArchTest
+  static final ArchRule theDriverNeedsNoS3Client =
+      noClasses()
+          .that()
+          .resideInAnyPackage("io.kurve.csi..", "io.kurve.linux..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("io.kurve.blockdev..", "io.kurve.objectstore..")
+          .because("these modules bring the AWS SDK with them (ADR 144)");
+
+  @ArchTest
   static final ArchRule zstdStaysInBackup =
       noClasses()
           .that()
@@ -234,8 +254,12 @@ final class ArchitectureTest {
               "io.kurve.mds..",
               "io.kurve.metastore..",
               "io.kurve.chunkserver..",
+              "io.kurve.diskagent..",
               "io.kurve.consensus..",
-              "io.kurve.cli..")
+              "io.kurve.cli..",
+              "io.kurve.admin..",
+              "io.kurve.diagnosis..",
+              "io.kurve.playground..")
           .because("they talk to servers over the protocol only");
 
   @ArchTest
@@ -247,17 +271,23 @@ final class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage(
               "io.kurve.chunkserver..",
+              "io.kurve.diskagent..",
               "io.kurve.client..",
               "io.kurve.blockdev..",
+              "io.kurve.linux..",
               "io.kurve.consensus..",
-              "io.kurve.cli..")
+              "io.kurve.cli..",
+              "io.kurve.admin..",
+              "io.kurve.diagnosis..",
+              "io.kurve.playground..")
           .because("servers talk over the protocol only");
 
   @ArchTest
   static final ArchRule theChunkserverSeesNoOtherServer =
       noClasses()
           .that()
-          .resideInAPackage("io.kurve.chunkserver..")
+          .resideInAnyPackage("io.kurve.chunkserver..",
+              "io.kurve.diskagent..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
@@ -265,22 +295,31 @@ final class ArchitectureTest {
               "io.kurve.metastore..",
               "io.kurve.client..",
               "io.kurve.blockdev..",
-              "io.kurve.cli..")
+              "io.kurve.linux..",
+              "io.kurve.cli..",
+              "io.kurve.admin..",
+              "io.kurve.diagnosis..",
+              "io.kurve.playground..")
           .because("servers talk over the protocol only");
 
   @ArchTest
   static final ArchRule theClientSeesNoServer =
       noClasses()
           .that()
-          .resideInAnyPackage("io.kurve.client..", "io.kurve.blockdev..")
+          .resideInAnyPackage("io.kurve.client..", "io.kurve.blockdev..",
+              "io.kurve.linux..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
               "io.kurve.mds..",
               "io.kurve.metastore..",
               "io.kurve.chunkserver..",
+              "io.kurve.diskagent..",
               "io.kurve.consensus..",
-              "io.kurve.cli..")
+              "io.kurve.cli..",
+              "io.kurve.admin..",
+              "io.kurve.diagnosis..",
+              "io.kurve.playground..")
           .because("what runs on a node talks to servers over the protocol only");
 
   @ArchTest
@@ -304,9 +343,14 @@ final class ArchitectureTest {
           .resideInAnyPackage(
               "io.kurve.mds..",
               "io.kurve.chunkserver..",
+              "io.kurve.diskagent..",
               "io.kurve.client..",
               "io.kurve.blockdev..",
-              "io.kurve.cli..")
+              "io.kurve.linux..",
+              "io.kurve.cli..",
+              "io.kurve.admin..",
+              "io.kurve.diagnosis..",
+              "io.kurve.playground..")
           .because("ports and adapters don't know who uses them");
 
   @ArchTest
@@ -368,6 +412,14 @@ final class ArchitectureTest {
           .should()
           .beFreeOfCycles()
           .because("a module that needs its user is in the wrong place");
+
+  @ArchTest
+  static final ArchRule packagesOfTheFileSystemClientFormNoCycles =
+      slices()
+          .matching("io.kurve.fsclient.(*)..")
+          .should()
+          .beFreeOfCycles()
+          .because("each layer of a mount uses only the layers below it (ADR 144)");
 
   @ArchTest
   static final ArchRule featuresOfTheMdsFormNoCycles =
