@@ -1,8 +1,6 @@
 /**
- * The command line for people and scripts. Owns what is printed, the exit codes, and the
- * playground's processes. Talks to servers through the protocol room only; reads stores through the
- * chunkserver's store package; what it measures goes through the embedded client. Of blockdev it
- * asks what this machine has mounted, of mds that the metadata be copied.
+ * The command line for people and scripts: its options, output and exit codes. It talks to servers
+ * only over the protocol. It uses their code to read a store offline or to copy metadata.
  */
 @NullMarked
 package io.kurve.cli;
