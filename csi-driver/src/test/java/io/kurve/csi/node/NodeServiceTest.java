@@ -26,6 +26,7 @@ import io.kurve.csi.v1.NodeUnstageVolumeResponse;
 import io.kurve.csi.v1.VolumeCapability;
 import io.kurve.csi.v1.VolumeCapability.AccessMode.Mode;
 import io.kurve.linux.posix.MountTable;
+import io.kurve.testkit.disk.LoopDeviceLock;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -47,6 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** With real loop devices, mkfs and mounts; as root. */
 @Tag("slow")
+@ExtendWith(LoopDeviceLock.class)
 class NodeServiceTest {
 
   @TempDir Path folder = Path.of("/");

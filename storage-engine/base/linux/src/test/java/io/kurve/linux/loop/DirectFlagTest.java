@@ -8,13 +8,16 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.linux.posix.DescriptorOwner;
 import io.kurve.linux.posix.Posix;
+import io.kurve.testkit.disk.LoopDeviceLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(300)
+@ExtendWith(LoopDeviceLock.class)
 class DirectFlagTest {
   @TempDir Path directory;
 

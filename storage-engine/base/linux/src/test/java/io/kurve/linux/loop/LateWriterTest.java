@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.linux.posix.DescriptorOwner;
 import io.kurve.linux.posix.Posix;
+import io.kurve.testkit.disk.LoopDeviceLock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -17,9 +18,11 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(300)
+@ExtendWith(LoopDeviceLock.class)
 class LateWriterTest {
   private static final Duration LONG = Duration.ofSeconds(20);
 

@@ -11,6 +11,7 @@ import io.kurve.core.disk.Preallocation;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.testkit.disk.LoopDeviceLock;
 import io.kurve.testkit.disk.PowerLoss;
 import io.kurve.testkit.disk.SyntheticDisk;
 import io.kurve.testkit.disk.VolatileDisk;
@@ -25,6 +26,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -228,6 +230,7 @@ final class StoreFormatterTest {
   }
 
   @Test
+  @ExtendWith(LoopDeviceLock.class)
   void worksOnABlockDevice(@TempDir Path folder) throws Exception {
     Path file = folder.resolve("file");
     new Preallocation().createFile(file, new ByteSize(StoreFixture.DISK_BYTES));

@@ -10,6 +10,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.metadata.VolumeHostService.DeviceState;
 import io.kurve.linux.posix.MountTable;
+import io.kurve.testkit.disk.LoopDeviceLock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -22,11 +23,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(300)
+@ExtendWith(LoopDeviceLock.class)
 class BlockDeviceTest {
   private static final int SIZE = 32 << 20;
 

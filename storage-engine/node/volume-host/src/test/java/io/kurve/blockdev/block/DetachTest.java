@@ -9,6 +9,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.metadata.VolumeHostService.DeviceState;
 import io.kurve.linux.posix.Posix;
+import io.kurve.testkit.disk.LoopDeviceLock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -28,10 +29,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(300)
 @Tag("slow")
+@ExtendWith(LoopDeviceLock.class)
 class DetachTest {
   private static final int SIZE = 32 << 20;
 

@@ -7,6 +7,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.linux.posix.MountTable;
+import io.kurve.testkit.disk.LoopDeviceLock;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,11 +22,13 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A host in a process of its own is killed, and the next one cleans up after it. */
 @Timeout(300)
 @Tag("slow")
+@ExtendWith(LoopDeviceLock.class)
 class LeftoversTest {
   private static final int SIZE = 32 << 20;
 

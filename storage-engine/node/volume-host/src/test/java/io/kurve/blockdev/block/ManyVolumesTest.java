@@ -3,6 +3,7 @@ package io.kurve.blockdev.block;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.blockdev.fuse.FuseMounts;
+import io.kurve.testkit.disk.LoopDeviceLock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,11 +12,13 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Fifty busy devices on this machine's kernel. */
 @Timeout(600)
 @Tag("slow")
+@ExtendWith(LoopDeviceLock.class)
 class ManyVolumesTest {
   private static final int VOLUMES = 50;
   private static final int STALLED = 10;

@@ -3,6 +3,7 @@ package io.kurve.blockdev.block;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.disk.DirectIo;
+import io.kurve.testkit.disk.LoopDeviceLock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -14,10 +15,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the path costs by itself: loop driver, FUSE, our reader and back, no network, no disk. */
 @Timeout(300)
+@ExtendWith(LoopDeviceLock.class)
 class PathLatencyTest {
   private static final int WARM_UP = 20_000;
   private static final int MEASURED = 5_000;

@@ -16,6 +16,7 @@ import io.kurve.core.time.SystemRandom;
 import io.kurve.linux.posix.DescriptorOwner;
 import io.kurve.linux.posix.MountTable;
 import io.kurve.linux.posix.Posix;
+import io.kurve.testkit.disk.LoopDeviceLock;
 import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,6 +34,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -41,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(300)
 @Tag("slow")
+@ExtendWith(LoopDeviceLock.class)
 class HandOverTest {
   private static final String MAIN = "io.kurve.blockdev.keeper.KeeperMain";
 

@@ -15,6 +15,7 @@ import io.kurve.protocol.control.VolumeHostClient;
 import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
+import io.kurve.testkit.disk.LoopDeviceLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,10 +25,12 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(300)
 @Tag("slow")
+@ExtendWith(LoopDeviceLock.class)
 class VolumeHostProcessTest {
   private static final String CLUSTER = "00000000-0000-0000-0000-000000000001";
 
