@@ -14,7 +14,6 @@ import io.kurve.linux.posix.MountTable;
 import io.kurve.protocol.handshake.ClusterKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -34,7 +33,6 @@ import java.util.stream.Stream;
  */
 public final class PlaygroundMaker {
   private static final long DEFAULT_VOLUME_BYTES = 4L << 30;
-  private static final long DEFAULT_DISK_BYTES = 8L << 30;
 
   /** A measurement's own volume: the usual one leaves room for it. */
   private static final long MEASUREMENT_BYTES = 1L << 30;
@@ -43,17 +41,12 @@ public final class PlaygroundMaker {
   private static final int DEFAULT_COPYSETS = 16;
   private static final int MAXIMUM_COPYSETS = 1000;
 
-  private static final long MINIMUM_DISK_BYTES = 512L << 20;
-
   private static final long MAXIMUM_DISK_BYTES = 64L << 40;
 
   /** What an MDS takes. */
   private static final long MAXIMUM_VOLUME_BYTES = 256L << 40;
 
   private static final int MAX_SOCKET_PATH_BYTES = 107;
-
-  /** For metadata and logs. */
-  private static final long SPARE_BYTES = 256L << 20;
 
   /** What the command line says; empty: as it is, or the default. */
   public record Wanted(
@@ -85,10 +78,11 @@ public final class PlaygroundMaker {
     if (found.isPresent()) {
       return refuseOther(found.get(), wanted);
     }
-    Settings settings = settings(wanted);
+    DiskSpace space = DiskSpace.at(layout.directory());
+    Settings settings = settings(wanted, space);
     refuseLongPath(settings.hosts());
     refuseStrangersFolder();
-    refuseTooLittleDisk(settings);
+    space.require(settings.disks(), settings.diskBytes());
     Files.createDirectories(layout.directory());
     try (PlaygroundLock _ = PlaygroundLock.take(layout)) {
       Optional<Settings> meanwhile = Settings.read(layout.directory());
@@ -209,18 +203,9 @@ public final class PlaygroundMaker {
     return option + " " + new ByteSize(made).toHuman() + ", not " + new ByteSize(wanted).toHuman();
   }
 
-  private Settings settings(Wanted wanted) {
-    long diskBytes = wanted.diskBytes().orElse(DEFAULT_DISK_BYTES);
+  private Settings settings(Wanted wanted, DiskSpace space) {
     int disks = wanted.disks().orElse(DEFAULT_DISKS);
     int hosts = wanted.hosts().orElse(1);
-    if (diskBytes < MINIMUM_DISK_BYTES || diskBytes > MAXIMUM_DISK_BYTES) {
-      throw invalid(
-          "--disk-size is " + new ByteSize(diskBytes).toHuman(),
-          "give at least "
-              + new ByteSize(MINIMUM_DISK_BYTES).toHuman()
-              + " and at most "
-              + new ByteSize(MAXIMUM_DISK_BYTES).toHuman());
-    }
     if (disks < 3 || disks > 9) {
       throw invalid("--disks is " + disks, "three replicas need 3 to 9 disks");
     }
@@ -239,6 +224,15 @@ public final class PlaygroundMaker {
             wanted.metadata().etcd(),
             wanted.grace().map(PlaygroundMaker::seconds).orElse(Settings.Shape.USUAL_GRACE_SECONDS),
             Topology.checked(wanted.zones(), wanted.pools(), disks));
+    long diskBytes = wanted.diskBytes().orElseGet(() -> fittingDiskBytes(space, shape.allDisks()));
+    if (diskBytes < DiskSpace.MIN_DISK_BYTES || diskBytes > MAXIMUM_DISK_BYTES) {
+      throw invalid(
+          "--disk-size is " + new ByteSize(diskBytes).toHuman(),
+          "give at least "
+              + new ByteSize(DiskSpace.MIN_DISK_BYTES).toHuman()
+              + " and at most "
+              + new ByteSize(MAXIMUM_DISK_BYTES).toHuman());
+    }
     long volumeBytes = volumeBytes(wanted.volumeBytes(), new ByteSize(diskBytes), shape);
     int ports = Roles.ports(shape);
     ClusterId cluster = new ClusterId(UUID.randomUUID());
@@ -253,6 +247,17 @@ public final class PlaygroundMaker {
       basePort = Ports.free(ports, cluster.value().hashCode());
     }
     return new Settings(cluster, volumeBytes, diskBytes, shape, copysets, basePort);
+  }
+
+  private long fittingDiskBytes(DiskSpace space, int disks) {
+    long bytes = space.fittingDiskBytes(disks);
+    space.require(disks, bytes);
+    if (bytes < DiskSpace.DEFAULT_DISK_BYTES) {
+      progress.accept(
+          "each disk gets %s, to fit into %s of free space; use --disk-size for another size"
+              .formatted(new ByteSize(bytes).toExact(), new ByteSize(space.freeBytes()).toHuman()));
+    }
+    return bytes;
   }
 
   private static int seconds(Duration grace) {
@@ -369,28 +374,6 @@ public final class PlaygroundMaker {
     return file.equals(layout.lockFile())
         || file.equals(layout.destroyingFile())
         || file.equals(Settings.unfinished(layout.directory()));
-  }
-
-  private void refuseTooLittleDisk(Settings settings) throws IOException {
-    Path there = layout.directory();
-    while (!Files.exists(there)) {
-      there = there.resolve("..").normalize();
-    }
-    FileStore disk = Files.getFileStore(there);
-    long needed =
-        Math.addExact(Math.multiplyExact(settings.diskBytes(), settings.disks()), SPARE_BYTES);
-    if (disk.getUsableSpace() < needed) {
-      throw new KurveException(
-          ErrorCode.NO_SPACE,
-          "%d disks of %s need %s, but %s has %s free"
-              .formatted(
-                  settings.disks(),
-                  new ByteSize(settings.diskBytes()).toHuman(),
-                  new ByteSize(needed).toHuman(),
-                  there,
-                  new ByteSize(disk.getUsableSpace()).toHuman()),
-          "give a smaller --disk-size, or another --dir");
-    }
   }
 
   /** Makes what else is needed before a process can start, as far as it is missing. */
