@@ -1,5 +1,9 @@
-# Sourced by ./kurve and ./check: find_jdk prints the home of the first JDK 25 or newer among JAVA_HOME,
-# PATH and /usr/lib/jvm, or says on standard error what it found instead.
+# find_jdk prints the home of the first JDK 25 or newer among JAVA_HOME, PATH, /usr/lib/jvm and $kurve_tools,
+# or says on standard error what it found instead.
+
+# Where packages.sh installs from conda-forge. Tests run root's JDK as other users, who cannot enter root's home.
+if [ "$EUID" = 0 ]; then kurve_tools=/var/cache; else kurve_tools=~/.cache; fi
+kurve_tools=${XDG_CACHE_HOME:-$kurve_tools}/kurve/conda
 
 jdk_version() {
   [ -x "$1" ] || return 0
@@ -10,7 +14,8 @@ find_jdk() {
   local wanted=25 candidate real version found="" on_path
   on_path=$(command -v java || true)
   [ -z "$on_path" ] || on_path=$(dirname "$(dirname "$(readlink -f "$on_path")")")
-  for candidate in "${JAVA_HOME:-}" "$on_path" /usr/lib/jvm/*; do
+  for candidate in "${JAVA_HOME:-}" "$on_path" /usr/lib/jvm/* "$kurve_tools"/*/lib/jvm; do
+    [ ! -e "${candidate%/lib/jvm}.partial" ] || continue # an interrupted installation
     [ -n "$candidate" ] && [ -d "$candidate" ] || continue
     real=$(readlink -f "$candidate") # the same one can have several names
     case "$found" in *"$real has"*) continue ;; esac

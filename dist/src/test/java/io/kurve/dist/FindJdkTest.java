@@ -48,6 +48,7 @@ final class FindJdkTest {
             .redirectOutput(out.toFile())
             .redirectError(err.toFile());
     builder.environment().put("JAVA_HOME", javaHome.toString());
+    builder.environment().put("XDG_CACHE_HOME", folder.toString());
     builder.environment().put("PATH", programs().toString());
     Process process = builder.start();
     assertThat(process.waitFor(20, TimeUnit.SECONDS)).isTrue();
