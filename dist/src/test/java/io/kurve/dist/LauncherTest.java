@@ -41,7 +41,11 @@ final class LauncherTest {
     calls = folder.resolve("calls");
     Files.copy(ROOT.resolve("kurve"), folder.resolve("kurve"));
     Files.createDirectories(folder.resolve("build"));
-    Files.copy(ROOT.resolve("build/find-jdk.sh"), folder.resolve("build/find-jdk.sh"));
+    Files.createDirectories(folder.resolve("dist/src/image"));
+    for (String script :
+        List.of("build/find-jdk.sh", "build/packages.sh", "build/launch.sh", "dist/src/image/kurve-flags")) {
+      Files.copy(ROOT.resolve(script), folder.resolve(script));
+    }
     for (String room : List.of("dist", "csi-driver", "operator", "storage-engine/x/y")) {
       Files.createDirectories(folder.resolve(room + "/src/main"));
       Files.createFile(folder.resolve(room + "/pom.xml"));

@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * The processes of a playground: their names, ports and arguments. Ports follow each other from the
@@ -14,7 +13,11 @@ import java.util.stream.Stream;
  * metaserver.
  */
 final class Roles {
-  /** One process as it is to be started; a keeper has no ports but its host's. */
+  /**
+   * One process as it is to be started; a keeper has no ports but its host's.
+   *
+   * @param javaFlags those that depend on this playground; {@link JavaFlags} has the others
+   */
   record Spec(
       String role,
       String name,
@@ -29,30 +32,8 @@ final class Roles {
   static final String VOLUME_HOST = "volume-host";
   static final String KEEPER = "keeper";
 
-  /**
-   * Programs are started without the JDK's helper, which refuses once another JDK has been
-   * installed in this one's place.
-   */
-  private static final String STARTS_ITSELF = "-Djdk.lang.Process.launchMechanism=FORK";
-
   private static final String LOOPBACK = "127.0.0.1";
   private static final int PORTS_EACH = 3;
-
-  /**
-   * G1 leaves the buffers of large writes where they are, while other collectors copy them around,
-   * and its periodic collection gives the heap back once a chunkserver idles. It marks late,
-   * because nearly all that fills the heap is such buffers, which any collection of the young
-   * generation frees.
-   */
-  private static final List<String> CHUNKSERVER_FLAGS =
-      List.of(
-          "-Xms64m",
-          "-XX:MaxDirectMemorySize=256m",
-          "-XX:+UseG1GC",
-          "-XX:G1PeriodicGCInterval=20000",
-          "-XX:InitiatingHeapOccupancyPercent=85",
-          "-XX:-G1UseAdaptiveIHOP",
-          "-XX:-ClassUnloadingWithConcurrentMark");
 
   private final Layout layout;
   private final Settings settings;
@@ -110,8 +91,7 @@ final class Roles {
         host.metrics(),
         host.store(),
         arguments.keeper(name, host.name()),
-        List.of(
-            "-Xms16m", "-Xmx32m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", STARTS_ITSELF));
+        List.of());
   }
 
   List<Spec> etcd() {
@@ -156,7 +136,7 @@ final class Roles {
         metrics,
         settings.shape().etcd() ? layout.etcdData("etcd-1") : layout.metadata(name),
         arguments.mds(name, metastore(), mdsAddress(number), metrics),
-        List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+        List.of());
   }
 
   List<Spec> chunkservers() {
@@ -176,7 +156,7 @@ final class Roles {
             number,
             mdsAddresses(),
             List.of(port(number, 0), port(number, 1), port(number, 2))),
-        Stream.concat(CHUNKSERVER_FLAGS.stream(), Stream.of(heap(), carriers())).toList());
+        List.of(heap(), carriers()));
   }
 
   private String heap() {
@@ -202,7 +182,7 @@ final class Roles {
         port(place, 1),
         layout.process(name),
         arguments.metaserver(name, mdsAddresses(), port(place, 0), port(place, 1)),
-        List.of("-Xmx512m", "-XX:MaxDirectMemorySize=256m", "-XX:+UseSerialGC"));
+        List.of());
   }
 
   List<Spec> hosts() {
@@ -219,12 +199,7 @@ final class Roles {
         metrics,
         layout.run(name),
         arguments.volumeHost(name, mdsAddresses(), metrics),
-        List.of(
-            "-Xms256m",
-            "-Xmx256m",
-            "-XX:MaxDirectMemorySize=512m",
-            "-XX:+UseSerialGC",
-            STARTS_ITSELF));
+        List.of());
   }
 
   private HostAndPort port(int process, int which) {

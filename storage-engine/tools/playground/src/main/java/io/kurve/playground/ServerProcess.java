@@ -235,10 +235,9 @@ final class ServerProcess {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(inheritedFlags());
+    command.addAll(JavaFlags.of(role));
     command.addAll(javaFlags);
     command.addAll(flagsOfTheCaller());
-    // A server that has lost a thread for want of memory must not live on as half of one.
-    command.add("-XX:+ExitOnOutOfMemoryError");
     command.add("-Dlogback.configurationFile=logback-playground.xml");
     command.add("-Dkurve.log.file=" + layout.logFile(name));
     command.add(
