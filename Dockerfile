@@ -16,8 +16,8 @@ RUN mvn -B -ntp -Dmaven.test.skip=true -Dspotless.check.skip=true -Djacoco.skip=
 FROM ${ETCD_IMAGE} AS etcd
 
 FROM ${JDK_IMAGE} AS runtime
-RUN jlink --output /opt/java --no-header-files --no-man-pages --generate-cds-archive \
-    --add-modules java.base,java.logging,java.naming,java.net.http,java.security.jgss,java.sql,java.desktop,jdk.httpserver,jdk.management,jdk.net,jdk.unsupported,jdk.jfr,jdk.jcmd
+COPY build/runtime /tmp/runtime
+RUN sh /tmp/runtime /opt/java
 
 FROM ${BASE_IMAGE}
 RUN apt-get update \
