@@ -53,7 +53,7 @@ public final class KurveCli {
   @Command(
       name = "kurve",
       description = {
-        "Replicated block volumes: every byte on three disks.",
+        "Replicated block volumes and shared file systems, with snapshots and backups.",
         "",
         "Start with `kurve playground`: a complete cluster on this machine."
       },
