@@ -207,7 +207,7 @@
             <version>${cyclonedx.version}</version>
             <executions>
               <execution>
-                <phase>package</phase>
+                <phase>compile</phase>
                 <goals>
                   <goal>makeBom</goal>
                 </goals>
