@@ -46,5 +46,10 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

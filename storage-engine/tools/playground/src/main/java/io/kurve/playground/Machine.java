@@ -1,8 +1,8 @@
 package io.kurve.playground;
 
-import io.kurve.blockdev.host.Leftovers;
-import io.kurve.blockdev.host.LostDevices;
-import io.kurve.blockdev.host.RunDirectory;
+import io.kurve.blockdev.block.Leftovers;
+import io.kurve.blockdev.block.LostDevices;
+import io.kurve.blockdev.block.RunDirectory;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.text.ShellWord;
