@@ -8,50 +8,76 @@ imagePullSecrets: []
 # The proxy for S3 does not belong here: set cluster.spec.proxy.
 env: []
 
+# The operator, which runs the KurveClusters.
 operator:
-  # Replicas run on different nodes, if there are several.
+  # The number of operators. They run on different nodes, if there are several.
   replicas: 2
+  # The container's requests and limits.
   resources:
+    # The CPU and memory that the scheduler reserves.
     requests: {cpu: 50m, memory: 200Mi}
-  # Such as [{name: KURVE_JAVA_FLAGS, value: -Xmx512m}].
+  # More environment variables, such as [{name: KURVE_JAVA_FLAGS, value: -Xmx512m}].
   env: []
+  # The pods' priority class.
   priorityClassName: system-cluster-critical
+  # The pods' tolerations.
   tolerations: []
-  # kubernetes.io/os: linux is always added.
+  # The labels that the pods' nodes must have. kubernetes.io/os: linux is always added.
   nodeSelector: {}
+  # The pods' affinity.
   affinity: {}
-  # Labels and annotations go on the workload and on its pods.
+  # Labels for the workload and its pods.
   labels: {}
+  # Annotations for the workload and its pods.
   annotations: {}
 
+# The CSI driver.
 csi:
   # The kubelet's --root-dir, spelled as the kubelet spells it: not a link to it.
   kubeletDir: /var/lib/kubelet
   # The maximum number of volumes per node. Both the scheduler and the MDS enforce it.
   volumesPerNode: 50
+  # The controller, which creates, attaches, expands and snapshots volumes.
   controller:
+    # The number of controllers. They run on different nodes, if there are several.
     replicas: 2
+    # The container's requests and limits.
     resources:
+      # The CPU and memory that the scheduler reserves.
       requests: {cpu: 50m, memory: 150Mi}
+    # More environment variables, as in a container.
     env: []
+    # The pods' priority class.
     priorityClassName: system-cluster-critical
+    # The pods' tolerations.
     tolerations: []
+    # The labels that the pods' nodes must have. kubernetes.io/os: linux is always added.
     nodeSelector: {}
+    # The pods' affinity.
     affinity: {}
+    # Labels for the workload and its pods.
     labels: {}
+    # Annotations for the workload and its pods.
     annotations: {}
   # A pod with a Kurve volume can start only on a node that runs this plug-in.
   node:
+    # The container's requests and limits.
     resources:
       # After a reboot, all volumes wait for the plug-in to start. This request sets its CPU share.
       requests: {cpu: 100m, memory: 120Mi}
+    # More environment variables, as in a container.
     env: []
+    # The pods' priority class.
     priorityClassName: system-node-critical
     # The failover taint kurve.io/unresponsive is always tolerated.
     tolerations: [{operator: Exists}]
+    # The labels that the pods' nodes must have. kubernetes.io/os: linux is always added.
     nodeSelector: {}
+    # The pods' affinity.
     affinity: {}
+    # Labels for the workload and its pods.
     labels: {}
+    # Annotations for the workload and its pods.
     annotations: {}
   # The Kubernetes project's own sidecars. If you set registry, it is put before every image.
   # If you don't, an image that you set is used as written, and the others come from registry.k8s.io.
@@ -62,12 +88,14 @@ csi:
     # resizer: sig-storage/csi-resizer:v2.3.0
     # snapshotter: sig-storage/csi-snapshotter:v8.7.0
 
-# For the operator, the CSI driver and all clusters; a KurveCluster can override both. A change restarts no pod.
+# The logs of the operator, the CSI driver and all clusters; a KurveCluster can override this and tracing. A change restarts no pod.
 logging: {}
   # error, warn, info or debug.
   # level: info
   # text, or json for one object per line.
   # format: text
+
+# OpenTelemetry traces of the operator, the CSI driver and all clusters. A change restarts no pod.
 tracing: {}
   # An OTLP/HTTP receiver. Without one, traces are off.
   # endpoint: http://collector.monitoring:4318
@@ -77,14 +105,17 @@ tracing: {}
 
 # A ResourceQuota that admits the critical priority classes in this namespace. GKE needs it.
 resourceQuota:
+  # Creates the ResourceQuota.
   create: true
 
 # Grants Kurve's accounts their security context constraints even if Helm does not detect OpenShift.
 openshift:
+  # Grants the constraints without detection.
   enabled: false
 
 # NetworkPolicies that admit only Kurve's own pods and those listed here. See docs/operate/network.md.
 networkPolicy:
+  # Creates the NetworkPolicies.
   enabled: false
   # Who may read metrics: peers, as in a NetworkPolicy.
   metricsFrom:
@@ -101,10 +132,15 @@ networkPolicy:
 monitoring:
   # For all three objects. Your Prometheus may select by a label, such as {release: kube-prometheus-stack}.
   labels: {}
+  # A PodMonitor for Kurve's pods.
   podMonitor:
+    # Creates the PodMonitor.
     create: true
+    # The time between scrapes.
     interval: 30s
+  # A PrometheusRule with Kurve's alerts.
   rules:
+    # Creates the PrometheusRule.
     create: true
     # Where you publish docs/RUNBOOK.md. Alerts link to their sections in it.
     runbookUrl: ""
@@ -112,17 +148,22 @@ monitoring:
     alerts: {}
   # A ConfigMap with the label grafana_dashboard: "1", which Grafana's sidecar loads.
   dashboard:
+    # Creates the dashboard's ConfigMap.
     create: true
     # Empty means the release's namespace.
     namespace: ""
+    # More labels for the ConfigMap.
     labels: {}
+    # Annotations for the ConfigMap.
     annotations: {}
 
 # The StorageClasses kurve-ext4, kurve-xfs, kurve-block and kurve-shared.
 storageClasses:
+  # Creates the StorageClasses.
   create: true
   # The StorageClass to mark as the default, for claims that name no class. Empty marks none.
   default: ""
+  # What happens to a volume when its claim is deleted: Delete or Retain.
   reclaimPolicy: Delete
   # Allows ReadWriteMany claims of kurve-block. Their applications must coordinate their own writes.
   allowSharedBlock: false
@@ -130,19 +171,23 @@ storageClasses:
   parameters: {}
   # Each of these pools, and each of cluster.spec.pools, gets four more classes, such as kurve-ext4-POOL.
   pools: []
-  # For one class: mountOptions, a list; and pool and mkfsOptions, which replace those in parameters.
+  # For kurve-ext4: mountOptions, a list; and pool and mkfsOptions, which replace those in parameters.
   ext4: {}
+  # For kurve-xfs: the same keys as in ext4.
   xfs: {}
+  # For kurve-block: the same keys as in ext4.
   block: {}
   # For kurve-shared: pool, objectStore, cacheMode and mountOptions. See docs/use/shared-file-systems.md.
   shared: {}
 
-# false leaves out the snapshotter sidecar and the snapshot classes, even if the cluster has their CRDs.
+# Support for VolumeSnapshots.
 volumeSnapshots:
+  # false leaves out the snapshotter sidecar and the snapshot classes, even if the cluster has their CRDs.
   enabled: true
 
 # The VolumeSnapshotClass and the VolumeGroupSnapshotClass kurve, each only if the cluster has its CRD.
 snapshotClasses:
+  # Creates the snapshot classes.
   create: true
   # Marks both as the default, for snapshots of Kurve's claims that name no class.
   default: false
@@ -152,5 +197,7 @@ test: {}
 
 # If spec is not empty, the chart creates a KurveCluster. Helm never deletes that cluster.
 cluster:
+  # The KurveCluster's name.
   name: kurve
+  # The KurveCluster's spec. values-one-node.yaml and values-three-nodes.yaml set one that needs no spare disk.
   spec: {}

@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 @JsonInclude(JsonInclude.Include.NON_NULL)
 @ValidationRule(
     value =
-        "size(self.chunkservers.devices) > 0 || has(self.chunkservers.volumeClaims) || (has(self.pools) && size(self.pools) > 0)",
+        "size(self.chunkservers.devices) > 0 || has(self.chunkservers.volumeClaims) || (has(self.pools) && size(self.pools) > 0) || (has(self.storage) && has(self.storage.folder))",
     message =
-        "chunkservers.devices should have at least 1 item, unless chunkservers.volumeClaims or pools is set")
+        "chunkservers.devices should have at least 1 item, unless storage.folder, chunkservers.volumeClaims or pools is set")
 @ValidationRule(
     value =
         "!has(self.zones) || !has(self.zones.pools) || self.zones.pools.all(name, name == 'default' || (has(self.pools) && self.pools.exists(pool, pool.name == name)))",
@@ -64,6 +64,8 @@ public record ClusterSpec(
             "The storage nodes, and the disks of the pool default. Each disk gets one chunkserver.")
         @Default("{\"devices\":[],\"nonRoot\":false}")
         Chunkservers chunkservers,
+    @JsonPropertyDescription("Storage for nodes without a spare disk.")
+        @Nullable StorageSpec storage,
     @JsonPropertyDescription(
             "The node label that defines failure domains. Replicas of the same data are placed on"
                 + " nodes with different values.")

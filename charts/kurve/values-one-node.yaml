@@ -1,0 +1,18 @@
+# Kurve on one node, without a spare disk. There is NO REDUNDANCY: if the node's disk is lost, so are the volumes.
+# Before you add nodes, read docs/operate/one-to-three.md.
+operator:
+  replicas: 1
+csi:
+  controller:
+    replicas: 1
+cluster:
+  spec:
+    etcd: {members: 1}
+    mds: {replicas: 1}
+    pool: {replicas: 1}
+    fileSystems: {cacheSize: 1Gi}
+    storage:
+      folder:
+        path: /var/lib/kurve
+        # Allocated at once. You can raise it later.
+        size: 10Gi
