@@ -20,10 +20,12 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.disk.Chunkservers;
 import io.kurve.operator.disk.DiskVolumes;
 import io.kurve.operator.disk.Disks;
+import io.kurve.operator.disk.FolderStorage;
 import io.kurve.operator.etcd.MetadataServers;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Templates;
 import io.kurve.operator.pool.PoolObjects;
@@ -231,9 +233,13 @@ public final class Clusters {
         reconciliation.name(),
         Optional.of(secret.contact(reconciliation.manifests().mdsAddresses())));
     owned.apply(ConfigMap.class, reconciliation.manifests().telemetry());
-    for (PodRole role : List.of(PodRole.DISK_AGENT, PodRole.KEEPER)) {
-      owned.apply(DaemonSet.class, reconciliation.manifests().daemonSet(role));
-    }
+    FolderStorage folder =
+        new FolderStorage(
+            reconciliation.spec(),
+            reconciliation.id(),
+            Pages.all(context.client().resources(KurveDisk.class)));
+    owned.apply(DaemonSet.class, reconciliation.manifests().diskAgents(folder.forAgents()));
+    owned.apply(DaemonSet.class, reconciliation.manifests().daemonSet(PodRole.KEEPER));
     MetadataServers servers = new MetadataServers(reconciliation);
     Finding etcd = servers.applyEtcd(secret);
     report.find(Report.METASTORE, etcd);

@@ -19,6 +19,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.DiskFiles;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.ClusterSpec;
@@ -258,6 +259,7 @@ public final class Teardown {
       }
       if (claim.isPresent()
           || Disks.isOfOwnVolume(reconciliation, disk)
+          || DiskFiles.isFileOf(reconciliation.id(), disk.getSpec().identity())
           || (last && Disks.claim(disk).isEmpty())) {
         reconciliation.client().resource(disk).delete();
       }

@@ -2,6 +2,7 @@ package io.kurve.operator.disk;
 
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.PersistentVolumeSpec;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
@@ -155,9 +156,13 @@ public final class Chunkservers {
         .named(PersistentVolume.class, Manifests.volumeName(name + "-0"))
         .filter(volume ->
             volume.isMarkedForDeletion()
-                || (!volume.getSpec().getLocal().getPath().equals(path)
+                || (!pathOf(volume.getSpec()).equals(path)
                     && owned.named(Pod.class, name + "-0").filter(Pods::isRunning).isEmpty()))
         .isPresent();
+  }
+
+  private static String pathOf(PersistentVolumeSpec volume) {
+    return volume.getLocal() == null ? volume.getHostPath().getPath() : volume.getLocal().getPath();
   }
 
   /** The disk's data stays. */

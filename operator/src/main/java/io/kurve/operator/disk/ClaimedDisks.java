@@ -9,6 +9,7 @@ import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
+import io.kurve.core.metadata.DiskFiles;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.Claim;
 import io.kurve.operator.api.KurveDisk.State;
@@ -93,7 +94,19 @@ final class ClaimedDisks {
     String replace =
         "put the original disk back; otherwise its data is rebuilt on other disks, and deleting"
             + " this KurveDisk allows the disk to be claimed again";
-    if (sightings.answered(disk) && seen.isEmpty()) {
+    if (sightings.answered(disk)
+        && DiskLinks.isFile(claim.link())
+        && seen.stream().allMatch(DiskFiles::isPlanned)) {
+      statuses.write(
+          disk,
+          State.Failed,
+          disk.getStatus().facts(),
+          claim,
+          Finding.not(
+              Reason.DiskMissing,
+              "the file %s is missing, and is not created again — mount its folder, and delete the pod of the node's disk agent; if the file is lost or was drained, delete this KurveDisk"
+                  .formatted(claim.link())));
+    } else if (sightings.answered(disk) && seen.isEmpty()) {
       statuses.write(
           disk,
           State.Failed,

@@ -1,10 +1,14 @@
 package io.kurve.operator.disk;
 
 import io.kurve.core.metadata.DiskAgent.Names;
+import io.kurve.core.metadata.DiskFiles;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The link by which a chunkserver reaches its disk: a name in /dev/disk/by-id, or by-path/NAME. */
+/**
+ * The link by which a chunkserver reaches its disk: a name in /dev/disk/by-id, by-path/NAME, or the
+ * absolute path of a file.
+ */
 final class DiskLinks {
 
   private static final String BY_PATH = "by-path/";
@@ -34,11 +38,22 @@ final class DiskLinks {
     return link.startsWith(BY_PATH);
   }
 
+  static boolean isFile(String link) {
+    return link.startsWith("/");
+  }
+
+  /** What the chunkserver's volume names: the device, or the folder of a file. */
   static String path(String link) {
+    if (isFile(link)) {
+      return link.substring(0, link.lastIndexOf('/'));
+    }
     return (isByPath(link) ? "/dev/disk/" : "/dev/disk/by-id/") + link;
   }
 
   private static Stream<String> all(Names names) {
+    if (DiskFiles.isFile(names.identity())) {
+      return Stream.of(names.path());
+    }
     return Stream.concat(
         names.links().stream(), names.pathLinks().stream().map(link -> BY_PATH + link));
   }

@@ -6,6 +6,7 @@ import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
+import io.kurve.core.metadata.DiskFiles;
 import io.kurve.core.metadata.Pool;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.Claim;
@@ -61,7 +62,7 @@ final class DiskOffers {
     Choice choice =
         Optional.ofNullable(disk.getSpec().volumeClaim())
             .<Choice>map(name -> new Choice.Selected(survey.volumes().poolOf(name), true))
-            .orElseGet(() -> Selection.choose(reconciliation.spec(), survey.onNode(node, now)));
+            .orElseGet(() -> survey.choose(node, now));
     switch (choice) {
       case Choice.NotSelected(String why) -> leave(disk, Reason.NotSelected, why);
       case Choice.Selected selected -> take(disk, now, domain, selected);
@@ -107,7 +108,7 @@ final class DiskOffers {
               .formatted(pool, PoolSetup.CONDITION));
     } else if (known.isEmpty() && zone.isEmpty() && survey.zoneLabel(pool).isPresent()) {
       refuse(disk, withoutLabel(survey.zoneLabel(pool).get()));
-    } else if (onClaim || now.store().isPresent() || isAlone(disk, now)) {
+    } else if (onClaim || DiskFiles.isFile(now) || now.store().isPresent() || isAlone(disk, now)) {
       Claim claim =
           new Claim(
               reconciliation.name(),
@@ -214,6 +215,14 @@ final class DiskOffers {
 
   private Optional<Finding> against(KurveDisk disk, FoundDisk now, String domain) {
     String identity = disk.getSpec().identity();
+    if (DiskFiles.isPlanned(now)) {
+      Optional<Finding> refusal =
+          missingFile(disk)
+              .or(() -> now.obstacle().map(one -> Finding.not(Reason.Refused, one.text())));
+      if (refusal.isPresent()) {
+        return refusal;
+      }
+    }
     List<String> places = sightings.duplicates(disk, now);
     // The paths of a multipath map are better explained by the map that holds them.
     if (!places.isEmpty() && now.obstacle().filter(one -> !one.kind().isContent()).isEmpty()) {
@@ -242,10 +251,36 @@ final class DiskOffers {
         : Optional.empty();
   }
 
+  /**
+   * A new file must not hide that the folder is not mounted. The MDS is asked, because it also
+   * remembers a node's files after a reinstall.
+   */
+  private Optional<Finding> missingFile(KurveDisk planned) {
+    String identity = planned.getSpec().identity();
+    if (identity.equals(planned.getSpec().confirmWipe())) {
+      return Optional.empty();
+    }
+    String name = Owned.name(planned);
+    String siblings = name.substring(0, name.lastIndexOf('-') + 1);
+    List<StoreId> present = sightings.all().flatMap(one -> one.disk().store().stream()).toList();
+    return survey.registered().orElse(List.of()).stream()
+        .filter(info -> info.diskName().startsWith(siblings) && info.copysets() > 0)
+        .filter(info -> present.stream().noneMatch(one -> one.isOrSucceeds(info.replica().store())))
+        .findFirst()
+        .map(info ->
+            Finding.not(
+                Reason.DiskMissing,
+                "disk %s has replicas, but its file is not in the folder, so no file is created — check storage.folder.path, or mount the folder and delete the pod of the node's disk agent; if the file is lost: %s"
+                    .formatted(info.diskName(), confirmation(planned))));
+  }
+
+  private static String confirmation(KurveDisk disk) {
+    return "kubectl patch kurvedisk %s --type merge -p '{\"spec\":{\"confirmWipe\":\"%s\"}}'"
+        .formatted(Owned.name(disk), disk.getSpec().identity());
+  }
+
   private static String remedy(KurveDisk disk, ObstacleKind kind) {
-    String confirm =
-        "if the contents may be destroyed: kubectl patch kurvedisk %s --type merge -p '{\"spec\":{\"confirmWipe\":\"%s\"}}'"
-            .formatted(Owned.name(disk), disk.getSpec().identity());
+    String confirm = "if the contents may be destroyed: " + confirmation(disk);
     return switch (kind) {
       case PARTITION_TABLE -> "to use one partition, select that by its full byId name; " + confirm;
       case FILE_SYSTEM, LVM, FOREIGN_SIGNATURE -> confirm;

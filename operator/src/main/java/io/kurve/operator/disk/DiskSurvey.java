@@ -5,6 +5,7 @@ import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.DiskFiles;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.cluster.Answer;
 import io.kurve.operator.cluster.Reconciliation;
@@ -38,7 +39,25 @@ record DiskSurvey(
     Map<String, CompletionStage<List<FoundDisk>>> answers = new TreeMap<>();
     agents.forEach((node, agent) -> answers.put(node, agent.disks()));
     answers.forEach(
-        (node, answer) -> Answer.of(answer).value().ifPresent(disks -> found.put(node, disks)));
+        (node, answer) -> Answer.of(answer).value().ifPresent(disks -> found.put(node, relevant(node, disks))));
+  }
+
+  /** All agents plan a file, also those of nodes that are to get none. */
+  private List<FoundDisk> relevant(String node, List<FoundDisk> disks) {
+    return disks.stream()
+        .filter(disk ->
+            !DiskFiles.isPlanned(disk) || choose(node, disk) instanceof Selection.Choice.Selected)
+        .toList();
+  }
+
+  Selection.Choice choose(String node, FoundDisk disk) {
+    return DiskFiles.isFile(disk)
+        ? folder().choose(onNode(node, disk))
+        : Selection.choose(reconciliation.spec(), onNode(node, disk));
+  }
+
+  FolderStorage folder() {
+    return new FolderStorage(reconciliation.spec(), reconciliation.id(), sightings.objects());
   }
 
   /**

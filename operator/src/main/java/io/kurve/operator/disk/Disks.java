@@ -6,6 +6,7 @@ import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.DiskFiles;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.Claim;
 import io.kurve.operator.api.Reason;
@@ -84,7 +85,7 @@ public final class Disks {
             .filter(disk -> Selection.sees(reconciliation.spec(), disk))
             .forEach(disk -> ensureObject(site, disk)));
     for (KurveDisk disk : List.copyOf(objects)) {
-      if (claim(disk).isEmpty()) {
+      if (claim(disk).isEmpty() && !isForeignFile(disk)) {
         offer(disk);
       }
     }
@@ -112,6 +113,15 @@ public final class Disks {
   public Optional<Finding> selectors() {
     if (found.isEmpty() || !survey.silentNodes().isEmpty()) {
       return Optional.empty();
+    }
+    for (Node node : survey.nodes().values()) {
+      String name = Owned.name(node);
+      Optional<Finding> problem =
+          Optional.ofNullable(found.get(name))
+              .flatMap(disks -> survey.folder().problem(name, node.getMetadata().getLabels(), disks));
+      if (problem.isPresent()) {
+        return problem;
+      }
     }
     List<String> unmatched =
         Selection.unmatched(
@@ -156,6 +166,12 @@ public final class Disks {
       object.getMetadata().setLabels(Map.of(Owned.CLUSTER, reconciliation.name()));
     }
     objects.add(reconciliation.client().resource(object).create());
+  }
+
+  /** Only the agents of its own cluster see a file. */
+  private boolean isForeignFile(KurveDisk disk) {
+    String identity = disk.getSpec().identity();
+    return DiskFiles.isFile(identity) && !DiskFiles.isFileOf(reconciliation.id(), identity);
   }
 
   private String nodeOf(String site) {

@@ -3,6 +3,7 @@ package io.kurve.operator.disk;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.DiskAgent.Kind;
 import io.kurve.core.metadata.DiskAgent.Names;
+import io.kurve.core.metadata.DiskFiles;
 import io.kurve.core.metadata.Pool;
 import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.PoolSpec;
@@ -170,7 +171,8 @@ final class Selection {
   }
 
   private static boolean matches(PoolSpec pool, ClusterSpec.DeviceSelector selector, OnNode found) {
-    return (pool.nodeSelector() == null
+    return !DiskFiles.isFile(found.disk())
+        && (pool.nodeSelector() == null
             || found.labels().entrySet().containsAll(pool.nodeSelector().entrySet()))
         && matches(selector, found.disk());
   }

@@ -3,6 +3,7 @@ package io.kurve.operator.disk;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.DiskAgent.Kind;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
+import io.kurve.core.metadata.DiskFiles;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.Claim;
 import io.kurve.operator.kubernetes.Owned;
@@ -128,6 +129,7 @@ public record Sightings(Map<String, List<FoundDisk>> found, List<KurveDisk> obje
   List<Sighting> lookalikes(String site, FoundDisk now) {
     return all()
         .filter(other -> !other.site().equals(site) && other.disk().store().isEmpty())
+        .filter(other -> !DiskFiles.isFile(other.disk()))
         .filter(other -> isNamesake(now, other.disk()) || mayBeRenamed(now, other.disk()))
         .toList();
   }

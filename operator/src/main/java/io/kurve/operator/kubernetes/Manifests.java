@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.DiskFiles;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.unit.ChunkserverHeap;
@@ -193,9 +194,23 @@ public final class Manifests {
     if (role == PodRole.VOLUME_HOST) {
       return workload(role, Map.of(), List.of("privileged", "object-stores"));
     }
-    return role == PodRole.DISK_AGENT && spec.etcd().usesNodeFolders()
-        ? workload(role, Map.of("etcdFolder", etcdFolder()), List.of("privileged", "etcd-folder"))
+    return role == PodRole.DISK_AGENT
+        ? diskAgents(Optional.empty())
         : workload(role, Map.of(), List.of("privileged"));
+  }
+
+  public ObjectNode diskAgents(Optional<AgentFolder> folder) {
+    Map<String, Object> more = new HashMap<>();
+    List<String> layers = new ArrayList<>(List.of("privileged"));
+    if (spec.etcd().usesNodeFolders()) {
+      more.put("etcdFolder", etcdFolder());
+      layers.add("etcd-folder");
+    }
+    if (folder.isPresent()) {
+      more.putAll(folder.get().templateValues());
+      layers.add("disk-folder");
+    }
+    return workload(PodRole.DISK_AGENT, more, layers);
   }
 
   /** Short, whatever node and disk are called: it goes into labels. */
@@ -204,8 +219,13 @@ public final class Manifests {
   }
 
   public ObjectNode chunkserver(KurveDisk disk, KurveDisk.Claim claim, long diskBytes) {
+    boolean isFile = DiskFiles.isFile(disk.getSpec().identity());
     Map<String, Object> more =
         Map.of(
+            "store",
+            isFile ? "/mnt/" + disk.getSpec().identity() : "/dev/kurve-disk",
+            "volumeMode",
+            isFile ? "Filesystem" : "Block",
             "name",
             chunkserverName(disk),
             "disk",
@@ -220,7 +240,10 @@ public final class Manifests {
             claim.failureDomain());
     String volumeClaim = disk.getSpec().volumeClaim();
     ObjectNode set;
-    if (volumeClaim == null) {
+    if (isFile) {
+      set = workload(PodRole.CHUNKSERVER, more, List.of());
+      Templates.merge(set.withObject("/spec/template"), fill("on-file", PodRole.CHUNKSERVER, more));
+    } else if (volumeClaim == null) {
       set = workload(PodRole.CHUNKSERVER, more, deviceLayers());
     } else {
       set =
@@ -304,9 +327,10 @@ public final class Manifests {
   public ObjectNode localVolume(PodRole role, String pod, String hostname, String path) {
     ObjectNode volume =
         fill("local-volume", role, Map.of("name", volumeName(pod), "hostname", hostname));
+    boolean isDevice = role == PodRole.CHUNKSERVER && path.startsWith("/dev/");
     Templates.merge(
         volume,
-        fill(role == PodRole.ETCD ? "folder-source" : "device-source", role, Map.of("path", path)));
+        fill(isDevice ? "device-source" : "folder-source", role, Map.of("path", path)));
     return volume;
   }
 

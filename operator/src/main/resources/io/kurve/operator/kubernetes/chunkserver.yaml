@@ -29,7 +29,7 @@ spec:
             - --mds
             - "${mds}"
             - --store
-            - /dev/kurve-disk
+            - "${store}"
             - --store-id
             - "${storeId}"
             - --disk-name
@@ -58,6 +58,6 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         storageClassName: ""
-        volumeMode: Block
+        volumeMode: "${volumeMode}"
         volumeName: "data-${name}-0"
         resources: {requests: {storage: 2Gi}}

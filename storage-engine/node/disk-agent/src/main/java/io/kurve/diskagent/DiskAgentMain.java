@@ -5,6 +5,7 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.option.CommandLine;
 import io.kurve.core.option.Option;
 import io.kurve.core.option.Syntax;
+import io.kurve.core.unit.ByteSize;
 import io.kurve.protocol.control.ControlServer;
 import io.kurve.protocol.control.DiskAgentServices;
 import io.kurve.protocol.handshake.ClusterKey;
@@ -12,6 +13,8 @@ import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,6 +56,7 @@ public final class DiskAgentMain {
                 .orElseGet(() ->
                     new BlockDeviceScan(
                         Path.of("/sys/block"), Path.of("/dev"), Path.of("/proc/1/mountinfo"))),
+            folder(cluster, System.getenv()),
             cluster,
             // One for each disk at most.
             task -> Thread.ofPlatform().name("disk").start(task));
@@ -63,5 +67,17 @@ public final class DiskAgentMain {
             new DiskAgentServices(disks));
     LOG.info("the disk agent of cluster {} listens on {}", cluster, server.address());
     new CountDownLatch(1).await();
+  }
+
+  /** The operator sets these variables from {@code spec.storage.folder}. */
+  private static Optional<DiskFolder> folder(ClusterId cluster, Map<String, String> environment) {
+    return Optional.ofNullable(environment.get("KURVE_FOLDER"))
+        .map(path ->
+            new DiskFolder(
+                Path.of(path),
+                cluster,
+                ByteSize.parse(environment.getOrDefault("KURVE_FOLDER_SIZE", "0")),
+                Integer.parseInt(environment.getOrDefault("KURVE_FOLDER_FREE_PERCENT", "0")),
+                FolderFileSystem::of));
   }
 }

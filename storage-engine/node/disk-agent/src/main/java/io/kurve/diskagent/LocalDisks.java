@@ -13,6 +13,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.DiskFiles;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import io.kurve.diskagent.BlockDeviceScan.Device;
@@ -59,6 +60,7 @@ final class LocalDisks implements DiskAgent {
   private static final Duration LOOK = Duration.ofSeconds(3);
 
   private final Scan scan;
+  private final Optional<DiskFolder> folder;
   private final ClusterId cluster;
   private final Executor executor;
 
@@ -88,7 +90,12 @@ final class LocalDisks implements DiskAgent {
    * @param executor for what touches a disk: a format takes minutes, and a read may hang
    */
   LocalDisks(Scan scan, ClusterId cluster, Executor executor) {
+    this(scan, Optional.empty(), cluster, executor);
+  }
+
+  LocalDisks(Scan scan, Optional<DiskFolder> folder, ClusterId cluster, Executor executor) {
     this.scan = scan;
+    this.folder = folder;
     this.cluster = cluster;
     this.executor = executor;
   }
@@ -128,6 +135,9 @@ final class LocalDisks implements DiskAgent {
 
   @Override
   public CompletionStage<Void> wipe(String identity, StoreId store) {
+    if (folder.filter(files -> files.lacks(identity)).isPresent()) {
+      return CompletableFuture.completedStage(null);
+    }
     return disks()
         .thenCompose(disks -> {
           List<String> holders =
@@ -138,7 +148,13 @@ final class LocalDisks implements DiskAgent {
           return order(
               holders.size() == 1 ? holders.getFirst() : identity,
               "wipe of store " + store,
-              disk -> wipe(disk, store));
+              disk -> {
+                wipe(disk, store);
+                Path path = Path.of(disk.name());
+                if (DiskFiles.isFile(String.valueOf(path.getFileName()))) {
+                  folder.orElseThrow().delete(path);
+                }
+              });
         });
   }
 
@@ -264,7 +280,7 @@ final class LocalDisks implements DiskAgent {
 
   private void carryOut(FoundDisk found, String what, Work work) {
     String identity = found.names().identity();
-    try (Disk disk = FileDisk.open(Path.of(found.names().path()))) {
+    try (Disk disk = open(found)) {
       // While it is held its name goes to no other disk.
       if (!only(identity).names().path().equals(found.names().path())) {
         throw refused(identity, "its device path has just changed");
@@ -278,6 +294,14 @@ final class LocalDisks implements DiskAgent {
           "see dmesg on its node",
           e);
     }
+  }
+
+  private Disk open(FoundDisk found) throws IOException {
+    Path path = Path.of(found.names().path());
+    if (DiskFiles.isPlanned(found)) {
+      folder.orElseThrow().create(path, found.sizeBytes());
+    }
+    return FileDisk.open(path);
   }
 
   private void format(Disk disk, StoreId store, boolean overwrite) throws IOException {
@@ -346,7 +370,9 @@ final class LocalDisks implements DiskAgent {
 
   private List<Device> devices() {
     try {
-      return scan.scan();
+      List<Device> devices = new ArrayList<>(scan.scan());
+      folder.ifPresent(files -> devices.addAll(files.list()));
+      return devices;
     } catch (IOException e) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
@@ -384,8 +410,11 @@ final class LocalDisks implements DiskAgent {
                   ObstacleKind.TOO_SMALL,
                   "the disk has " + new ByteSize(device.sizeBytes()) + ", less than " + SMALLEST));
     }
-    if (obstacle.isEmpty()) {
-      try (Disk disk = FileDisk.openReadOnly(Path.of(device.names().path()))) {
+    if (obstacle.isEmpty() && !device.model().equals(DiskFiles.PLANNED_MODEL)) {
+      Path path = Path.of(device.names().path());
+      // A file's chunkserver locks the same inode; that of a device has a node of its own.
+      boolean isFile = DiskFiles.isFile(device.names().identity());
+      try (Disk disk = isFile ? FileDisk.observe(path) : FileDisk.openReadOnly(path)) {
         store = ownStore(disk);
         if (store.isEmpty()) {
           obstacle = DiskContent.describe(disk).map(LocalDisks::holding);

@@ -67,7 +67,8 @@ public final class FileDisk implements Disk {
         FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE),
         NativeFile.READ_WRITE | (device ? NativeFile.EXCLUSIVE : 0),
         NativeFile.READ_WRITE | NativeFile.PAST_THE_CACHE | NativeFile.DATA_SYNCED,
-        !device);
+        !device,
+        true);
   }
 
   /**
@@ -76,22 +77,34 @@ public final class FileDisk implements Disk {
    * @throws KurveException {@link ErrorCode#IN_USE} when another process has it open as a disk
    */
   public static FileDisk openReadOnly(Path path) throws IOException {
+    return openForReading(path, true);
+  }
+
+  /** As {@link #openReadOnly}, but without a lock: another process may own the disk, or claim it. */
+  public static FileDisk observe(Path path) throws IOException {
+    return openForReading(path, false);
+  }
+
+  private static FileDisk openForReading(Path path, boolean claims) throws IOException {
     return open(
         path,
         FileChannel.open(path, StandardOpenOption.READ),
         NativeFile.READ_ONLY,
         NativeFile.READ_ONLY | NativeFile.PAST_THE_CACHE,
-        false);
+        false,
+        claims);
   }
 
   private static FileDisk open(
-      Path path, FileChannel lock, int cachedFlags, int directFlags, boolean submits)
+      Path path, FileChannel lock, int cachedFlags, int directFlags, boolean submits, boolean claims)
       throws IOException {
     @Nullable NativeFile cached = null;
     @Nullable NativeFile direct = null;
     @Nullable SubmittedTransfers submitted = null;
     try {
-      claim(path, lock, cachedFlags == NativeFile.READ_ONLY);
+      if (claims) {
+        claim(path, lock, cachedFlags == NativeFile.READ_ONLY);
+      }
       cached = NativeFile.open(path, cachedFlags);
       direct = NativeFile.open(path, directFlags);
       submitted = submits ? SubmittedTransfers.open(path) : null;

@@ -149,8 +149,7 @@ public final class LoopDevices {
   private Optional<LoopDevice> tryConfigure(
       AttachmentId attachment, int number, int backing, int logicalBlockBytes) throws IOException {
     String name = "/dev/loop" + number;
-    DeviceNumber identity = DeviceNumber.ofBlock("loop" + number);
-    makeNodeIfMissing(name, identity);
+    new LoopNodes(posix).ensure(number);
     int writable = posix.open(name, Posix.O_RDWR);
     try {
       control.configure(writable, name, backing, logicalBlockBytes);
@@ -188,18 +187,6 @@ public final class LoopDevices {
     } catch (PosixException | RuntimeException e) {
       control.clear(writable, name);
       throw e;
-    }
-  }
-
-  private void makeNodeIfMissing(String name, DeviceNumber identity) throws PosixException {
-    if (Files.notExists(Path.of(name))) {
-      try {
-        posix.makeBlockNode(name, identity.major(), identity.minor());
-      } catch (PosixException e) {
-        if (!e.is(Errno.EEXIST)) {
-          throw e;
-        }
-      }
     }
   }
 
