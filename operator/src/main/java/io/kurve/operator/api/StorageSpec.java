@@ -43,8 +43,8 @@ public record StorageSpec(
               message = "a folder needs a size of at least 2Gi")
           String size,
       @JsonPropertyDescription(
-              "The share of the file system that a new file must leave free. By default, the kubelet evicts pods below 15 percent.")
-          @Default("20")
+              "The share of the file system that a new file must leave free: the kubelet's eviction threshold. Kurve adds a margin of 5 percent, at most 5Gi.")
+          @Default("15")
           @Min(0)
           @Max(90)
           int freePercent,

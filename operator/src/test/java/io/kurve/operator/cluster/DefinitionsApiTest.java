@@ -75,6 +75,10 @@ class DefinitionsApiTest {
           KurveCluster | {"deletionPolicy":"Wipe"}                                 | confirm it with confirmWipe
           KurveCluster | {"deletionPolicy":"Wipe","confirmWipe":"another"}         | confirm it with confirmWipe
           KurveCluster | {"chunkservers":{"devices":[]}}                           | at least 1 item
+          KurveCluster | {"storage":{"folder":{"size":"100Mi"}}}                   | at least 2Gi
+          KurveCluster | {"storage":{"folder":{"size":"2G"}}}                      | at least 2Gi
+          KurveCluster | {"storage":{"folder":{"size":"9G","path":"/tmp/kurve"}}}  | not durable
+          KurveCluster | {"storage":{"folder":{"size":"9G","path":"/a/../dev"}}}   | should match
           KurveCluster | {"pools":[{"name":"a"}]}                                  | needs devices or volumeClaims
           KurveCluster | {"pools":[{"name":"default","devices":[{"serial":"b"}]}]} | describe the pool default
           KurveCluster | {"pools":[{"name":"SSD","devices":[{"serial":"b"}]}]}     | should match

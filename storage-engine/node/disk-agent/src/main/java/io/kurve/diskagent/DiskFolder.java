@@ -158,11 +158,16 @@ final class DiskFolder {
       }
       Files.setOwner(partial, Files.getOwner(folder));
       sync(partial);
-      Files.move(partial, file);
+      publish(partial, file);
       sync(folder);
     } finally {
       Files.deleteIfExists(partial);
     }
+  }
+
+  /** Not during a listing, which would miss the file and plan a second one. */
+  private synchronized void publish(Path partial, Path file) throws IOException {
+    Files.move(partial, file);
   }
 
   synchronized void delete(Path file) throws IOException {

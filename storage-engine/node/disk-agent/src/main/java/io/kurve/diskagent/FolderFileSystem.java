@@ -13,6 +13,11 @@ import java.util.Optional;
 record FolderFileSystem(
     String type, String source, List<String> options, long totalBytes, long freeBytes) {
 
+  /** The margin above the eviction threshold, for images, logs and etcd. */
+  private static final int MARGIN_PERCENT = 5;
+
+  private static final long MAX_MARGIN_BYTES = 5L << 30;
+
   static FolderFileSystem of(Path folder) throws IOException {
     MountTable.Mount mount =
         MountTable.own()
@@ -52,17 +57,20 @@ record FolderFileSystem(
         : Optional.empty();
   }
 
-  /** The cause and the remedy, unless so many more bytes leave that share free. */
+  /** The cause and the remedy, unless so many more bytes leave that share and a margin free. */
   Optional<String> tooFull(long moreBytes, int freePercent) {
-    long spareBytes = freeBytes - totalBytes * freePercent / 100;
+    long keptBytes =
+        totalBytes * freePercent / 100
+            + Math.min(totalBytes * MARGIN_PERCENT / 100, MAX_MARGIN_BYTES);
+    long spareBytes = freeBytes - keptBytes;
     return moreBytes <= spareBytes
         ? Optional.empty()
         : Optional.of(
-            "its file system has %s of %s free, and %d%% must stay free to keep the node clear of eviction, so only %s more fit — lower storage.folder.size, free some space, or lower storage.folder.freePercent"
+            "its file system has %s of %s free, and %s must stay free to keep the node clear of eviction, so only %s more fit — lower storage.folder.size, free some space, or lower storage.folder.freePercent"
                 .formatted(
                     new ByteSize(freeBytes),
                     new ByteSize(totalBytes),
-                    freePercent,
+                    new ByteSize(keptBytes),
                     new ByteSize(Math.max(0, spareBytes))));
   }
 }

@@ -1,6 +1,5 @@
 package io.kurve.linux.loop;
 
-import io.kurve.linux.posix.Errno;
 import io.kurve.linux.posix.MountTable;
 import io.kurve.linux.posix.Posix;
 import io.kurve.linux.posix.PosixException;
@@ -58,7 +57,8 @@ final class LoopNodes {
       try {
         posix.makeBlockNode(name, major, minor);
       } catch (PosixException e) {
-        if (!e.is(Errno.EEXIST)) {
+        // Another process may have been faster.
+        if (Files.notExists(Path.of(name))) {
           throw e;
         }
       }
