@@ -252,10 +252,16 @@ is_clean() {
 
 nothing_left() { pause=2 within 180 "nothing is left of the volumes, and their space is free" is_clean; }
 
-# Destroys the cluster with its data, and uninstalls the chart.
+# wipe_cluster NAME
+wipe_cluster() {
+  kubectl patch "kurvecluster/$1" --type merge --patch '{"spec": {"deletionPolicy": "Wipe", "confirmWipe": "'"$1"'"}}' >/dev/null
+  remove "kurvecluster/$1"
+}
+
+# Destroys the clusters with their data, and uninstalls the chart.
 wipe() {
-  kubectl patch kurvecluster/kurve --type merge --patch '{"spec": {"deletionPolicy": "Wipe", "confirmWipe": "kurve"}}' >/dev/null
-  remove kurvecluster/kurve
+  local cluster
+  for cluster in $(field kurveclusters '{.items[*].metadata.name}'); do wipe_cluster "$cluster"; done
   helm uninstall kurve --namespace $namespace >/dev/null
   within 120 "nothing is left" is "" system get pods,pvc,pv,kurve --output name
 }
