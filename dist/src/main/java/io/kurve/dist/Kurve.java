@@ -9,6 +9,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.telemetry.Tracer;
 import io.kurve.csi.CsiMain;
 import io.kurve.diskagent.DiskAgentMain;
+import io.kurve.diskagent.NodeProbeMain;
 import io.kurve.mds.MdsMain;
 import io.kurve.metaserver.server.MetaserverMain;
 import io.kurve.operator.OperatorMain;
@@ -46,6 +47,10 @@ public final class Kurve {
       case "disk-agent" -> serve(role, (words, _) -> DiskAgentMain.run(words), rest);
       case "csi" -> serve(role, CsiMain::run, rest);
       case "operator" -> serve(role, (words, _) -> OperatorMain.run(words), rest);
+      case "node-probe" -> {
+        serve(role, (words, _) -> NodeProbeMain.run(words), rest);
+        System.exit(ExitCode.OK.number());
+      }
       case "rehearse" -> System.exit(TrainingRun.run(Path.of(rest[0])));
       default -> System.exit(KurveCli.run(arguments));
     }

@@ -1,0 +1,143 @@
+package io.kurve.diskagent;
+
+import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.NodeFacts.Folder;
+import io.kurve.core.metadata.NodeFacts.KernelModule;
+import io.kurve.core.metadata.NodeFacts.ModuleState;
+import io.kurve.core.metadata.NodeFacts;
+import io.kurve.linux.posix.MountTable;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Reads a node's modules and folders through its first process. The pod therefore mounts no folder
+ * that might be missing, and holds no copy of a volume's mount.
+ */
+final class NodeProbe {
+  private static final String STATE_FOLDER = "/var/lib/kurve";
+
+  /** The first is for microk8s, which makes the second a link to it. */
+  private static final List<String> USUAL_KUBELET_FOLDERS =
+      List.of("/var/snap/microk8s/common/var/lib/kubelet", "/var/lib/kubelet");
+
+  private static final Pattern ROOT_DIR = Pattern.compile("root-dir[=\\x00](/[^\\x00]+)");
+  private static final int MAX_LINKS = 40;
+
+  private final Path proc;
+  private final MountTable mounts;
+
+  NodeProbe(Path proc) throws IOException {
+    this.proc = proc;
+    this.mounts =
+        MountTable.parse(
+            new String(Files.readAllBytes(proc.resolve("1/mountinfo")), StandardCharsets.UTF_8).lines().toList());
+  }
+
+  NodeFacts facts(String podUid, List<FoundDisk> disks) throws IOException {
+    // Without access, everything would look missing.
+    if (Sysfs.list(onNode(Path.of("/"))).isEmpty()) {
+      throw new IOException("the node's root folder is not visible");
+    }
+    String release = Sysfs.text(proc.resolve("sys/kernel/osrelease"));
+    String installed = Sysfs.raw(onNode(realPath("/lib/modules/" + release + "/modules.dep")));
+    return new NodeFacts(
+        List.of(
+            driver("fuse", "fuse", installed),
+            driver("loop", "loop-control", installed),
+            new KernelModule("ext4", state("ext4", isListed("filesystems", "ext4"), installed)),
+            new KernelModule("xfs", state("xfs", isListed("filesystems", "xfs"), installed))),
+        kubeletFolder(podUid),
+        folder(STATE_FOLDER),
+        disks);
+  }
+
+  private KernelModule driver(String name, String device, String installed) {
+    ModuleState state = state(name, isListed("misc", device), installed);
+    boolean lacksDevice = state != ModuleState.MISSING && !Files.exists(onNode(Path.of("/dev", device)));
+    return new KernelModule(name, lacksDevice ? ModuleState.NO_DEVICE : state);
+  }
+
+  private static ModuleState state(String name, boolean registered, String installed) {
+    if (registered) {
+      return ModuleState.PRESENT;
+    }
+    return installed.contains("/" + name + ".ko") ? ModuleState.LOADABLE : ModuleState.MISSING;
+  }
+
+  /** Unlike /proc/modules, these tables also show what is built in. */
+  private boolean isListed(String table, String name) {
+    return List.of(Sysfs.text(proc.resolve(table)).split("\\s+")).contains(name);
+  }
+
+  /** The first candidate that holds this pod. Mounts come last: they lose the kubelet's spelling. */
+  private Optional<Folder> kubeletFolder(String podUid) throws IOException {
+    String ofPod = "/pods/" + podUid + "/";
+    List<String> candidates = new ArrayList<>();
+    for (Path process : Sysfs.list(proc)) {
+      if (Sysfs.text(process.resolve("comm")).matches("kubelet|k3s.*")) {
+        ROOT_DIR.matcher(Sysfs.raw(process.resolve("cmdline"))).results().forEach(found -> candidates.addFirst(found.group(1)));
+      }
+    }
+    candidates.addAll(USUAL_KUBELET_FOLDERS);
+    mounts.mounts().stream()
+        .map(MountTable.Mount::point)
+        .filter(point -> point.contains(ofPod))
+        .forEach(point -> candidates.add(point.substring(0, point.indexOf(ofPod))));
+    for (String candidate : candidates) {
+      if (Files.isDirectory(onNode(realPath(candidate + ofPod)))) {
+        return Optional.of(folder(Path.of(candidate).normalize().toString()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Folder folder(String path) throws IOException {
+    Path real = realPath(path);
+    MountTable.Mount mount = mounts.holding(real).orElseThrow(() -> new IOException("no mount of the node holds " + path));
+    Path existing = real;
+    while (existing.getNameCount() > 0 && !Files.exists(onNode(existing))) {
+      existing = existing.resolve("..").normalize();
+    }
+    // Not a FileStore, which would look the path up among this container's mounts.
+    File space = onNode(existing).toFile();
+    FolderFileSystem fileSystem = new FolderFileSystem(mount.type(), mount.source(), mount.fileSystemOptions(), space.getTotalSpace(), space.getUsableSpace());
+    return new Folder(path, mount.type(), !mount.readOnly() && space.isDirectory(), mount.shared(), fileSystem.totalBytes(), fileSystem.freeBytes(), fileSystem.unsuitable());
+  }
+
+  /** Follows links as the node would. The kernel would resolve an absolute one in this container. */
+  private Path realPath(String path) throws IOException {
+    List<Path> remaining = names(Path.of(path));
+    Path real = Path.of("/");
+    int links = 0;
+    while (!remaining.isEmpty()) {
+      Path next = real.resolve(remaining.removeFirst()).normalize();
+      if (!Files.isSymbolicLink(onNode(next))) {
+        real = next;
+      } else if (++links > MAX_LINKS) {
+        throw new IOException(path + " leads through too many links");
+      } else {
+        remaining.addAll(0, names(real.resolve(Files.readSymbolicLink(onNode(next)))));
+        real = Path.of("/");
+      }
+    }
+    return real;
+  }
+
+  private static List<Path> names(Path path) {
+    List<Path> names = new ArrayList<>();
+    path.forEach(names::add);
+    return names;
+  }
+
+  /** The dot keeps the node's root from looking like a link. */
+  private Path onNode(Path absolute) {
+    return proc.resolve("1/root/." + absolute);
+  }
+}
