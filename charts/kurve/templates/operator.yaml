@@ -57,6 +57,9 @@ metadata: {name: kurve-operator, namespace: {{ .Release.Namespace }}}
 rules:
   - {apiGroups: [""], resources: [secrets], verbs: [get, create, update, patch, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [watch]}
+  # A preflight check starts a pod on each node, and reads its log.
+  - {apiGroups: [""], resources: [pods], verbs: [create]}
+  - {apiGroups: [""], resources: [pods/log], verbs: [get]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
   - {apiGroups: [""], resources: [services, configmaps], verbs: [list, create, patch, delete]}
   - {apiGroups: [apps], resources: [statefulsets, daemonsets, deployments], verbs: [list, create, patch, delete]}

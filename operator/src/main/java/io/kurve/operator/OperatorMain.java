@@ -22,10 +22,13 @@ import io.kurve.operator.kubernetes.Statuses;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
 import io.kurve.operator.metrics.ClaimAnnouncements;
 import io.kurve.operator.metrics.OperatorMetrics;
+import io.kurve.operator.preflight.PreflightEndpoint;
+import io.kurve.operator.preflight.ProbePods;
 import io.kurve.operator.volume.UserVolumes;
 import io.kurve.protocol.observability.ObservabilityServer;
 import io.prometheus.client.CollectorRegistry;
 import io.prometheus.client.hotspot.StandardExports;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -62,11 +65,12 @@ public final class OperatorMain {
 
   private static final Duration INVENTORY_PAUSE = Duration.ofSeconds(30);
   private static final Duration SNAPSHOT_SIZES_PAUSE = Duration.ofMinutes(5);
+  private static final Duration PROBES_PAUSE = Duration.ofMinutes(5);
 
   private OperatorMain() {}
 
   /** Serves until the process is ended, which it does itself when it loses the lead. */
-  public static void run(List<String> arguments) throws InterruptedException {
+  public static void run(List<String> arguments) throws IOException, InterruptedException {
     if (SYNTAX.printHelpIfRequested(arguments)) {
       return;
     }
@@ -75,12 +79,16 @@ public final class OperatorMain {
     String image = line.get(IMAGE);
     HostAndPort metrics = line.get(METRICS);
     KubernetesClient client = new KubernetesClientBuilder().build();
+    List<String> pullSecrets =
+        line.find(PULL_SECRETS).map(names -> List.of(names.split(","))).orElse(List.of());
+    ProbePods probes = new ProbePods(client, namespace, image, pullSecrets);
+    PreflightEndpoint.start(probes);
     OperatorContext context =
         new OperatorContext(
             client,
             namespace,
             image,
-            line.find(PULL_SECRETS).map(names -> List.of(names.split(","))).orElse(List.of()),
+            pullSecrets,
             RemoteEngine::new,
             EtcdCertificate::make,
             InstantSource.system(),
@@ -95,6 +103,7 @@ public final class OperatorMain {
         new LeaderCallbacks(
             () -> {
               Repeater.start("failover", FAILOVER_PAUSE, failover::reconcile);
+              Repeater.start("removing preflight pods", PROBES_PAUSE, probes::removeAbandoned);
               // Not informers, which would keep the operator from starting without the definitions.
               Repeater.start(
                   "schedules", BACKUP_PAUSE, new Schedules(context, clusters)::reconcile);

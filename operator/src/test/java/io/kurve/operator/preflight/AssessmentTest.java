@@ -1,0 +1,136 @@
+package io.kurve.operator.preflight;
+
+import static io.kurve.operator.preflight.Surveys.disk;
+import static io.kurve.operator.preflight.Surveys.facts;
+import static io.kurve.operator.preflight.Surveys.folder;
+import static io.kurve.operator.preflight.Surveys.node;
+import static io.kurve.operator.preflight.Surveys.parse;
+import static io.kurve.operator.preflight.Surveys.summary;
+import static io.kurve.operator.preflight.Surveys.survey;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.kurve.core.failure.ExitCode;
+import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.DiskAgent.Kind;
+import io.kurve.core.metadata.DiskAgent.Obstacle;
+import io.kurve.core.metadata.DiskAgent.ObstacleKind;
+import io.kurve.core.metadata.NodeFacts.Folder;
+import io.kurve.core.metadata.NodeFacts.KernelModule;
+import io.kurve.core.metadata.NodeFacts.ModuleState;
+import io.kurve.core.metadata.NodeFacts;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+final class AssessmentTest {
+  private static Assessment assess(NodeResult... nodes) {
+    return Assessment.of(survey(nodes));
+  }
+
+  private static JsonNode spec(Assessment assessment) {
+    return parse(assessment.manifest().orElseThrow()).path("spec");
+  }
+
+  private static List<String> codes(Assessment assessment) {
+    return assessment.problems().stream().map(one -> one.problem().code().name()).toList();
+  }
+
+  @Test
+  void emptyDisksAreSelectedByTheirExactNames() {
+    String odd = "z\\x20\": #\n";
+    Assessment found = assess(node("a", disk("x")), node("b", disk("x")), node("c", disk(odd)));
+    assertThat(codes(found)).isEmpty();
+    assertThat(spec(found).findValuesAsText("byId")).containsExactly("x", odd);
+    assertThat(spec(found).size()).isEqualTo(1);
+  }
+
+  @Test
+  void disksThatMayBelongToOthersAreNeverSelected() {
+    FoundDisk shared = disk("shared", "naa.1", Kind.LOCAL, Optional.empty());
+    Assessment found =
+        assess(
+            node("a", shared, disk("name", "", Kind.REMOTE, Optional.empty())),
+            node("b", shared, disk("part", "", Kind.DERIVED, Optional.empty())),
+            node("c", disk("name"), disk("used", "", Kind.LOCAL, Optional.of(new Obstacle(ObstacleKind.LVM, "LVM")))));
+    assertThat(spec(found).has("chunkservers")).isFalse();
+    assertThat(found.manifest().orElseThrow()).contains("# - byId: \"part\"").doesNotContain("used");
+  }
+
+  @Test
+  void withTooFewDisksAFolderFitsTheFullestNode() {
+    Assessment found = assess(node("a", disk("x")), node("b"), new NodeResult.Checked(summary("c"), facts(40)));
+    assertThat(spec(found).at("/storage/folder/size").asText()).isEqualTo("10Gi");
+    assertThat(spec(found).findValuesAsText("byId")).containsExactly("x");
+    assertThat(found.exit()).isEqualTo(ExitCode.OK);
+  }
+
+  @Test
+  void aNodeNearEvictionGetsNoFolder() {
+    Assessment found = assess(node("a"), node("b"), new NodeResult.Checked(summary("c"), facts(21)));
+    assertThat(codes(found)).containsExactly("NO_STORAGE", "FOLDER_UNSUITABLE");
+    assertThat(found.manifest()).isEmpty();
+  }
+
+  @Test
+  void aNodeThatIsDownDoesNotLowerTheReplicas() {
+    NodeSummary down =
+        NodeSummary.of(new KubernetesSerialization().unmarshal(
+            """
+            apiVersion: v1
+            kind: Node
+            metadata: {name: c}
+            spec: {taints: [{key: node.kubernetes.io/unreachable, effect: NoSchedule}]}
+            status: {allocatable: {memory: 8Gi}, conditions: [{type: Ready, status: Unknown}]}
+            """, Node.class));
+    Assessment found = assess(node("a"), node("b"), new NodeResult.Unchecked(down, NodeChecks.reasonToSkip(down).orElseThrow()));
+    assertThat(codes(found)).containsExactly("NODE_DOWN");
+    assertThat(found.exit()).isEqualTo(ExitCode.UNAVAILABLE);
+    assertThat(spec(found).has("pool")).isFalse();
+  }
+
+  @Test
+  void taintedAndWindowsNodesStoreNothing() {
+    NodeSummary windows = new NodeSummary("w", "10.0", 0, false, true, false, List.of());
+    Assessment found =
+        assess(node("a", disk("x")), new NodeResult.Checked(summary("b", "gpu"), facts(80, disk("y"))), new NodeResult.Unchecked(windows, NodeChecks.reasonToSkip(windows).orElseThrow()));
+    assertThat(codes(found)).containsExactly("NODE_UNSUPPORTED", "NODE_TAINTED", "NO_REDUNDANCY");
+    assertThat(spec(found).findValuesAsText("byId")).containsExactly("x");
+    assertThat(spec(found).at("/pool/replicas").asInt()).isEqualTo(1);
+    assertThat(found.exit()).isEqualTo(ExitCode.OK);
+  }
+
+  @Test
+  void everythingThatANodeLacksIsNamed() {
+    Assessment found =
+        assess(node("a"), new NodeResult.Checked(
+            new NodeSummary("b", "5.4.0", 1L << 30, true, true, false, List.of()),
+            new NodeFacts(
+                List.of(new KernelModule("fuse", ModuleState.MISSING), new KernelModule("xfs", ModuleState.MISSING)),
+                Optional.of(folder("/data", 1)),
+                new Folder("/var/lib/kurve", "tmpfs", true, false, 0, 0, Optional.of("in memory")),
+                List.of())));
+    assertThat(codes(found)).contains("KERNEL_TOO_OLD", "MODULE_MISSING", "WRONG_KUBELET_DIR", "MOUNT_NOT_SHARED", "STATE_FOLDER_UNUSABLE", "FILE_SYSTEM_MISSING", "LOW_MEMORY");
+    assertThat(TextReport.of(found)).contains("give all kubelets the same --root-dir");
+    assertThat(found.exit()).isEqualTo(ExitCode.UNSUPPORTED);
+  }
+
+  @Test
+  void aLargeClusterGetsEachProblemOnceAndAValidList() {
+    List<NodeResult> nodes =
+        IntStream.range(0, 200).mapToObj(n -> node("n" + n, IntStream.range(0, 6).mapToObj(d -> disk(n + "-" + d)).toArray(FoundDisk[]::new))).toList();
+    Assessment found = Assessment.of(new Survey("/wrong", List.of(), nodes));
+    assertThat(TextReport.problems(found)).hasLineCount(2).contains("and 190 more", "csi.kubeletDir=/var/lib/kubelet");
+    assertThat(spec(found).findValuesAsText("byId")).hasSize(1000);
+  }
+
+  @Test
+  void theProposalNeverNamesAnExistingCluster() {
+    Assessment found = Assessment.of(new Survey(Surveys.KUBELET, List.of("kurve", "kurve-2"), List.of(node("a"))));
+    assertThat(found.manifest().orElseThrow()).contains("name: kurve-3\n");
+    assertThat(codes(found)).contains("CLUSTER_EXISTS");
+  }
+}
