@@ -1,5 +1,9 @@
 # The image of the operator, the CSI driver, and every cluster that does not set spec.image.
-image: kurve:0.1.0
+# If empty, it is imageRepository with the chart's version as the tag.
+image: ""
+
+# The image's name without a tag, such as registry.example.com/kurve. Used only if image is empty.
+imageRepository: kurve
 
 # Secrets in the release's namespace, such as [{name: my-registry}]. The operator passes them on to its pods.
 imagePullSecrets: []

@@ -87,13 +87,13 @@ spec:
       {{- include "kurve.apart" "operator" | nindent 6 }}
       containers:
         - name: kurve
-          image: {{ .Values.image | quote }}
+          image: {{ include "kurve.image" . | quote }}
           args:
             - operator
             - --namespace
             - {{ .Release.Namespace | quote }}
             - --image
-            - {{ .Values.image | quote }}
+            - {{ include "kurve.image" . | quote }}
             - --metrics
             - 0.0.0.0:7440
             {{- $secrets := list }}

@@ -93,7 +93,7 @@ final class DocumentedCommandsTest {
   void thoseInTheStepsOfHowTosAreFound() throws IOException {
     assertThat(kurveCommands())
         .contains("volume create data --size 1GiB", "playground logs chunkserver-2")
-        .anyMatch(command -> command.startsWith("metadata export /tmp/copy"))
+        .anyMatch(command -> command.startsWith("metadata export FILE"))
         .anyMatch(command -> command.matches("volume-host .* --host HOST +--run-dir .*"));
   }
 

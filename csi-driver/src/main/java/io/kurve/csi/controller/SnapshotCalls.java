@@ -34,7 +34,7 @@ final class SnapshotCalls {
       throw new CsiException(
           Status.Code.INVALID_ARGUMENT,
           "volume " + handle + " is a shared file system, which can't be snapshotted or cloned",
-          "copy its files instead: see \"Shared file systems\" in docs/use/snapshots-kubernetes.md");
+          "copy its files instead: see \"Back up and restore\" in docs/use/shared-file-systems.md");
     }
     return Driver.handle(handle);
   }

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  * What the kernels of the nodes with a volume host lack. It is said and never enforced: a
  * distribution may have added a feature to an older version.
  */
-final class Kernels {
+public final class Kernels {
 
   static final String CONDITION = "KernelsSupported";
 
@@ -87,7 +87,7 @@ final class Kernels {
                 + " more");
   }
 
-  private static boolean isBefore(String version, int major, int minor) {
+  public static boolean isBefore(String version, int major, int minor) {
     Matcher parts = VERSION.matcher(version);
     if (!parts.lookingAt()) {
       return false;

@@ -11,21 +11,13 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells the MDS what impairs this host's file systems. A healthy host says so only once. */
+/** Tells the MDS what impairs this host's file systems. A healthy host reports too, so that the MDS knows its version. */
 final class HostReporter implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(HostReporter.class);
 
-  /** What the previous round has achieved. */
-  private enum Outcome {
-    NONE,
-    REPORTED_HEALTHY,
-    REPORTED_TROUBLE,
-    FAILED
-  }
-
   private final Supplier<HostReport> inspection;
   private final Function<HostReport, CompletionStage<Void>> mds;
-  private Outcome previous = Outcome.NONE;
+  private boolean failing;
 
   HostReporter(Supplier<HostReport> inspection, Function<HostReport, CompletionStage<Void>> mds) {
     this.inspection = inspection;
@@ -46,17 +38,14 @@ final class HostReporter implements Runnable {
   @Override
   public void run() {
     try {
-      HostReport report = inspection.get();
-      if (!report.isHealthy() || previous != Outcome.REPORTED_HEALTHY) {
-        Stages.await(mds.apply(report));
-      }
-      previous = report.isHealthy() ? Outcome.REPORTED_HEALTHY : Outcome.REPORTED_TROUBLE;
+      Stages.await(mds.apply(inspection.get()));
+      failing = false;
     } catch (RuntimeException e) {
       // Expected while the MDS is down, or of an older release.
-      if (previous != Outcome.FAILED) {
+      if (!failing) {
         LOG.info("the report on this host's file systems is delayed: {}", e.toString());
       }
-      previous = Outcome.FAILED;
+      failing = true;
     }
   }
 }

@@ -21,7 +21,7 @@ final class HostReporterTest {
       new HostReport("h", "/c", Optional.empty(), Map.of(), Map.of("f", new LostWrites(1, 1)));
 
   @Test
-  void troubleIsRepeatedAndItsEndIsSentUntilTheMdsHasIt() {
+  void everyRoundReportsAlsoAfterAFailure() {
     Iterator<HostReport> found =
         List.of(HEALTHY, HEALTHY, TROUBLED, TROUBLED, HEALTHY, HEALTHY, HEALTHY).iterator();
     List<HostReport> sent = new ArrayList<>();
@@ -40,6 +40,6 @@ final class HostReporterTest {
       reporter.run();
     }
 
-    assertThat(sent).containsExactly(HEALTHY, TROUBLED, TROUBLED, HEALTHY, HEALTHY);
+    assertThat(sent).containsExactly(HEALTHY, HEALTHY, TROUBLED, TROUBLED, HEALTHY, HEALTHY, HEALTHY);
   }
 }
