@@ -24,16 +24,6 @@ import org.junit.jupiter.api.Test;
  */
 final class DocumentedCommandsTest {
   private static final Path PROCESS_TESTS = Path.of("src/test/java/io/kurve/dist/process");
-  private static final Set<String> SERVERS =
-      Set.of(
-          "mds",
-          "chunkserver",
-          "metaserver",
-          "volume-host",
-          "keeper",
-          "disk-agent",
-          "csi",
-          "operator");
 
   /** Only looks like one. */
   private static final Pattern NO_COMMAND = Pattern.compile("[^a-z].*|.* proof 1");
@@ -102,7 +92,7 @@ final class DocumentedCommandsTest {
     for (String command : kurveCommands()) {
       List<String> words = List.of(command.split("\\s+"));
       String help =
-          SERVERS.contains(words.getFirst()) ? said(words.getFirst(), "--help") : help(words);
+          CommandsPage.SERVERS.contains(words.getFirst()) ? said(words.getFirst(), "--help") : help(words);
       assertThat(help.lines().filter(line -> line.contains(usage(words))))
           .as("help of `kurve %s`", command)
           .isNotEmpty();
@@ -161,7 +151,7 @@ final class DocumentedCommandsTest {
     String tests = processTests();
     for (String command : kurveCommands()) {
       List<String> path = path(List.of(command.split("\\s+")));
-      if (path.size() != 1 || !SERVERS.contains(path.getFirst())) {
+      if (path.size() != 1 || !CommandsPage.SERVERS.contains(path.getFirst())) {
         // As arguments of a call; the playground starts the other servers.
         assertThat(tests.contains("\"" + String.join("\", \"", path) + "\""))
             .as("a process test that runs `kurve %s`", String.join(" ", path))
