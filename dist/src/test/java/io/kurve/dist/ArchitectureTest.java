@@ -286,8 +286,7 @@ final class ArchitectureTest {
   static final ArchRule theChunkserverSeesNoOtherServer =
       noClasses()
           .that()
-          .resideInAnyPackage("io.kurve.chunkserver..",
-              "io.kurve.diskagent..")
+          .resideInAnyPackage("io.kurve.chunkserver..", "io.kurve.diskagent..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
@@ -306,8 +305,7 @@ final class ArchitectureTest {
   static final ArchRule theClientSeesNoServer =
       noClasses()
           .that()
-          .resideInAnyPackage("io.kurve.client..", "io.kurve.blockdev..",
-              "io.kurve.linux..")
+          .resideInAnyPackage("io.kurve.client..", "io.kurve.blockdev..", "io.kurve.linux..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(

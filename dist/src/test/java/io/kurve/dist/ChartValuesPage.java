@@ -63,8 +63,7 @@ final class ChartValuesPage {
       List<String> path, JsonNode value, String written, List<String> comment) {
     String name = Markdown.code(String.join(".", path));
     String meaning =
-        Markdown.prose(String.join(" ", comment))
-            .replaceAll("docs/([\\w/-]+\\.md)", "[$0](../$1)");
+        Markdown.prose(String.join(" ", comment)).replaceAll("docs/([\\w/-]+\\.md)", "[$0](../$1)");
     if (value.isMissingNode()) {
       String example = written.isEmpty() ? "" : " Example: " + Markdown.code(written) + ".";
       return Markdown.row(name, "unset", (meaning + example).strip());

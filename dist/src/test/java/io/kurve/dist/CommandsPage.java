@@ -56,10 +56,10 @@ final class CommandsPage {
       collect(group, commands);
     }
     return """
-        # Commands
+    # Commands
 
-        This page has the `--help` of every command. [Command line](CLI.md) has value formats, further behaviour, JSON keys and exit codes.
-        """
+    This page has the `--help` of every command. [Command line](CLI.md) has value formats, further behaviour, JSON keys and exit codes.
+    """
         + section("Administration", commands)
         + section("Servers", servers());
   }

@@ -92,7 +92,9 @@ final class DocumentedCommandsTest {
     for (String command : kurveCommands()) {
       List<String> words = List.of(command.split("\\s+"));
       String help =
-          CommandsPage.SERVERS.contains(words.getFirst()) ? said(words.getFirst(), "--help") : help(words);
+          CommandsPage.SERVERS.contains(words.getFirst())
+              ? said(words.getFirst(), "--help")
+              : help(words);
       assertThat(help.lines().filter(line -> line.contains(usage(words))))
           .as("help of `kurve %s`", command)
           .isNotEmpty();

@@ -29,7 +29,8 @@ final class InstallPackagesTest {
       Files.writeString(home.resolve(script), text.replace("/usr/lib/jvm/*", ""));
     }
     Path bin = Files.createDirectory(home.resolve("bin"));
-    for (String name : List.of("sed", "head", "dirname", "readlink", "mkdir", "rm", "ln", "flock")) {
+    for (String name :
+        List.of("sed", "head", "dirname", "readlink", "mkdir", "rm", "ln", "flock")) {
       program(name, "PATH=/usr/bin:/bin; exec " + name + " \"$@\"");
     }
     program("installed", "echo 'openjdk version \"25.0.2\"'");

@@ -43,7 +43,11 @@ final class LauncherTest {
     Files.createDirectories(folder.resolve("build"));
     Files.createDirectories(folder.resolve("dist/src/image"));
     for (String script :
-        List.of("build/find-jdk.sh", "build/packages.sh", "build/launch.sh", "dist/src/image/kurve-flags")) {
+        List.of(
+            "build/find-jdk.sh",
+            "build/packages.sh",
+            "build/launch.sh",
+            "dist/src/image/kurve-flags")) {
       Files.copy(ROOT.resolve(script), folder.resolve(script));
     }
     for (String room : List.of("dist", "csi-driver", "operator", "storage-engine/x/y")) {

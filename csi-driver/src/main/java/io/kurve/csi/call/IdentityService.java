@@ -20,14 +20,20 @@ public final class IdentityService extends IdentityGrpc.IdentityImplBase {
   private static final int ONLINE_EXPANSION = 1;
 
   @Override
-  public void getPluginInfo(GetPluginInfoRequest request, StreamObserver<GetPluginInfoResponse> out) {
+  public void getPluginInfo(
+      GetPluginInfoRequest request, StreamObserver<GetPluginInfoResponse> out) {
     Calls.answer(
         out,
-        () -> GetPluginInfoResponse.newBuilder().setName(Driver.NAME).setVersion(Release.VERSION).build());
+        () ->
+            GetPluginInfoResponse.newBuilder()
+                .setName(Driver.NAME)
+                .setVersion(Release.VERSION)
+                .build());
   }
 
   @Override
-  public void getPluginCapabilities(GetPluginCapabilitiesRequest request, StreamObserver<GetPluginCapabilitiesResponse> out) {
+  public void getPluginCapabilities(
+      GetPluginCapabilitiesRequest request, StreamObserver<GetPluginCapabilitiesResponse> out) {
     GetPluginCapabilitiesResponse.Builder all = GetPluginCapabilitiesResponse.newBuilder();
     all.addFeaturesBuilder().getServiceBuilder().setNumber(CONTROLLER_SERVICE);
     all.addFeaturesBuilder().getServiceBuilder().setNumber(VOLUME_ACCESSIBILITY_CONSTRAINTS);
@@ -40,6 +46,7 @@ public final class IdentityService extends IdentityGrpc.IdentityImplBase {
   @Override
   public void probe(ProbeRequest request, StreamObserver<ProbeResponse> out) {
     Calls.answer(
-        out, () -> ProbeResponse.newBuilder().setReady(BoolValue.newBuilder().setValue(true)).build());
+        out,
+        () -> ProbeResponse.newBuilder().setReady(BoolValue.newBuilder().setValue(true)).build());
   }
 }

@@ -60,7 +60,9 @@ public final class ControllerDispatch extends ControllerGrpc.ControllerImplBase 
   }
 
   @Override
-  public void controllerGetCapabilities(ControllerGetCapabilitiesRequest request, StreamObserver<ControllerGetCapabilitiesResponse> out) {
+  public void controllerGetCapabilities(
+      ControllerGetCapabilitiesRequest request,
+      StreamObserver<ControllerGetCapabilitiesResponse> out) {
     block.controllerGetCapabilities(request, out);
   }
 
@@ -83,27 +85,34 @@ public final class ControllerDispatch extends ControllerGrpc.ControllerImplBase 
   }
 
   @Override
-  public void controllerPublishVolume(ControllerPublishVolumeRequest request, StreamObserver<ControllerPublishVolumeResponse> out) {
+  public void controllerPublishVolume(
+      ControllerPublishVolumeRequest request, StreamObserver<ControllerPublishVolumeResponse> out) {
     of(request.getHandle()).controllerPublishVolume(request, out);
   }
 
   @Override
-  public void controllerUnpublishVolume(ControllerUnpublishVolumeRequest request, StreamObserver<ControllerUnpublishVolumeResponse> out) {
+  public void controllerUnpublishVolume(
+      ControllerUnpublishVolumeRequest request,
+      StreamObserver<ControllerUnpublishVolumeResponse> out) {
     of(request.getHandle()).controllerUnpublishVolume(request, out);
   }
 
   @Override
-  public void validateVolumeCapabilities(ValidateVolumeCapabilitiesRequest request, StreamObserver<ValidateVolumeCapabilitiesResponse> out) {
+  public void validateVolumeCapabilities(
+      ValidateVolumeCapabilitiesRequest request,
+      StreamObserver<ValidateVolumeCapabilitiesResponse> out) {
     of(request.getHandle()).validateVolumeCapabilities(request, out);
   }
 
   @Override
-  public void controllerGetVolume(ControllerGetVolumeRequest request, StreamObserver<ControllerGetVolumeResponse> out) {
+  public void controllerGetVolume(
+      ControllerGetVolumeRequest request, StreamObserver<ControllerGetVolumeResponse> out) {
     of(request.getHandle()).controllerGetVolume(request, out);
   }
 
   @Override
-  public void controllerExpandVolume(ControllerExpandVolumeRequest request, StreamObserver<ControllerExpandVolumeResponse> out) {
+  public void controllerExpandVolume(
+      ControllerExpandVolumeRequest request, StreamObserver<ControllerExpandVolumeResponse> out) {
     of(request.getHandle()).controllerExpandVolume(request, out);
   }
 
@@ -113,12 +122,14 @@ public final class ControllerDispatch extends ControllerGrpc.ControllerImplBase 
   }
 
   @Override
-  public void createSnapshot(CreateSnapshotRequest request, StreamObserver<CreateSnapshotResponse> out) {
+  public void createSnapshot(
+      CreateSnapshotRequest request, StreamObserver<CreateSnapshotResponse> out) {
     Calls.answer(out, () -> snapshots.create(request));
   }
 
   @Override
-  public void deleteSnapshot(DeleteSnapshotRequest request, StreamObserver<DeleteSnapshotResponse> out) {
+  public void deleteSnapshot(
+      DeleteSnapshotRequest request, StreamObserver<DeleteSnapshotResponse> out) {
     Calls.answer(out, () -> snapshots.delete(request));
   }
 
@@ -128,7 +139,8 @@ public final class ControllerDispatch extends ControllerGrpc.ControllerImplBase 
   }
 
   @Override
-  public void listSnapshots(ListSnapshotsRequest request, StreamObserver<ListSnapshotsResponse> out) {
+  public void listSnapshots(
+      ListSnapshotsRequest request, StreamObserver<ListSnapshotsResponse> out) {
     Calls.answer(out, () -> snapshots.list(request));
   }
 
@@ -144,7 +156,11 @@ public final class ControllerDispatch extends ControllerGrpc.ControllerImplBase 
       all.addAll(ControllerService.entries(cluster));
       all.addAll(SharedController.entries(cluster));
     }
-    Paging.Slice<ListVolumesResponse.Entry> slice = paging.slice(all, entry -> entry.getVolume().getHandle());
-    return ListVolumesResponse.newBuilder().addAllEntries(slice.entries()).setNextToken(slice.nextToken()).build();
+    Paging.Slice<ListVolumesResponse.Entry> slice =
+        paging.slice(all, entry -> entry.getVolume().getHandle());
+    return ListVolumesResponse.newBuilder()
+        .addAllEntries(slice.entries())
+        .setNextToken(slice.nextToken())
+        .build();
   }
 }

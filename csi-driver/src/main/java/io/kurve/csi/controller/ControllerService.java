@@ -84,9 +84,26 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerGetCapabilities(ControllerGetCapabilitiesRequest request, StreamObserver<ControllerGetCapabilitiesResponse> out) {
+  public void controllerGetCapabilities(
+      ControllerGetCapabilitiesRequest request,
+      StreamObserver<ControllerGetCapabilitiesResponse> out) {
     ControllerGetCapabilitiesResponse.Builder all = ControllerGetCapabilitiesResponse.newBuilder();
-    for (int number : new int[] {CREATE_DELETE_VOLUME, PUBLISH_UNPUBLISH_VOLUME, LIST_VOLUMES, GET_CAPACITY, CREATE_DELETE_SNAPSHOT, LIST_SNAPSHOTS, CLONE_VOLUME, PUBLISH_READONLY, EXPAND_VOLUME, LIST_VOLUMES_PUBLISHED_NODES, GET_VOLUME, SINGLE_NODE_MULTI_WRITER, GET_SNAPSHOT}) {
+    for (int number :
+        new int[] {
+          CREATE_DELETE_VOLUME,
+          PUBLISH_UNPUBLISH_VOLUME,
+          LIST_VOLUMES,
+          GET_CAPACITY,
+          CREATE_DELETE_SNAPSHOT,
+          LIST_SNAPSHOTS,
+          CLONE_VOLUME,
+          PUBLISH_READONLY,
+          EXPAND_VOLUME,
+          LIST_VOLUMES_PUBLISHED_NODES,
+          GET_VOLUME,
+          SINGLE_NODE_MULTI_WRITER,
+          GET_SNAPSHOT
+        }) {
       all.addFeaturesBuilder().getCallBuilder().setNumber(number);
     }
     Calls.answer(out, all::build);
@@ -111,17 +128,18 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
         out,
         () -> {
           unlessGone(
-                request.getHandle(),
-                (cluster, volume) -> {
-                  Stages.await(cluster.volumes().delete(volume.volume().id(), Optional.empty()));
-                  LOG.info("volume {} is deleted", volume.volume().name());
-                });
+              request.getHandle(),
+              (cluster, volume) -> {
+                Stages.await(cluster.volumes().delete(volume.volume().id(), Optional.empty()));
+                LOG.info("volume {} is deleted", volume.volume().name());
+              });
           return DeleteVolumeResponse.getDefaultInstance();
         });
   }
 
   @Override
-  public void controllerPublishVolume(ControllerPublishVolumeRequest request, StreamObserver<ControllerPublishVolumeResponse> out) {
+  public void controllerPublishVolume(
+      ControllerPublishVolumeRequest request, StreamObserver<ControllerPublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -137,7 +155,8 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
         });
   }
 
-  private ControllerPublishVolumeResponse publish(VolumeHandle handle, String host, Access access) throws IOException {
+  private ControllerPublishVolumeResponse publish(VolumeHandle handle, String host, Access access)
+      throws IOException {
     Provisioning mds = clusters.of(handle).provisioning();
     Provisioned volume = read(mds, handle);
     Publication publication =
@@ -151,14 +170,17 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerUnpublishVolume(ControllerUnpublishVolumeRequest request, StreamObserver<ControllerUnpublishVolumeResponse> out) {
+  public void controllerUnpublishVolume(
+      ControllerUnpublishVolumeRequest request,
+      StreamObserver<ControllerUnpublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           CsiException.require(!request.getHandle().isEmpty(), "volume id");
           Optional<String> host = Driver.hostOf(request.getNode());
           if (host.isEmpty() && !request.getNode().isEmpty()) {
-            return ControllerUnpublishVolumeResponse.getDefaultInstance(); // nothing is published to what is no node of ours
+            return ControllerUnpublishVolumeResponse
+                .getDefaultInstance(); // nothing is published to what is no node of ours
           }
           unlessGone(
               request.getHandle(),
@@ -177,7 +199,9 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void validateVolumeCapabilities(ValidateVolumeCapabilitiesRequest request, StreamObserver<ValidateVolumeCapabilitiesResponse> out) {
+  public void validateVolumeCapabilities(
+      ValidateVolumeCapabilitiesRequest request,
+      StreamObserver<ValidateVolumeCapabilitiesResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -187,8 +211,10 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
         });
   }
 
-  private static ValidateVolumeCapabilitiesResponse verdict(Volume volume, ValidateVolumeCapabilitiesRequest request) {
-    ValidateVolumeCapabilitiesResponse.Builder verdict = ValidateVolumeCapabilitiesResponse.newBuilder();
+  private static ValidateVolumeCapabilitiesResponse verdict(
+      Volume volume, ValidateVolumeCapabilitiesRequest request) {
+    ValidateVolumeCapabilitiesResponse.Builder verdict =
+        ValidateVolumeCapabilitiesResponse.newBuilder();
     try {
       for (VolumeCapability capability : request.getCapabilitiesList()) {
         Use use = Use.of(capability);
@@ -220,7 +246,8 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerGetVolume(ControllerGetVolumeRequest request, StreamObserver<ControllerGetVolumeResponse> out) {
+  public void controllerGetVolume(
+      ControllerGetVolumeRequest request, StreamObserver<ControllerGetVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -266,7 +293,8 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerExpandVolume(ControllerExpandVolumeRequest request, StreamObserver<ControllerExpandVolumeResponse> out) {
+  public void controllerExpandVolume(
+      ControllerExpandVolumeRequest request, StreamObserver<ControllerExpandVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -275,7 +303,10 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
           long sizeBytes =
               inFlight.alone(handle.toString(), () -> expand(handle, request.getSize()));
           // A raw device, too, has to hear of it.
-          return ControllerExpandVolumeResponse.newBuilder().setSizeBytes(sizeBytes).setNodeMustFollow(true).build();
+          return ControllerExpandVolumeResponse.newBuilder()
+              .setSizeBytes(sizeBytes)
+              .setNodeMustFollow(true)
+              .build();
         });
   }
 

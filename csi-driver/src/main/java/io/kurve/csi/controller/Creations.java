@@ -56,7 +56,8 @@ final class Creations {
   private final String name;
   private final boolean shared;
 
-  private Creations(Cluster cluster, CreateVolumeRequest request, Parameters parameters, List<Use> uses) {
+  private Creations(
+      Cluster cluster, CreateVolumeRequest request, Parameters parameters, List<Use> uses) {
     this.cluster = cluster;
     this.request = request;
     this.parameters = parameters;

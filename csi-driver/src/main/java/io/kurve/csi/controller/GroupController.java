@@ -46,28 +46,40 @@ public final class GroupController extends GroupControllerGrpc.GroupControllerIm
   }
 
   @Override
-  public void groupControllerGetCapabilities(GroupControllerGetCapabilitiesRequest request, StreamObserver<GroupControllerGetCapabilitiesResponse> out) {
-    GroupControllerGetCapabilitiesResponse.Builder all = GroupControllerGetCapabilitiesResponse.newBuilder();
+  public void groupControllerGetCapabilities(
+      GroupControllerGetCapabilitiesRequest request,
+      StreamObserver<GroupControllerGetCapabilitiesResponse> out) {
+    GroupControllerGetCapabilitiesResponse.Builder all =
+        GroupControllerGetCapabilitiesResponse.newBuilder();
     all.addFeaturesBuilder().getCallBuilder().setNumber(CREATE_DELETE_GET_VOLUME_GROUP_SNAPSHOT);
     Calls.answer(out, all::build);
   }
 
   @Override
-  public void createVolumeGroupSnapshot(CreateVolumeGroupSnapshotRequest request, StreamObserver<CreateVolumeGroupSnapshotResponse> out) {
-    Calls.answer(out, () -> CreateVolumeGroupSnapshotResponse.newBuilder().setGroup(create(request)).build());
+  public void createVolumeGroupSnapshot(
+      CreateVolumeGroupSnapshotRequest request,
+      StreamObserver<CreateVolumeGroupSnapshotResponse> out) {
+    Calls.answer(
+        out,
+        () -> CreateVolumeGroupSnapshotResponse.newBuilder().setGroup(create(request)).build());
   }
 
   @Override
-  public void getVolumeGroupSnapshot(GetVolumeGroupSnapshotRequest request, StreamObserver<GetVolumeGroupSnapshotResponse> out) {
-    Calls.answer(out, () -> GetVolumeGroupSnapshotResponse.newBuilder().setGroup(get(request)).build());
+  public void getVolumeGroupSnapshot(
+      GetVolumeGroupSnapshotRequest request, StreamObserver<GetVolumeGroupSnapshotResponse> out) {
+    Calls.answer(
+        out, () -> GetVolumeGroupSnapshotResponse.newBuilder().setGroup(get(request)).build());
   }
 
   @Override
-  public void deleteVolumeGroupSnapshot(DeleteVolumeGroupSnapshotRequest request, StreamObserver<DeleteVolumeGroupSnapshotResponse> out) {
+  public void deleteVolumeGroupSnapshot(
+      DeleteVolumeGroupSnapshotRequest request,
+      StreamObserver<DeleteVolumeGroupSnapshotResponse> out) {
     Calls.answer(out, () -> delete(request));
   }
 
-  private VolumeGroupSnapshot create(CreateVolumeGroupSnapshotRequest request) throws IOException, InterruptedException {
+  private VolumeGroupSnapshot create(CreateVolumeGroupSnapshotRequest request)
+      throws IOException, InterruptedException {
     String name = request.getName();
     CsiException.require(!name.isEmpty(), "name");
     List<VolumeHandle> volumes = volumesOf(request);
@@ -106,7 +118,8 @@ public final class GroupController extends GroupControllerGrpc.GroupControllerIm
   }
 
   private VolumeGroupSnapshot get(GetVolumeGroupSnapshotRequest request) throws IOException {
-    SnapshotHandle group = handleOf(request.getHandle()).orElseThrow(() -> notFound(request.getHandle()));
+    SnapshotHandle group =
+        handleOf(request.getHandle()).orElseThrow(() -> notFound(request.getHandle()));
     Cluster cluster = clusters.of(group);
     List<io.kurve.csi.v1.Snapshot> members =
         allOf(cluster).stream()
@@ -124,7 +137,8 @@ public final class GroupController extends GroupControllerGrpc.GroupControllerIm
   }
 
   /** Listed snapshots may be missing: an earlier attempt may have deleted some of the members. */
-  private DeleteVolumeGroupSnapshotResponse delete(DeleteVolumeGroupSnapshotRequest request) throws IOException {
+  private DeleteVolumeGroupSnapshotResponse delete(DeleteVolumeGroupSnapshotRequest request)
+      throws IOException {
     Optional<SnapshotHandle> group = handleOf(request.getHandle());
     if (group.isEmpty()) {
       return DeleteVolumeGroupSnapshotResponse.getDefaultInstance();
@@ -164,10 +178,10 @@ public final class GroupController extends GroupControllerGrpc.GroupControllerIm
 
   private static VolumeGroupSnapshot groupOf(List<io.kurve.csi.v1.Snapshot> members) {
     return VolumeGroupSnapshot.newBuilder()
-                .setHandle(members.getFirst().getGroupHandle())
-                .addAllSnapshots(members)
-                .setCreated(members.getFirst().getCreated())
-                .setReady(true)
+        .setHandle(members.getFirst().getGroupHandle())
+        .addAllSnapshots(members)
+        .setCreated(members.getFirst().getCreated())
+        .setReady(true)
         .build();
   }
 

@@ -96,7 +96,8 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerPublishVolume(ControllerPublishVolumeRequest request, StreamObserver<ControllerPublishVolumeResponse> out) {
+  public void controllerPublishVolume(
+      ControllerPublishVolumeRequest request, StreamObserver<ControllerPublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -122,7 +123,9 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
                         .access()
                         .publish(handle.id(), host, new Access(readOnly, use.manyNodes())));
                 LOG.info("file system {} is published to {}", handle, host);
-                return ControllerPublishVolumeResponse.newBuilder().putAllContext(attachment.publishContext()).build();
+                return ControllerPublishVolumeResponse.newBuilder()
+                    .putAllContext(attachment.publishContext())
+                    .build();
               });
         });
   }
@@ -136,14 +139,17 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerUnpublishVolume(ControllerUnpublishVolumeRequest request, StreamObserver<ControllerUnpublishVolumeResponse> out) {
+  public void controllerUnpublishVolume(
+      ControllerUnpublishVolumeRequest request,
+      StreamObserver<ControllerUnpublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           FileSystemHandle handle = handle(request.getHandle());
           Optional<String> host = Driver.hostOf(request.getNode());
           if (host.isEmpty() && !request.getNode().isEmpty()) {
-            return ControllerUnpublishVolumeResponse.getDefaultInstance(); // nothing is published to what is no node of ours
+            return ControllerUnpublishVolumeResponse
+                .getDefaultInstance(); // nothing is published to what is no node of ours
           }
           Cluster.Shared cluster = clusters.of(handle).shared();
           inFlight.runAlone(
@@ -175,14 +181,17 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void validateVolumeCapabilities(ValidateVolumeCapabilitiesRequest request, StreamObserver<ValidateVolumeCapabilitiesResponse> out) {
+  public void validateVolumeCapabilities(
+      ValidateVolumeCapabilitiesRequest request,
+      StreamObserver<ValidateVolumeCapabilitiesResponse> out) {
     Calls.answer(
         out,
         () -> {
           CsiException.require(request.getCapabilitiesCount() > 0, "volume capability");
           FileSystemHandle handle = handle(request.getHandle());
           var _ = read(clusters.of(handle).shared(), handle);
-          ValidateVolumeCapabilitiesResponse.Builder verdict = ValidateVolumeCapabilitiesResponse.newBuilder();
+          ValidateVolumeCapabilitiesResponse.Builder verdict =
+              ValidateVolumeCapabilitiesResponse.newBuilder();
           try {
             for (VolumeCapability capability : request.getCapabilitiesList()) {
               var _ = Use.ofShared(capability, Status.Code.INVALID_ARGUMENT);
@@ -199,13 +208,15 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerGetVolume(ControllerGetVolumeRequest request, StreamObserver<ControllerGetVolumeResponse> out) {
+  public void controllerGetVolume(
+      ControllerGetVolumeRequest request, StreamObserver<ControllerGetVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
           FileSystemHandle handle = handle(request.getHandle());
           Cluster cluster = clusters.of(handle);
-          return ControllerService.response(Stages.await(entry(cluster, read(cluster.shared(), handle))));
+          return ControllerService.response(
+              Stages.await(entry(cluster, read(cluster.shared(), handle))));
         });
   }
 
@@ -231,9 +242,11 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
    * Names no node if the metaserver does not answer. The attacher then publishes again, which is
    * harmless; an error would keep it from checking all other volumes.
    */
-  private static CompletionStage<ListVolumesResponse.Entry> entry(Cluster cluster, SharedFileSystem fileSystem) {
+  private static CompletionStage<ListVolumesResponse.Entry> entry(
+      Cluster cluster, SharedFileSystem fileSystem) {
     ListVolumesResponse.Entry.Builder entry =
-        ListVolumesResponse.Entry.newBuilder().setVolume(SharedCreations.facts(cluster, fileSystem));
+        ListVolumesResponse.Entry.newBuilder()
+            .setVolume(SharedCreations.facts(cluster, fileSystem));
     return cluster
         .shared()
         .access()
@@ -247,7 +260,9 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
           return List.of();
         })
         .thenApply(nodes ->
-            entry.setState(ListVolumesResponse.VolumeStatus.newBuilder().addAllPublishedNodes(nodes)).build());
+            entry
+                .setState(ListVolumesResponse.VolumeStatus.newBuilder().addAllPublishedNodes(nodes))
+                .build());
   }
 
   private static List<String> nodes(Admitted admitted) {
@@ -279,7 +294,8 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerExpandVolume(ControllerExpandVolumeRequest request, StreamObserver<ControllerExpandVolumeResponse> out) {
+  public void controllerExpandVolume(
+      ControllerExpandVolumeRequest request, StreamObserver<ControllerExpandVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -289,7 +305,10 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
           long quota =
               inFlight.alone(handle.toString(), () -> expand(cluster, handle, request.getSize()));
           // Mounts learn the quota from the metaserver.
-          return ControllerExpandVolumeResponse.newBuilder().setSizeBytes(quota).setNodeMustFollow(false).build();
+          return ControllerExpandVolumeResponse.newBuilder()
+              .setSizeBytes(quota)
+              .setNodeMustFollow(false)
+              .build();
         });
   }
 

@@ -36,7 +36,8 @@ final class SnapshotController {
     this.clusters = clusters;
   }
 
-  CreateSnapshotResponse create(CreateSnapshotRequest request) throws IOException, InterruptedException {
+  CreateSnapshotResponse create(CreateSnapshotRequest request)
+      throws IOException, InterruptedException {
     String name = request.getName();
     CsiException.require(!name.isEmpty(), "name");
     VolumeHandle volume = SnapshotCalls.blockVolume(request.getVolumeHandle());
@@ -100,7 +101,8 @@ final class SnapshotController {
   private List<Snapshot> all() throws IOException {
     List<Snapshot> all = new ArrayList<>();
     for (Cluster cluster : clusters.all()) {
-      for (io.kurve.core.metadata.Snapshot snapshot : Stages.await(cluster.snapshots().listSnapshots(Optional.empty()))) {
+      for (io.kurve.core.metadata.Snapshot snapshot :
+          Stages.await(cluster.snapshots().listSnapshots(Optional.empty()))) {
         all.add(SnapshotCalls.facts(cluster, snapshot));
       }
     }

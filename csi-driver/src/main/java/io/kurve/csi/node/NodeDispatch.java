@@ -36,7 +36,8 @@ public final class NodeDispatch extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeGetCapabilities(NodeGetCapabilitiesRequest request, StreamObserver<NodeGetCapabilitiesResponse> out) {
+  public void nodeGetCapabilities(
+      NodeGetCapabilitiesRequest request, StreamObserver<NodeGetCapabilitiesResponse> out) {
     block.nodeGetCapabilities(request, out);
   }
 
@@ -46,32 +47,38 @@ public final class NodeDispatch extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeStageVolume(NodeStageVolumeRequest request, StreamObserver<NodeStageVolumeResponse> out) {
+  public void nodeStageVolume(
+      NodeStageVolumeRequest request, StreamObserver<NodeStageVolumeResponse> out) {
     of(request.getHandle()).nodeStageVolume(request, out);
   }
 
   @Override
-  public void nodeUnstageVolume(NodeUnstageVolumeRequest request, StreamObserver<NodeUnstageVolumeResponse> out) {
+  public void nodeUnstageVolume(
+      NodeUnstageVolumeRequest request, StreamObserver<NodeUnstageVolumeResponse> out) {
     of(request.getHandle()).nodeUnstageVolume(request, out);
   }
 
   @Override
-  public void nodePublishVolume(NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> out) {
+  public void nodePublishVolume(
+      NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> out) {
     of(request.getHandle()).nodePublishVolume(request, out);
   }
 
   @Override
-  public void nodeUnpublishVolume(NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> out) {
+  public void nodeUnpublishVolume(
+      NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> out) {
     of(request.getHandle()).nodeUnpublishVolume(request, out);
   }
 
   @Override
-  public void nodeExpandVolume(NodeExpandVolumeRequest request, StreamObserver<NodeExpandVolumeResponse> out) {
+  public void nodeExpandVolume(
+      NodeExpandVolumeRequest request, StreamObserver<NodeExpandVolumeResponse> out) {
     of(request.getHandle()).nodeExpandVolume(request, out);
   }
 
   @Override
-  public void nodeGetVolumeStats(NodeGetVolumeStatsRequest request, StreamObserver<NodeGetVolumeStatsResponse> out) {
+  public void nodeGetVolumeStats(
+      NodeGetVolumeStatsRequest request, StreamObserver<NodeGetVolumeStatsResponse> out) {
     of(request.getHandle()).nodeGetVolumeStats(request, out);
   }
 }

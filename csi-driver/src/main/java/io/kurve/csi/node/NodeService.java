@@ -139,9 +139,17 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeGetCapabilities(NodeGetCapabilitiesRequest request, StreamObserver<NodeGetCapabilitiesResponse> out) {
+  public void nodeGetCapabilities(
+      NodeGetCapabilitiesRequest request, StreamObserver<NodeGetCapabilitiesResponse> out) {
     NodeGetCapabilitiesResponse.Builder all = NodeGetCapabilitiesResponse.newBuilder();
-    for (int number : new int[] {STAGE_UNSTAGE_VOLUME, GET_VOLUME_STATS, EXPAND_VOLUME, VOLUME_CONDITION, SINGLE_NODE_MULTI_WRITER}) {
+    for (int number :
+        new int[] {
+          STAGE_UNSTAGE_VOLUME,
+          GET_VOLUME_STATS,
+          EXPAND_VOLUME,
+          VOLUME_CONDITION,
+          SINGLE_NODE_MULTI_WRITER
+        }) {
       all.addFeaturesBuilder().getCallBuilder().setNumber(number);
     }
     Calls.answer(out, all::build);
@@ -160,7 +168,8 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeStageVolume(NodeStageVolumeRequest request, StreamObserver<NodeStageVolumeResponse> out) {
+  public void nodeStageVolume(
+      NodeStageVolumeRequest request, StreamObserver<NodeStageVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -184,7 +193,8 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeUnstageVolume(NodeUnstageVolumeRequest request, StreamObserver<NodeUnstageVolumeResponse> out) {
+  public void nodeUnstageVolume(
+      NodeUnstageVolumeRequest request, StreamObserver<NodeUnstageVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -196,7 +206,8 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodePublishVolume(NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> out) {
+  public void nodePublishVolume(
+      NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -284,7 +295,8 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeUnpublishVolume(NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> out) {
+  public void nodeUnpublishVolume(
+      NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -315,7 +327,8 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeExpandVolume(NodeExpandVolumeRequest request, StreamObserver<NodeExpandVolumeResponse> out) {
+  public void nodeExpandVolume(
+      NodeExpandVolumeRequest request, StreamObserver<NodeExpandVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -327,7 +340,8 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeGetVolumeStats(NodeGetVolumeStatsRequest request, StreamObserver<NodeGetVolumeStatsResponse> out) {
+  public void nodeGetVolumeStats(
+      NodeGetVolumeStatsRequest request, StreamObserver<NodeGetVolumeStatsResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -337,7 +351,8 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
   }
 
   /** Of what the kernel has in memory: a volume that stalls holds nothing up. */
-  private NodeGetVolumeStatsResponse statistics(Note note, Path path) throws IOException, InterruptedException {
+  private NodeGetVolumeStatsResponse statistics(Note note, Path path)
+      throws IOException, InterruptedException {
     NodeGetVolumeStatsResponse.Builder statistics = NodeGetVolumeStatsResponse.newBuilder();
     Optional<AttachedDevice> device =
         staging.device(note).filter(one -> one.state() == DeviceState.READY);
@@ -398,7 +413,8 @@ public final class NodeService extends NodeGrpc.NodeImplBase {
     return Path.of(text).toAbsolutePath().normalize();
   }
 
-  private void alone(VolumeHandle handle, InFlight.Step step) throws IOException, InterruptedException {
+  private void alone(VolumeHandle handle, InFlight.Step step)
+      throws IOException, InterruptedException {
     inFlight.runAlone(handle.toString(), step);
   }
 }

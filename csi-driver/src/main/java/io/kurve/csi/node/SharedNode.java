@@ -108,7 +108,8 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeStageVolume(NodeStageVolumeRequest request, StreamObserver<NodeStageVolumeResponse> out) {
+  public void nodeStageVolume(
+      NodeStageVolumeRequest request, StreamObserver<NodeStageVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -121,7 +122,8 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeUnstageVolume(NodeUnstageVolumeRequest request, StreamObserver<NodeUnstageVolumeResponse> out) {
+  public void nodeUnstageVolume(
+      NodeUnstageVolumeRequest request, StreamObserver<NodeUnstageVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -136,7 +138,8 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodePublishVolume(NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> out) {
+  public void nodePublishVolume(
+      NodePublishVolumeRequest request, StreamObserver<NodePublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -147,14 +150,14 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
           }
           kubelet.requireSeen(target);
           FileSystemHandle handle = handle(request.getHandle());
-          aloneAt(
-              handle, target, () -> alone(handle, () -> publish(handle, target, use, request)));
+          aloneAt(handle, target, () -> alone(handle, () -> publish(handle, target, use, request)));
           return NodePublishVolumeResponse.getDefaultInstance();
         });
   }
 
   /** Stages too: the mount may have died, or have been swept, since the kubelet staged it. */
-  private void publish(FileSystemHandle handle, Path target, Use use, NodePublishVolumeRequest request)
+  private void publish(
+      FileSystemHandle handle, Path target, Use use, NodePublishVolumeRequest request)
       throws IOException, InterruptedException {
     Mount staged = staging.stage(handle);
     Optional<Mount> there = boundAt(target, staged);
@@ -189,7 +192,8 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
   }
 
   /** A copy of the provisioned PersistentVolume has its attributes, but not its name. */
-  private boolean isOriginalVolume(FileSystemHandle handle, NodePublishVolumeRequest request) throws IOException {
+  private boolean isOriginalVolume(FileSystemHandle handle, NodePublishVolumeRequest request)
+      throws IOException {
     return SharedAttachment.isProvisioned(request.getVolumeContextMap())
         && KubeletFolder.volumeAt(request.getTargetPath())
             .equals(Optional.of(clusters.of(handle).shared().ready(handle).name()));
@@ -209,7 +213,8 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeUnpublishVolume(NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> out) {
+  public void nodeUnpublishVolume(
+      NodeUnpublishVolumeRequest request, StreamObserver<NodeUnpublishVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -228,7 +233,8 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
 
   /** There is nothing to do: a mount learns its quota from the metaserver. */
   @Override
-  public void nodeExpandVolume(NodeExpandVolumeRequest request, StreamObserver<NodeExpandVolumeResponse> out) {
+  public void nodeExpandVolume(
+      NodeExpandVolumeRequest request, StreamObserver<NodeExpandVolumeResponse> out) {
     Calls.answer(
         out,
         () -> {
@@ -242,8 +248,13 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
   }
 
   @Override
-  public void nodeGetVolumeStats(NodeGetVolumeStatsRequest request, StreamObserver<NodeGetVolumeStatsResponse> out) {
-    Calls.answer(out, () -> statistics(handle(request.getHandle()), published(request.getHandle(), request.getPath())));
+  public void nodeGetVolumeStats(
+      NodeGetVolumeStatsRequest request, StreamObserver<NodeGetVolumeStatsResponse> out) {
+    Calls.answer(
+        out,
+        () ->
+            statistics(
+                handle(request.getHandle()), published(request.getHandle(), request.getPath())));
   }
 
   private Mount published(String handle, String volumePath) throws IOException {
@@ -258,7 +269,8 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
   }
 
   /** From the volume host, which never waits for a metaserver. */
-  private NodeGetVolumeStatsResponse statistics(FileSystemHandle handle, Mount pod) throws IOException {
+  private NodeGetVolumeStatsResponse statistics(FileSystemHandle handle, Mount pod)
+      throws IOException {
     boolean current =
         staging.staged(handle).filter(staged -> staged.device().equals(pod.device())).isPresent();
     Optional<Mounted> working =
@@ -301,7 +313,8 @@ public final class SharedNode extends NodeGrpc.NodeImplBase {
     inFlight.runAlone(handle + " at " + target, step);
   }
 
-  private void alone(FileSystemHandle handle, InFlight.Step step) throws IOException, InterruptedException {
+  private void alone(FileSystemHandle handle, InFlight.Step step)
+      throws IOException, InterruptedException {
     inFlight.runAlone(
         handle.toString(),
         () -> {

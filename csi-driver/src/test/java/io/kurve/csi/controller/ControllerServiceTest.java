@@ -243,7 +243,10 @@ class ControllerServiceTest {
     create();
     refuse("unpublish", ErrorCode.UNAVAILABLE);
     ControllerUnpublishVolumeRequest request =
-        ControllerUnpublishVolumeRequest.newBuilder().setHandle(CLUSTER + ":1").setNode(Driver.nodeId("a")).build();
+        ControllerUnpublishVolumeRequest.newBuilder()
+            .setHandle(CLUSTER + ":1")
+            .setNode(Driver.nodeId("a"))
+            .build();
     assertThat(
             ControllerServiceTest.<ControllerUnpublishVolumeResponse>said(
                 out -> controller.controllerUnpublishVolume(request, out)))
@@ -254,8 +257,11 @@ class ControllerServiceTest {
   @Test
   void aVolumeOfAClusterThatIsNotKnownIsNotSaidToBeGone() {
     clusters.clear();
-    DeleteVolumeRequest request = DeleteVolumeRequest.newBuilder().setHandle(CLUSTER + ":1").build();
-    assertThat(ControllerServiceTest.<DeleteVolumeResponse>said(out -> controller.deleteVolume(request, out)))
+    DeleteVolumeRequest request =
+        DeleteVolumeRequest.newBuilder().setHandle(CLUSTER + ":1").build();
+    assertThat(
+            ControllerServiceTest.<DeleteVolumeResponse>said(
+                out -> controller.deleteVolume(request, out)))
         .startsWith("UNAVAILABLE");
   }
 
@@ -263,7 +269,8 @@ class ControllerServiceTest {
   void aGrowthWithoutSpaceGetsACodeThatTheResizerTakesForFinal() {
     create();
     refuse("resize", ErrorCode.NO_SPACE);
-    ControllerExpandVolumeRequest.Builder request = ControllerExpandVolumeRequest.newBuilder().setHandle(CLUSTER + ":1");
+    ControllerExpandVolumeRequest.Builder request =
+        ControllerExpandVolumeRequest.newBuilder().setHandle(CLUSTER + ":1");
     request.getSizeBuilder().setLeastBytes(2L << 40);
     assertThat(
             ControllerServiceTest.<ControllerExpandVolumeResponse>said(

@@ -32,7 +32,10 @@ class GroupControllerTest {
   private Answer<CreateVolumeGroupSnapshotResponse> create(String name, String... volumes) {
     return Answer.of(
         controller::createVolumeGroupSnapshot,
-        CreateVolumeGroupSnapshotRequest.newBuilder().setName(name).addAllVolumeHandles(List.of(volumes)).build());
+        CreateVolumeGroupSnapshotRequest.newBuilder()
+            .setName(name)
+            .addAllVolumeHandles(List.of(volumes))
+            .build());
   }
 
   private Answer<GetVolumeGroupSnapshotResponse> get(DeleteVolumeGroupSnapshotRequest group) {
@@ -100,10 +103,14 @@ class GroupControllerTest {
     for (String member : group.getSnapshotHandlesList()) {
       GetSnapshotRequest one = GetSnapshotRequest.newBuilder().setHandle(member).build();
       ListSnapshotsRequest query = ListSnapshotsRequest.newBuilder().setHandle(member).build();
-      ListSnapshotsResponse.Entry listed = Answer.of(single::listSnapshots, query).ok().getEntries(0);
+      ListSnapshotsResponse.Entry listed =
+          Answer.of(single::listSnapshots, query).ok().getEntries(0);
       assertThat(listed.getSnapshot().getGroupHandle()).isEmpty();
-      assertThat(Answer.of(single::getSnapshot, one).ok().getSnapshot()).isEqualTo(listed.getSnapshot());
-      Answer.of(single::deleteSnapshot, DeleteSnapshotRequest.newBuilder().setHandle(member).build()).ok();
+      assertThat(Answer.of(single::getSnapshot, one).ok().getSnapshot())
+          .isEqualTo(listed.getSnapshot());
+      Answer.of(
+              single::deleteSnapshot, DeleteSnapshotRequest.newBuilder().setHandle(member).build())
+          .ok();
     }
 
     assertThat(mds.snapshots).isEmpty();

@@ -37,7 +37,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SharedControllerTest {
 
   private static final String HANDLE = FakeFileSystems.CLUSTER + ":fs:1";
-  private static final DeleteVolumeRequest FIRST = DeleteVolumeRequest.newBuilder().setHandle(HANDLE).build();
+  private static final DeleteVolumeRequest FIRST =
+      DeleteVolumeRequest.newBuilder().setHandle(HANDLE).build();
   private static final String URL = "https://s3.example/data";
 
   private final FakeFileSystems cluster = new FakeFileSystems();
@@ -186,7 +187,10 @@ class SharedControllerTest {
     create();
     Answer.of(controller::deleteVolume, FIRST).ok();
     assertThat(cluster.made.getFirst().state).isEqualTo(State.DELETED);
-    Answer.of(controller::controllerGetVolume, ControllerGetVolumeRequest.newBuilder().setHandle(HANDLE).build()).is(Code.NOT_FOUND, "is deleted");
+    Answer.of(
+            controller::controllerGetVolume,
+            ControllerGetVolumeRequest.newBuilder().setHandle(HANDLE).build())
+        .is(Code.NOT_FOUND, "is deleted");
     assertThat(list(0, "").getEntriesList()).isEmpty();
     cluster.fail("admitted", ErrorCode.NOT_FOUND, "no such file system");
     unpublish("node/a").ok();
@@ -268,7 +272,8 @@ class SharedControllerTest {
   @Test
   void theCapacityIsTheLargestQuotaThatFits() {
     cluster.objectStores.put("main", URL);
-    GetCapacityRequest.Builder request = GetCapacityRequest.newBuilder().putParameters("cacheMode", "through");
+    GetCapacityRequest.Builder request =
+        GetCapacityRequest.newBuilder().putParameters("cacheMode", "through");
     assertThat(Answer.of(controller::getCapacity, request.build()).ok().getFreeBytes())
         .isEqualTo(1L << 30);
     request.putParameters("objectStore", "main");

@@ -124,7 +124,8 @@ class SnapshotControllerTest {
     CreateSnapshotResponse entry = create("s", volume).ok();
     GetSnapshotRequest request =
         GetSnapshotRequest.newBuilder().setHandle(entry.getSnapshot().getHandle()).build();
-    assertThat(Answer.of(controller::getSnapshot, request).ok().getSnapshot()).isEqualTo(entry.getSnapshot());
+    assertThat(Answer.of(controller::getSnapshot, request).ok().getSnapshot())
+        .isEqualTo(entry.getSnapshot());
 
     delete(request.getHandle()).ok();
 

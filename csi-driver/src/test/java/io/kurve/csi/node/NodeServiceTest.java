@@ -156,7 +156,8 @@ class NodeServiceTest {
             .setCapability(capability)
             .setReadOnly(readOnly)
             .build();
-    return NodeServiceTest.<NodePublishVolumeResponse>call(out -> node.nodePublishVolume(request, out));
+    return NodeServiceTest.<NodePublishVolumeResponse>call(
+        out -> node.nodePublishVolume(request, out));
   }
 
   private NodeUnstageVolumeRequest unstageAt(String name) {
@@ -188,11 +189,13 @@ class NodeServiceTest {
   }
 
   private Status unpublish(String target) {
-    return NodeServiceTest.<NodeUnpublishVolumeResponse>call(out -> node.nodeUnpublishVolume(unpublishAt(target), out));
+    return NodeServiceTest.<NodeUnpublishVolumeResponse>call(
+        out -> node.nodeUnpublishVolume(unpublishAt(target), out));
   }
 
   private Status unstage() {
-    return NodeServiceTest.<NodeUnstageVolumeResponse>call(out -> node.nodeUnstageVolume(unstageAt("staging"), out));
+    return NodeServiceTest.<NodeUnstageVolumeResponse>call(
+        out -> node.nodeUnstageVolume(unstageAt("staging"), out));
   }
 
   private static void ok(Status status) {
@@ -263,7 +266,8 @@ class NodeServiceTest {
     fatal = "";
     ok(unstage());
     VolumeCapability asFileSystem = capability;
-    capability = capability.toBuilder().setBlock(VolumeCapability.BlockVolume.getDefaultInstance()).build();
+    capability =
+        capability.toBuilder().setBlock(VolumeCapability.BlockVolume.getDefaultInstance()).build();
     ok(publish("pod", false));
     LoopVolume.run("dd", "if=/dev/zero", "of=" + folder + "/pod", "bs=1M", "count=1");
     ok(unpublish("pod"));
@@ -343,7 +347,10 @@ class NodeServiceTest {
   void nothingIsMountedWhereTheKubeletWouldNotSeeIt(boolean block, @TempDir Path elsewhere)
       throws IOException {
     if (block) {
-      capability = capability.toBuilder().setBlock(VolumeCapability.BlockVolume.getDefaultInstance()).build();
+      capability =
+          capability.toBuilder()
+              .setBlock(VolumeCapability.BlockVolume.getDefaultInstance())
+              .build();
     }
     Files.createSymbolicLink(folder.resolve("link"), elsewhere);
     Files.createSymbolicLink(folder.resolve("dangling"), elsewhere.resolve("absent"));
@@ -447,7 +454,8 @@ class NodeServiceTest {
     is(
         Status.Code.FAILED_PRECONDITION,
         "next mounted writable",
-        NodeServiceTest.<NodeExpandVolumeResponse>call(out -> node.nodeExpandVolume(expandAt("pod"), out), _ -> {}));
+        NodeServiceTest.<NodeExpandVolumeResponse>call(
+            out -> node.nodeExpandVolume(expandAt("pod"), out), _ -> {}));
   }
 
   @ParameterizedTest
@@ -620,7 +628,8 @@ class NodeServiceTest {
     is(
         Status.Code.FAILED_PRECONDITION,
         "stage the volume first",
-        NodeServiceTest.<NodePublishVolumeResponse>call(out -> node.nodePublishVolume(unstaged, out)));
+        NodeServiceTest.<NodePublishVolumeResponse>call(
+            out -> node.nodePublishVolume(unstaged, out)));
     capability = capability("btrfs", Mode.SINGLE_NODE_WRITER);
     is(Status.Code.FAILED_PRECONDITION, "use ext4 or xfs", stage());
   }
@@ -739,7 +748,8 @@ class NodeServiceTest {
 
   @Test
   void aPodKeepsTheNumberOfItsDeadRawDevice() throws IOException {
-    capability = capability.toBuilder().setBlock(VolumeCapability.BlockVolume.getDefaultInstance()).build();
+    capability =
+        capability.toBuilder().setBlock(VolumeCapability.BlockVolume.getDefaultInstance()).build();
     ok(publish("pod", false));
     try (InputStream _ =
         Files.newInputStream(folder.resolve("pod"))) { // as the kubelet's lock does

@@ -186,19 +186,31 @@ class SharedNodeTest {
   }
 
   private NodeUnstageVolumeRequest unstageAt(String name) {
-    return NodeUnstageVolumeRequest.newBuilder().setHandle(HANDLE).setPath(kubelet + "/" + name).build();
+    return NodeUnstageVolumeRequest.newBuilder()
+        .setHandle(HANDLE)
+        .setPath(kubelet + "/" + name)
+        .build();
   }
 
   private NodeUnpublishVolumeRequest unpublishAt(String name) {
-    return NodeUnpublishVolumeRequest.newBuilder().setHandle(HANDLE).setPath(kubelet + "/" + name).build();
+    return NodeUnpublishVolumeRequest.newBuilder()
+        .setHandle(HANDLE)
+        .setPath(kubelet + "/" + name)
+        .build();
   }
 
   private NodeGetVolumeStatsRequest statsAt(String name) {
-    return NodeGetVolumeStatsRequest.newBuilder().setHandle(HANDLE).setPath(kubelet + "/" + name).build();
+    return NodeGetVolumeStatsRequest.newBuilder()
+        .setHandle(HANDLE)
+        .setPath(kubelet + "/" + name)
+        .build();
   }
 
   private NodeExpandVolumeRequest expandAt(String name) {
-    return NodeExpandVolumeRequest.newBuilder().setHandle(HANDLE).setPath(kubelet + "/" + name).build();
+    return NodeExpandVolumeRequest.newBuilder()
+        .setHandle(HANDLE)
+        .setPath(kubelet + "/" + name)
+        .build();
   }
 
   private Answer<NodeUnstageVolumeResponse> unstage() {
@@ -318,7 +330,8 @@ class SharedNodeTest {
         .ok();
   }
 
-  private void assertOwnAccess(String pod, PersistentVolume volume, ControllerPublishVolumeResponse attachment)
+  private void assertOwnAccess(
+      String pod, PersistentVolume volume, ControllerPublishVolumeResponse attachment)
       throws IOException {
     Path target = Files.createDirectories(kubelet.resolve(volume.target(pod)));
     Answer.of(

@@ -45,7 +45,9 @@ final class PackageIT {
     Path jar = Shell.ROOT.resolve("dist/target/kurve/lib/kurve-dist-" + version + ".jar");
     FileTime built = Files.getLastModifiedTime(jar);
 
-    Shell.await(Shell.start(Shell.ROOT + "/build/package", release.toString()), Duration.ofMinutes(20)).ok();
+    Shell.await(
+            Shell.start(Shell.ROOT + "/build/package", release.toString()), Duration.ofMinutes(20))
+        .ok();
 
     assertThat(Files.getLastModifiedTime(jar)).as("the build is reused").isEqualTo(built);
     Path programs = Files.createDirectory(folder.resolve("my programs"));
@@ -67,7 +69,8 @@ final class PackageIT {
     String top = installed.getFileName().toString();
     assertThat(top).isIn(name + "-linux-amd64", name + "-linux-arm64");
     assertThat(names(release))
-        .containsExactlyInAnyOrder(top + ".tar.gz", name + ".tgz", name + ".cdx.json", "SHA256SUMS");
+        .containsExactlyInAnyOrder(
+            top + ".tar.gz", name + ".tgz", name + ".cdx.json", "SHA256SUMS");
     assertThat(bash("cd \"$1\"; sha256sum --check SHA256SUMS", release).lines()).hasSize(3);
     assertThat(bash("tar -tzf \"$1\"/*.tgz", release))
         .contains("kurve/Chart.yaml", "kurve/values-one-node.yaml");

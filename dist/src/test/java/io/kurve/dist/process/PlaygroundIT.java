@@ -54,7 +54,8 @@ final class PlaygroundIT {
 
     Path clone = folder.resolve("clone");
     Files.createDirectories(clone.resolve("build"));
-    for (String file : List.of("kurve", "build/find-jdk.sh", "build/packages.sh", "build/launch.sh")) {
+    for (String file :
+        List.of("kurve", "build/find-jdk.sh", "build/packages.sh", "build/launch.sh")) {
       Files.copy(Shell.ROOT.resolve(file), clone.resolve(file));
     }
     assertRefused(Shell.run(clone + "/kurve", "playground", "--dir", other.toString()));

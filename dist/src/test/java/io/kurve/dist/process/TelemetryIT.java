@@ -352,10 +352,15 @@ final class TelemetryIT {
             NodeUnstageVolumeRequest.newBuilder().setHandle(handle).setPath(staging).build());
     var _ =
         controller.controllerUnpublishVolume(
-            ControllerUnpublishVolumeRequest.newBuilder().setHandle(handle).setNode("node/host-1").build());
+            ControllerUnpublishVolumeRequest.newBuilder()
+                .setHandle(handle)
+                .setNode("node/host-1")
+                .build());
     DeleteVolumeRequest volume = DeleteVolumeRequest.newBuilder().setHandle(handle).build();
     var _ = controller.deleteVolume(volume);
-    assertThatThrownBy(() -> controller.controllerGetVolume(ControllerGetVolumeRequest.newBuilder().setHandle(handle).build()))
+    assertThatThrownBy(() ->
+            controller.controllerGetVolume(
+                ControllerGetVolumeRequest.newBuilder().setHandle(handle).build()))
         .hasMessageContaining("NOT_FOUND");
     return handle;
   }

@@ -92,7 +92,9 @@ public final class KurveDisk extends CustomResource<KurveDisk.Spec, KurveDisk.St
               "The id of the store assigned to this disk. The chunkserver refuses any other store, except the empty one that it creates after damage to its WAL.")
           String storeId,
       String failureDomain,
-      @JsonPropertyDescription("The disk's name in /dev/disk/by-id, by-path/NAME, or the path of its file.") String link,
+      @JsonPropertyDescription(
+              "The disk's name in /dev/disk/by-id, by-path/NAME, or the path of its file.")
+          String link,
       @JsonPropertyDescription("Whether overwriting the disk's contents was confirmed.")
           boolean overwrite,
       @JsonPropertyDescription(

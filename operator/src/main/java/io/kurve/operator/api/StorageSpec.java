@@ -48,6 +48,7 @@ public record StorageSpec(
           @Min(0)
           @Max(90)
           int freePercent,
-      @JsonPropertyDescription("Limits the folder to some of the nodes of chunkservers.nodeSelector.")
+      @JsonPropertyDescription(
+              "Limits the folder to some of the nodes of chunkservers.nodeSelector.")
           @Nullable Map<String, String> nodeSelector) {}
 }

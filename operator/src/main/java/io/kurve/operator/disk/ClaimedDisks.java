@@ -206,7 +206,7 @@ final class ClaimedDisks {
                     reconciliation.spec(), survey.onNode(disk.getSpec().node(), seen.getFirst()))
                 instanceof Choice.Selected selected
             && !selected.pool().equals(claim.poolName())
-        ? "; it stays in pool %s, although pool %s selects it — to move it, see docs/operate/pools-kubernetes.md"
+        ? "; it stays in pool %s, although pool %s selects it — to move it, see docs/operate/pools.md"
             .formatted(claim.poolName(), selected.pool())
         : "";
   }

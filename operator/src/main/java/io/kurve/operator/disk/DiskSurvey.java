@@ -38,8 +38,8 @@ record DiskSurvey(
   void ask() {
     Map<String, CompletionStage<List<FoundDisk>>> answers = new TreeMap<>();
     agents.forEach((node, agent) -> answers.put(node, agent.disks()));
-    answers.forEach(
-        (node, answer) -> Answer.of(answer).value().ifPresent(disks -> found.put(node, relevant(node, disks))));
+    answers.forEach((node, answer) ->
+        Answer.of(answer).value().ifPresent(disks -> found.put(node, relevant(node, disks))));
   }
 
   /** All agents plan a file, also those of nodes that are to get none. */

@@ -118,7 +118,8 @@ public final class Disks {
       String name = Owned.name(node);
       Optional<Finding> problem =
           Optional.ofNullable(found.get(name))
-              .flatMap(disks -> survey.folder().problem(name, node.getMetadata().getLabels(), disks));
+              .flatMap(
+                  disks -> survey.folder().problem(name, node.getMetadata().getLabels(), disks));
       if (problem.isPresent()) {
         return problem;
       }

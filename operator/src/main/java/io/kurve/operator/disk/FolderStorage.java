@@ -61,7 +61,8 @@ public record FolderStorage(ClusterSpec spec, ClusterId cluster, List<KurveDisk>
     return folder().isPresent()
         && nodeLabels
             .entrySet()
-            .containsAll(folder().map(StorageSpec.Folder::nodeSelector).orElse(Map.of()).entrySet());
+            .containsAll(
+                folder().map(StorageSpec.Folder::nodeSelector).orElse(Map.of()).entrySet());
   }
 
   Choice choose(Selection.OnNode file) {

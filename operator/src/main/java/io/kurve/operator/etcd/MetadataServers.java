@@ -82,7 +82,7 @@ public final class MetadataServers {
     return empty > members / 2
         ? Finding.not(
             Reason.MetastoreLost,
-            "%s no data; etcd is not bootstrapped again and no disk is touched — restore the members' volumes, or restore a copy of the metadata (docs/operate/metadata-kubernetes.md)"
+            "%s no data; etcd is not bootstrapped again and no disk is touched — restore the members' volumes, or restore a copy of the metadata (docs/operate/metadata.md)"
                 .formatted(Count.outOf(empty, members, "member", "of etcd has", "of etcd have")))
         : Finding.not(
             Reason.EtcdStarting,

@@ -329,8 +329,7 @@ public final class Manifests {
         fill("local-volume", role, Map.of("name", volumeName(pod), "hostname", hostname));
     boolean isDevice = role == PodRole.CHUNKSERVER && path.startsWith("/dev/");
     Templates.merge(
-        volume,
-        fill(isDevice ? "device-source" : "folder-source", role, Map.of("path", path)));
+        volume, fill(isDevice ? "device-source" : "folder-source", role, Map.of("path", path)));
     return volume;
   }
 

@@ -24,7 +24,11 @@ record Assessment(Survey survey, List<Occurrence> problems, Optional<String> man
   }
 
   static Assessment of(Survey survey) {
-    Map<Problem, List<String>> nodes = new TreeMap<>(Comparator.comparing(Problem::code).thenComparing(Problem::text).thenComparing(Problem::remedy));
+    Map<Problem, List<String>> nodes =
+        new TreeMap<>(
+            Comparator.comparing(Problem::code)
+                .thenComparing(Problem::text)
+                .thenComparing(Problem::remedy));
     Proposal proposal = new Proposal(survey);
     for (NodeResult result : survey.nodes()) {
       List<Problem> found = new ArrayList<>(NodeChecks.of(result, survey));

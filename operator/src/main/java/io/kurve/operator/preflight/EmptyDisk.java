@@ -31,21 +31,37 @@ record EmptyDisk(String node, FoundDisk disk, Optional<String> doubt) {
     for (NodeResult.Checked checked : nodes) {
       for (FoundDisk disk : checked.facts().disks()) {
         if (checked.node().isForStorage() && disk.obstacle().isEmpty()) {
-          empty.add(new EmptyDisk(checked.node().name(), disk, doubtAbout(disk.names().kind(), pathsByWwn.getOrDefault(disk.names().wwn(), 1L))));
+          empty.add(
+              new EmptyDisk(
+                  checked.node().name(),
+                  disk,
+                  doubtAbout(
+                      disk.names().kind(), pathsByWwn.getOrDefault(disk.names().wwn(), 1L))));
         }
       }
     }
-    Set<String> doubtful = empty.stream().filter(one -> one.doubt().isPresent()).map(EmptyDisk::selector).collect(Collectors.toSet());
+    Set<String> doubtful =
+        empty.stream()
+            .filter(one -> one.doubt().isPresent())
+            .map(EmptyDisk::selector)
+            .collect(Collectors.toSet());
     return empty.stream()
-        .map(one -> one.doubt().isEmpty() && doubtful.contains(one.selector())
-            ? new EmptyDisk(one.node(), one.disk(), Optional.of("its name also selects another node's device"))
-            : one)
+        .map(one ->
+            one.doubt().isEmpty() && doubtful.contains(one.selector())
+                ? new EmptyDisk(
+                    one.node(),
+                    one.disk(),
+                    Optional.of("its name also selects another node's device"))
+                : one)
         .toList();
   }
 
   private static Optional<String> doubtAbout(Kind kind, long paths) {
     return switch (kind) {
-      case LOCAL -> paths > 1 ? Optional.of("several devices have its WWN, so it may be shared") : Optional.empty();
+      case LOCAL ->
+          paths > 1
+              ? Optional.of("several devices have its WWN, so it may be shared")
+              : Optional.empty();
       case REMOTE, UNKNOWN -> Optional.of("it may be another system's network volume");
       case DERIVED -> Optional.of("it is a partition or a mapped device");
     };
@@ -63,6 +79,11 @@ record EmptyDisk(String node, FoundDisk disk, Optional<String> doubt) {
   }
 
   String description() {
-    return node + " " + disk.names().path() + ", " + new ByteSize(disk.sizeBytes()) + doubt.map(why -> ": " + why).orElse("");
+    return node
+        + " "
+        + disk.names().path()
+        + ", "
+        + new ByteSize(disk.sizeBytes())
+        + doubt.map(why -> ": " + why).orElse("");
   }
 }

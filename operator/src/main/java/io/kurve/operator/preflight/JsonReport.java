@@ -4,8 +4,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
-import io.kurve.core.metadata.NodeFacts.Folder;
 import io.kurve.core.metadata.NodeFacts;
+import io.kurve.core.metadata.NodeFacts.Folder;
 
 /** An assessment for scripts, which rely on the keys. */
 final class JsonReport {
@@ -13,13 +13,15 @@ final class JsonReport {
 
   static String of(Assessment assessment) {
     ObjectNode json = JsonNodeFactory.instance.objectNode();
-    json.put("exit", assessment.exit().number()).put("kubeletDir", assessment.survey().kubeletDir());
+    json.put("exit", assessment.exit().number())
+        .put("kubeletDir", assessment.survey().kubeletDir());
     ArrayNode nodes = json.putArray("nodes");
     assessment.survey().nodes().forEach(result -> node(nodes.addObject(), result));
     ArrayNode problems = json.putArray("problems");
     for (Assessment.Occurrence one : assessment.problems()) {
       ArrayNode names =
-          problems.addObject()
+          problems
+              .addObject()
               .put("code", one.problem().code().name())
               .put("severity", one.severity().name())
               .put("text", one.problem().text())
@@ -47,7 +49,10 @@ final class JsonReport {
   }
 
   private static void folder(ObjectNode json, Folder folder) {
-    json.put("path", folder.path()).put("fileSystem", folder.fileSystem()).put("totalBytes", folder.totalBytes()).put("freeBytes", folder.freeBytes());
+    json.put("path", folder.path())
+        .put("fileSystem", folder.fileSystem())
+        .put("totalBytes", folder.totalBytes())
+        .put("freeBytes", folder.freeBytes());
   }
 
   private static void disk(ObjectNode json, FoundDisk disk) {
@@ -60,6 +65,10 @@ final class JsonReport {
         .put("usable", disk.obstacle().isEmpty());
     disk.names().links().forEach(json.putArray("byId")::add);
     disk.names().pathLinks().forEach(json.putArray("byPath")::add);
-    disk.obstacle().ifPresent(obstacle -> json.putObject("obstacle").put("code", obstacle.kind().name()).put("text", obstacle.text()));
+    disk.obstacle()
+        .ifPresent(obstacle ->
+            json.putObject("obstacle")
+                .put("code", obstacle.kind().name())
+                .put("text", obstacle.text()));
   }
 }

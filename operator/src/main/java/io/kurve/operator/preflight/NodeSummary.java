@@ -14,20 +14,32 @@ import java.util.Optional;
  *
  * @param memoryBytes allocatable to pods
  * @param supported false for Windows and Fargate nodes, where Kurve runs nothing
- * @param taints the keys of those that keep chunkservers away and do not pass with an outage or a drain
+ * @param taints the keys of those that keep chunkservers away and do not pass with an outage or a
+ *     drain
  */
 record NodeSummary(
-    String name, String kernel, long memoryBytes, boolean supported, boolean ready, boolean cordoned, List<String> taints) {
+    String name,
+    String kernel,
+    long memoryBytes,
+    boolean supported,
+    boolean ready,
+    boolean cordoned,
+    List<String> taints) {
 
   static NodeSummary of(Node node) {
     Map<String, String> labels = node.getMetadata().getLabels();
     return new NodeSummary(
         Owned.name(node),
-        Optional.ofNullable(node.getStatus().getNodeInfo()).map(info -> info.getKernelVersion()).orElse(""),
-        Quantity.getAmountInBytes(node.getStatus().getAllocatable().getOrDefault("memory", new Quantity("0"))).longValue(),
+        Optional.ofNullable(node.getStatus().getNodeInfo())
+            .map(info -> info.getKernelVersion())
+            .orElse(""),
+        Quantity.getAmountInBytes(
+                node.getStatus().getAllocatable().getOrDefault("memory", new Quantity("0")))
+            .longValue(),
         labels.getOrDefault("kubernetes.io/os", "linux").equals("linux")
             && !"fargate".equals(labels.get("eks.amazonaws.com/compute-type")),
-        node.getStatus().getConditions().stream().anyMatch(one -> one.getType().equals("Ready") && one.getStatus().equals("True")),
+        node.getStatus().getConditions().stream()
+            .anyMatch(one -> one.getType().equals("Ready") && one.getStatus().equals("True")),
         Objects.requireNonNullElse(node.getSpec().getUnschedulable(), false),
         node.getSpec().getTaints().stream()
             .filter(taint -> !taint.getEffect().equals("PreferNoSchedule"))

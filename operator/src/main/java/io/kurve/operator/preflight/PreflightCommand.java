@@ -31,9 +31,14 @@ final class PreflightCommand {
     YAML
   }
 
-  private static final Option<Format> OUTPUT = Option.of("--output", "FORMAT", "text, json or yaml", PreflightCommand::format).withDefault("text");
-  private static final Option<Integer> TIMEOUT = Option.number("--timeout", 1, ProbePods.MAX_TIMEOUT_SECONDS, "seconds to wait for each node").withDefault("120");
-  private static final Syntax SYNTAX = new Syntax("preflight", "Checks the nodes.", List.of(OUTPUT, TIMEOUT));
+  private static final Option<Format> OUTPUT =
+      Option.of("--output", "FORMAT", "text, json or yaml", PreflightCommand::format)
+          .withDefault("text");
+  private static final Option<Integer> TIMEOUT =
+      Option.number("--timeout", 1, ProbePods.MAX_TIMEOUT_SECONDS, "seconds to wait for each node")
+          .withDefault("120");
+  private static final Syntax SYNTAX =
+      new Syntax("preflight", "Checks the nodes.", List.of(OUTPUT, TIMEOUT));
 
   private PreflightCommand() {}
 
@@ -52,20 +57,34 @@ final class PreflightCommand {
           switch (line.get(OUTPUT)) {
             case TEXT -> lines("out", TextReport.of(assessment));
             case JSON -> lines("out", JsonReport.of(assessment));
-            case YAML -> lines("err", TextReport.problems(assessment)) + lines("out", assessment.manifest().orElse(""));
+            case YAML ->
+                lines("err", TextReport.problems(assessment))
+                    + lines("out", assessment.manifest().orElse(""));
           };
       return report + "exit " + assessment.exit().number() + "\n";
     } catch (KurveException e) {
-      return failure(e.code(), e.text(), e.code() == ErrorCode.INVALID_ARGUMENT ? "see `kubectl kurve --help`" : e.cure());
+      return failure(
+          e.code(),
+          e.text(),
+          e.code() == ErrorCode.INVALID_ARGUMENT ? "see `kubectl kurve --help`" : e.cure());
     } catch (RuntimeException e) {
       LOG.error("a preflight check failed", e);
-      return failure(ErrorCode.INTERNAL, "the check failed: " + e, "report this bug, with the operator's log");
+      return failure(
+          ErrorCode.INTERNAL, "the check failed: " + e, "report this bug, with the operator's log");
     }
   }
 
-  /** Has the lines code, text and cure instead of output. The plugin prints them like its own errors. */
+  /**
+   * Has the lines code, text and cure instead of output. The plugin prints them like its own
+   * errors.
+   */
   static String failure(ErrorCode code, String text, String remedy) {
-    return lines("code", code.name()) + lines("text", text) + lines("cure", remedy) + "exit " + ExitCode.of(code).number() + "\n";
+    return lines("code", code.name())
+        + lines("text", text)
+        + lines("cure", remedy)
+        + "exit "
+        + ExitCode.of(code).number()
+        + "\n";
   }
 
   private static String lines(String kind, String text) {

@@ -53,7 +53,9 @@ public final class PreflightEndpoint {
       while (!listener.isClosed()) {
         try (Socket caller = listener.accept()) {
           caller.setSoTimeout(REQUEST_TIMEOUT_MILLIS);
-          caller.getOutputStream().write(answer(arguments(caller.getInputStream())).getBytes(StandardCharsets.UTF_8));
+          caller
+              .getOutputStream()
+              .write(answer(arguments(caller.getInputStream())).getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
           LOG.info("a preflight connection ended early: {}", e.toString());
           // A lasting failure to accept must not keep a processor busy.
@@ -77,7 +79,10 @@ public final class PreflightEndpoint {
 
   private String answer(List<String> arguments) throws InterruptedException {
     if (!checks.tryAcquire()) {
-      return PreflightCommand.failure(ErrorCode.OVERLOAD, "the operator is running " + MAX_CHECKS_AT_ONCE + " checks already", "try again in a few minutes");
+      return PreflightCommand.failure(
+          ErrorCode.OVERLOAD,
+          "the operator is running " + MAX_CHECKS_AT_ONCE + " checks already",
+          "try again in a few minutes");
     }
     try {
       return PreflightCommand.answer(arguments, surveyor);

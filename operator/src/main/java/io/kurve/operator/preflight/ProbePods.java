@@ -38,10 +38,14 @@ public final class ProbePods implements Surveyor {
   private static final int MAX_LOG_BYTES = 1 << 20;
   private static final long NODES_PER_PAGE = 50;
   private static final Duration POLL_PAUSE = Duration.ofSeconds(1);
-  private static final Duration MAX_POD_AGE = Duration.ofSeconds(MAX_TIMEOUT_SECONDS).plusMinutes(5);
-  private static final Set<String> IMAGE_FAILURES = Set.of("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName");
+  private static final Duration MAX_POD_AGE =
+      Duration.ofSeconds(MAX_TIMEOUT_SECONDS).plusMinutes(5);
+  private static final Set<String> IMAGE_FAILURES =
+      Set.of("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName");
 
-  /** Pod Security and quotas answer with 403, webhooks with 400, and admission policies with 422. */
+  /**
+   * Pod Security and quotas answer with 403, webhooks with 400, and admission policies with 422.
+   */
   private static final Set<Integer> REFUSALS = Set.of(400, 403, 422);
 
   private final KubernetesClient client;
@@ -51,7 +55,8 @@ public final class ProbePods implements Surveyor {
 
   private record Started(NodeSummary node, long atNanos) {}
 
-  public ProbePods(KubernetesClient client, String namespace, String image, List<String> pullSecrets) {
+  public ProbePods(
+      KubernetesClient client, String namespace, String image, List<String> pullSecrets) {
     this.client = client;
     this.namespace = namespace;
     this.image = image;
@@ -76,10 +81,19 @@ public final class ProbePods implements Surveyor {
               .map(volume -> volume.getHostPath().getPath())
               .findFirst()
               .orElseThrow(),
-          Pages.stream(client.resources(KurveCluster.class)).map(cluster -> Owned.name(cluster)).toList(),
-          probe(Pages.stream(client.nodes(), NODES_PER_PAGE).map(NodeSummary::of).toList(), plugin, timeout));
+          Pages.stream(client.resources(KurveCluster.class))
+              .map(cluster -> Owned.name(cluster))
+              .toList(),
+          probe(
+              Pages.stream(client.nodes(), NODES_PER_PAGE).map(NodeSummary::of).toList(),
+              plugin,
+              timeout));
     } catch (KubernetesClientException e) {
-      throw new KurveException(ErrorCode.UNAVAILABLE, "a request of the operator to Kubernetes failed: " + reason(e), "check the API server, and try again", e);
+      throw new KurveException(
+          ErrorCode.UNAVAILABLE,
+          "a request of the operator to Kubernetes failed: " + reason(e),
+          "check the API server, and try again",
+          e);
     }
   }
 
@@ -87,15 +101,22 @@ public final class ProbePods implements Surveyor {
     return Pages.stream(client.apps().daemonSets().inNamespace(namespace))
         .filter(set -> Owned.name(set).equals("kurve-csi-node"))
         .findFirst()
-        .orElseThrow(() -> new KurveException(ErrorCode.NOT_FOUND, "namespace " + namespace + " has no DaemonSet kurve-csi-node", "restore it with `helm upgrade`"));
+        .orElseThrow(() ->
+            new KurveException(
+                ErrorCode.NOT_FOUND,
+                "namespace " + namespace + " has no DaemonSet kurve-csi-node",
+                "restore it with `helm upgrade`"));
   }
 
-  private List<NodeResult> probe(List<NodeSummary> nodes, DaemonSet owner, Duration timeout) throws InterruptedException {
+  private List<NodeResult> probe(List<NodeSummary> nodes, DaemonSet owner, Duration timeout)
+      throws InterruptedException {
     String run = UUID.randomUUID().toString();
     List<NodeResult> results = new ArrayList<>();
     Deque<NodeSummary> waiting = new ArrayDeque<>();
     for (NodeSummary node : nodes) {
-      NodeChecks.reasonToSkip(node).ifPresentOrElse(why -> results.add(new NodeResult.Unchecked(node, why)), () -> waiting.add(node));
+      NodeChecks.reasonToSkip(node)
+          .ifPresentOrElse(
+              why -> results.add(new NodeResult.Unchecked(node, why)), () -> waiting.add(node));
     }
     Map<String, Started> running = new TreeMap<>();
     try {
@@ -104,7 +125,11 @@ public final class ProbePods implements Surveyor {
           NodeSummary node = waiting.remove();
           String name = "kurve-preflight-" + run + "-" + waiting.size();
           try {
-            client.pods().inNamespace(namespace).resource(manifest(name, run, node, owner)).create();
+            client
+                .pods()
+                .inNamespace(namespace)
+                .resource(manifest(name, run, node, owner))
+                .create();
             running.put(name, new Started(node, System.nanoTime()));
           } catch (KubernetesClientException e) {
             if (!REFUSALS.contains(e.getCode())) {
@@ -127,42 +152,69 @@ public final class ProbePods implements Surveyor {
 
   private Pod manifest(String name, String run, NodeSummary node, DaemonSet owner) {
     Map<String, String> values =
-        Map.of("name", name, "run", run, "node", node.name(), "image", image, "owner", Owned.name(owner), "ownerUid", owner.getMetadata().getUid());
-    return client.getKubernetesSerialization().convertValue(templates.fill("preflight", values), Pod.class);
+        Map.of(
+            "name",
+            name,
+            "run",
+            run,
+            "node",
+            node.name(),
+            "image",
+            image,
+            "owner",
+            Owned.name(owner),
+            "ownerUid",
+            owner.getMetadata().getUid());
+    return client
+        .getKubernetesSerialization()
+        .convertValue(templates.fill("preflight", values), Pod.class);
   }
 
   /** Without the pod's own name, so that the report lists one refusal for all nodes. */
   private Problem refusal(String name, KubernetesClientException refused) {
     return Problem.Code.POD_REFUSED.problem(
-        "Kubernetes refuses the privileged pod: " + reason(refused).replace(name, "kurve-preflight"),
-        "for Pod Security, run `kubectl label --overwrite namespace " + namespace + " pod-security.kubernetes.io/enforce=privileged`; otherwise change the policy or quota named");
+        "Kubernetes refuses the privileged pod: "
+            + reason(refused).replace(name, "kurve-preflight"),
+        "for Pod Security, run `kubectl label --overwrite namespace "
+            + namespace
+            + " pod-security.kubernetes.io/enforce=privileged`; otherwise change the policy or quota named");
   }
 
-  private List<NodeResult> takeFinished(String run, Map<String, Started> running, Duration timeout) {
+  private List<NodeResult> takeFinished(
+      String run, Map<String, Started> running, Duration timeout) {
     long now = System.nanoTime();
     Map<String, Pod> pods = new TreeMap<>();
-    Pages.stream(client.pods().inNamespace(namespace).withLabel(RUN_LABEL, run)).forEach(pod -> pods.put(Owned.name(pod), pod));
+    Pages.stream(client.pods().inNamespace(namespace).withLabel(RUN_LABEL, run))
+        .forEach(pod -> pods.put(Owned.name(pod), pod));
     List<NodeResult> finished = new ArrayList<>();
-    Map.copyOf(running).forEach((name, started) -> {
-      Pod pod = pods.get(name);
-      Optional<NodeResult> result =
-          pod == null
-              ? Optional.of(failed(started.node(), "the pod was deleted", "run the check again"))
-              : outcome(started.node(), pod, now - started.atNanos() > timeout.toNanos());
-      if (result.isPresent()) {
-        finished.add(result.get());
-        remove(name);
-        running.remove(name);
-      }
-    });
+    Map.copyOf(running)
+        .forEach((name, started) -> {
+          Pod pod = pods.get(name);
+          Optional<NodeResult> result =
+              pod == null
+                  ? Optional.of(
+                      failed(started.node(), "the pod was deleted", "run the check again"))
+                  : outcome(started.node(), pod, now - started.atNanos() > timeout.toNanos());
+          if (result.isPresent()) {
+            finished.add(result.get());
+            remove(name);
+            running.remove(name);
+          }
+        });
     return finished;
   }
 
   private Optional<NodeResult> outcome(NodeSummary node, Pod pod, boolean late) {
     if (pod.getStatus().getContainerStatuses().stream()
         .map(status -> status.getState().getWaiting())
-        .anyMatch(waiting -> waiting != null && IMAGE_FAILURES.contains(String.valueOf(waiting.getReason())))) {
-      return Optional.of(new NodeResult.Unchecked(node, Problem.Code.IMAGE_UNAVAILABLE.problem("the node can't pull the image " + image, "load the image on the node, or correct the chart values image and imagePullSecrets")));
+        .anyMatch(waiting ->
+            waiting != null && IMAGE_FAILURES.contains(String.valueOf(waiting.getReason())))) {
+      return Optional.of(
+          new NodeResult.Unchecked(
+              node,
+              Problem.Code.IMAGE_UNAVAILABLE.problem(
+                  "the node can't pull the image " + image,
+                  "load the image on the node, or correct the chart values image and imagePullSecrets")));
     }
     String phase = pod.getStatus().getPhase();
     // A disk that hangs keeps the process from ending, even after it has printed its result.
@@ -171,19 +223,40 @@ public final class ProbePods implements Surveyor {
     }
     String events = "see `kubectl get events --namespace " + namespace + "`";
     if ("Failed".equals(phase)) {
-      return Optional.of(failed(node, Objects.requireNonNullElse(pod.getStatus().getMessage(), Pods.trouble(pod)), events));
+      return Optional.of(
+          failed(
+              node,
+              Objects.requireNonNullElse(pod.getStatus().getMessage(), Pods.trouble(pod)),
+              events));
     }
-    return late ? Optional.of(failed(node, "timed out: " + Pods.trouble(pod), "raise --timeout, or " + events)) : Optional.empty();
+    return late
+        ? Optional.of(
+            failed(node, "timed out: " + Pods.trouble(pod), "raise --timeout, or " + events))
+        : Optional.empty();
   }
 
   private NodeResult read(NodeSummary node, Pod pod) {
     try {
-      String log = client.pods().inNamespace(namespace).withName(Owned.name(pod)).inContainer("kurve").limitBytes(MAX_LOG_BYTES).withReadyWaitTimeout(0).getLog();
+      String log =
+          client
+              .pods()
+              .inNamespace(namespace)
+              .withName(Owned.name(pod))
+              .inContainer("kurve")
+              .limitBytes(MAX_LOG_BYTES)
+              .withReadyWaitTimeout(0)
+              .getLog();
       return new NodeResult.Checked(node, NodeFactsMessages.fromLog(log == null ? "" : log));
     } catch (KubernetesClientException e) {
-      return failed(node, "the pod's log can't be read: " + reason(e), "check that `kubectl logs` works for pods on the node");
+      return failed(
+          node,
+          "the pod's log can't be read: " + reason(e),
+          "check that `kubectl logs` works for pods on the node");
     } catch (IllegalArgumentException e) {
-      return failed(node, "the pod gave no answer: " + e.getMessage(), "raise --timeout, and check that the node has the same image as the operator");
+      return failed(
+          node,
+          "the pod gave no answer: " + e.getMessage(),
+          "raise --timeout, and check that the node has the same image as the operator");
     }
   }
 
@@ -201,6 +274,7 @@ public final class ProbePods implements Surveyor {
   }
 
   private static String reason(KubernetesClientException failure) {
-    return String.valueOf(failure.getStatus() == null ? failure.getMessage() : failure.getStatus().getMessage());
+    return String.valueOf(
+        failure.getStatus() == null ? failure.getMessage() : failure.getStatus().getMessage());
   }
 }

@@ -1,8 +1,8 @@
 package io.kurve.operator.preflight;
 
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.kurve.core.metadata.NodeFacts.Folder;
 import io.kurve.core.metadata.NodeFacts;
+import io.kurve.core.metadata.NodeFacts.Folder;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -36,7 +36,11 @@ final class Proposal {
     nodes = survey.nodes().stream().filter(result -> result.node().isForStorage()).toList();
     checked = NodeResult.checked(nodes);
     disks = EmptyDisk.of(NodeResult.checked(survey.nodes()));
-    nodesWithDisks = disks.stream().filter(disk -> disk.doubt().isEmpty()).map(EmptyDisk::node).collect(Collectors.toSet());
+    nodesWithDisks =
+        disks.stream()
+            .filter(disk -> disk.doubt().isEmpty())
+            .map(EmptyDisk::node)
+            .collect(Collectors.toSet());
   }
 
   private int replicas() {
@@ -52,7 +56,11 @@ final class Proposal {
   }
 
   private long nodesWithStorage() {
-    return checked.stream().filter(one -> nodesWithDisks.contains(one.node().name()) || objection(one.facts().stateFolder()).isEmpty()).count();
+    return checked.stream()
+        .filter(one ->
+            nodesWithDisks.contains(one.node().name())
+                || objection(one.facts().stateFolder()).isEmpty())
+        .count();
   }
 
   private static long spareGib(Folder folder) {
@@ -64,17 +72,24 @@ final class Proposal {
       return Optional.of("it is not writable");
     }
     if (folder.objection().isEmpty() && spareGib(folder) < MIN_FOLDER_GIB) {
-      return Optional.of("a file of %d GiB would leave less than %d%% free".formatted(MIN_FOLDER_GIB, FREE_PERCENT));
+      return Optional.of(
+          "a file of %d GiB would leave less than %d%% free"
+              .formatted(MIN_FOLDER_GIB, FREE_PERCENT));
     }
     return folder.objection();
   }
 
   List<Problem> problemsOf(NodeResult result) {
-    if (!(result instanceof NodeResult.Checked(NodeSummary node, NodeFacts facts)) || !node.isForStorage() || !needsFolder()) {
+    if (!(result instanceof NodeResult.Checked(NodeSummary node, NodeFacts facts))
+        || !node.isForStorage()
+        || !needsFolder()) {
       return List.of();
     }
     return objection(facts.stateFolder()).stream()
-        .map(why -> Problem.Code.FOLDER_UNSUITABLE.problem(facts.stateFolder().path() + " can't hold a disk file: " + why, "add an empty disk, or choose a folder with enough space on ext4 or XFS"))
+        .map(why ->
+            Problem.Code.FOLDER_UNSUITABLE.problem(
+                facts.stateFolder().path() + " can't hold a disk file: " + why,
+                "add an empty disk, or choose a folder with enough space on ext4 or XFS"))
         .toList();
   }
 
@@ -82,12 +97,26 @@ final class Proposal {
   List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
     if (!clusters.isEmpty()) {
-      problems.add(Problem.Code.CLUSTER_EXISTS.problem("KurveCluster " + String.join(", ", clusters) + " exists, so any proposal is for a further cluster", "to add disks instead, copy their selectors into the existing cluster"));
+      problems.add(
+          Problem.Code.CLUSTER_EXISTS.problem(
+              "KurveCluster "
+                  + String.join(", ", clusters)
+                  + " exists, so any proposal is for a further cluster",
+              "to add disks instead, copy their selectors into the existing cluster"));
     } else if (!maySuffice(nodesWithStorage())) {
-      problems.add(Problem.Code.NO_STORAGE.problem("too few untainted nodes have an empty local disk or a suitable folder: " + nodesWithStorage() + " of " + replicas(), "add disks or free some space; docs/start/choose-disks.md has other layouts"));
+      problems.add(
+          Problem.Code.NO_STORAGE.problem(
+              "too few untainted nodes have an empty local disk or a suitable folder: "
+                  + nodesWithStorage()
+                  + " of "
+                  + replicas(),
+              "add disks or free some space; docs/start/choose-disks.md has other layouts"));
     }
     if (replicas() == 1 && nodesWithStorage() > 0) {
-      problems.add(Problem.Code.NO_REDUNDANCY.problem("with fewer than three storage nodes, the proposal keeps one replica: a lost disk means lost data", "for data that matters, add nodes before you create the cluster"));
+      problems.add(
+          Problem.Code.NO_REDUNDANCY.problem(
+              "with fewer than three storage nodes, the proposal keeps one replica: a lost disk means lost data",
+              "for data that matters, add nodes before you create the cluster"));
     }
     return problems;
   }
@@ -100,9 +129,20 @@ final class Proposal {
     if (checked.size() < nodes.size()) {
       lines.add("# INCOMPLETE: some nodes could not be checked.");
     }
-    lines.addAll(List.of("apiVersion: kurve.io/v1alpha1", "kind: KurveCluster", "metadata:", "  name: " + unusedName(), "spec:"));
+    lines.addAll(
+        List.of(
+            "apiVersion: kurve.io/v1alpha1",
+            "kind: KurveCluster",
+            "metadata:",
+            "  name: " + unusedName(),
+            "spec:"));
     if (replicas() == 1) {
-      lines.addAll(List.of("  # NO REDUNDANCY. etcd.members and pool.replicas can't be changed later.", "  etcd: {members: 1}", "  mds: {replicas: 1}", "  pool: {replicas: 1}"));
+      lines.addAll(
+          List.of(
+              "  # NO REDUNDANCY. etcd.members and pool.replicas can't be changed later.",
+              "  etcd: {members: 1}",
+              "  mds: {replicas: 1}",
+              "  pool: {replicas: 1}"));
     }
     if (needsFolder()) {
       lines.addAll(folderLines());
@@ -142,15 +182,21 @@ final class Proposal {
   private List<String> deviceLines() {
     // A selector applies on every node, and virtual machines often have the same disk names.
     Map<String, List<EmptyDisk>> bySelector = new TreeMap<>();
-    disks.forEach(disk -> bySelector.computeIfAbsent(disk.selector(), _ -> new ArrayList<>()).add(disk));
+    disks.forEach(
+        disk -> bySelector.computeIfAbsent(disk.selector(), _ -> new ArrayList<>()).add(disk));
     String margin = nodesWithDisks.isEmpty() ? "  # " : "  ";
     List<String> lines = new ArrayList<>();
-    lines.add("  # Kurve FORMATS the empty disks with these names, on any node. Remove those that it must not use.");
+    lines.add(
+        "  # Kurve FORMATS the empty disks with these names, on any node. Remove those that it must not use.");
     lines.add(margin + "chunkservers:");
     lines.add(margin + "  devices:");
     int selected = 0;
     for (List<EmptyDisk> same : bySelector.values()) {
-      String entry = "- " + same.getFirst().selector() + " # " + same.stream().map(EmptyDisk::description).collect(Collectors.joining("; "));
+      String entry =
+          "- "
+              + same.getFirst().selector()
+              + " # "
+              + same.stream().map(EmptyDisk::description).collect(Collectors.joining("; "));
       if (same.getFirst().doubt().isPresent()) {
         lines.add("      # " + entry);
       } else if (++selected > MAX_SELECTORS) {

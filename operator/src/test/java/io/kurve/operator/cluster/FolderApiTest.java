@@ -66,7 +66,13 @@ class FolderApiTest extends WorldFixture {
     world.passes(2);
 
     PodSpec agent =
-        world.owned().of(DaemonSet.class, PodRole.DISK_AGENT).getFirst().getSpec().getTemplate().getSpec();
+        world
+            .owned()
+            .of(DaemonSet.class, PodRole.DISK_AGENT)
+            .getFirst()
+            .getSpec()
+            .getTemplate()
+            .getSpec();
     assertThat(agent.getContainers().getFirst().getVolumeMounts())
         .anyMatch(mount -> mount.getMountPath().equals(folder()));
     assertThat(reason(1)).isEqualTo(Reason.AsWanted);

@@ -17,10 +17,10 @@ import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.DiskAgent.Kind;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
+import io.kurve.core.metadata.NodeFacts;
 import io.kurve.core.metadata.NodeFacts.Folder;
 import io.kurve.core.metadata.NodeFacts.KernelModule;
 import io.kurve.core.metadata.NodeFacts.ModuleState;
-import io.kurve.core.metadata.NodeFacts;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -55,14 +55,20 @@ final class AssessmentTest {
         assess(
             node("a", shared, disk("name", "", Kind.REMOTE, Optional.empty())),
             node("b", shared, disk("part", "", Kind.DERIVED, Optional.empty())),
-            node("c", disk("name"), disk("used", "", Kind.LOCAL, Optional.of(new Obstacle(ObstacleKind.LVM, "LVM")))));
+            node(
+                "c",
+                disk("name"),
+                disk("used", "", Kind.LOCAL, Optional.of(new Obstacle(ObstacleKind.LVM, "LVM")))));
     assertThat(spec(found).has("chunkservers")).isFalse();
-    assertThat(found.manifest().orElseThrow()).contains("# - byId: \"part\"").doesNotContain("used");
+    assertThat(found.manifest().orElseThrow())
+        .contains("# - byId: \"part\"")
+        .doesNotContain("used");
   }
 
   @Test
   void withTooFewDisksAFolderFitsTheFullestNode() {
-    Assessment found = assess(node("a", disk("x")), node("b"), new NodeResult.Checked(summary("c"), facts(40)));
+    Assessment found =
+        assess(node("a", disk("x")), node("b"), new NodeResult.Checked(summary("c"), facts(40)));
     assertThat(spec(found).at("/storage/folder/size").asText()).isEqualTo("10Gi");
     assertThat(spec(found).findValuesAsText("byId")).containsExactly("x");
     assertThat(found.exit()).isEqualTo(ExitCode.OK);
@@ -70,7 +76,8 @@ final class AssessmentTest {
 
   @Test
   void aNodeNearEvictionGetsNoFolder() {
-    Assessment found = assess(node("a"), node("b"), new NodeResult.Checked(summary("c"), facts(21)));
+    Assessment found =
+        assess(node("a"), node("b"), new NodeResult.Checked(summary("c"), facts(21)));
     assertThat(codes(found)).containsExactly("NO_STORAGE", "FOLDER_UNSUITABLE");
     assertThat(found.manifest()).isEmpty();
   }
@@ -78,15 +85,22 @@ final class AssessmentTest {
   @Test
   void aNodeThatIsDownDoesNotLowerTheReplicas() {
     NodeSummary down =
-        NodeSummary.of(new KubernetesSerialization().unmarshal(
-            """
-            apiVersion: v1
-            kind: Node
-            metadata: {name: c}
-            spec: {taints: [{key: node.kubernetes.io/unreachable, effect: NoSchedule}]}
-            status: {allocatable: {memory: 8Gi}, conditions: [{type: Ready, status: Unknown}]}
-            """, Node.class));
-    Assessment found = assess(node("a"), node("b"), new NodeResult.Unchecked(down, NodeChecks.reasonToSkip(down).orElseThrow()));
+        NodeSummary.of(
+            new KubernetesSerialization()
+                .unmarshal(
+                    """
+                    apiVersion: v1
+                    kind: Node
+                    metadata: {name: c}
+                    spec: {taints: [{key: node.kubernetes.io/unreachable, effect: NoSchedule}]}
+                    status: {allocatable: {memory: 8Gi}, conditions: [{type: Ready, status: Unknown}]}
+                    """,
+                    Node.class));
+    Assessment found =
+        assess(
+            node("a"),
+            node("b"),
+            new NodeResult.Unchecked(down, NodeChecks.reasonToSkip(down).orElseThrow()));
     assertThat(codes(found)).containsExactly("NODE_DOWN");
     assertThat(found.exit()).isEqualTo(ExitCode.UNAVAILABLE);
     assertThat(spec(found).has("pool")).isFalse();
@@ -96,7 +110,10 @@ final class AssessmentTest {
   void taintedAndWindowsNodesStoreNothing() {
     NodeSummary windows = new NodeSummary("w", "10.0", 0, false, true, false, List.of());
     Assessment found =
-        assess(node("a", disk("x")), new NodeResult.Checked(summary("b", "gpu"), facts(80, disk("y"))), new NodeResult.Unchecked(windows, NodeChecks.reasonToSkip(windows).orElseThrow()));
+        assess(
+            node("a", disk("x")),
+            new NodeResult.Checked(summary("b", "gpu"), facts(80, disk("y"))),
+            new NodeResult.Unchecked(windows, NodeChecks.reasonToSkip(windows).orElseThrow()));
     assertThat(codes(found)).containsExactly("NODE_UNSUPPORTED", "NODE_TAINTED", "NO_REDUNDANCY");
     assertThat(spec(found).findValuesAsText("byId")).containsExactly("x");
     assertThat(spec(found).at("/pool/replicas").asInt()).isEqualTo(1);
@@ -106,14 +123,27 @@ final class AssessmentTest {
   @Test
   void everythingThatANodeLacksIsNamed() {
     Assessment found =
-        assess(node("a"), new NodeResult.Checked(
-            new NodeSummary("b", "5.4.0", 1L << 30, true, true, false, List.of()),
-            new NodeFacts(
-                List.of(new KernelModule("fuse", ModuleState.MISSING), new KernelModule("xfs", ModuleState.MISSING)),
-                Optional.of(folder("/data", 1)),
-                new Folder("/var/lib/kurve", "tmpfs", true, false, 0, 0, Optional.of("in memory")),
-                List.of())));
-    assertThat(codes(found)).contains("KERNEL_TOO_OLD", "MODULE_MISSING", "WRONG_KUBELET_DIR", "MOUNT_NOT_SHARED", "STATE_FOLDER_UNUSABLE", "FILE_SYSTEM_MISSING", "LOW_MEMORY");
+        assess(
+            node("a"),
+            new NodeResult.Checked(
+                new NodeSummary("b", "5.4.0", 1L << 30, true, true, false, List.of()),
+                new NodeFacts(
+                    List.of(
+                        new KernelModule("fuse", ModuleState.MISSING),
+                        new KernelModule("xfs", ModuleState.MISSING)),
+                    Optional.of(folder("/data", 1)),
+                    new Folder(
+                        "/var/lib/kurve", "tmpfs", true, false, 0, 0, Optional.of("in memory")),
+                    List.of())));
+    assertThat(codes(found))
+        .contains(
+            "KERNEL_TOO_OLD",
+            "MODULE_MISSING",
+            "WRONG_KUBELET_DIR",
+            "MOUNT_NOT_SHARED",
+            "STATE_FOLDER_UNUSABLE",
+            "FILE_SYSTEM_MISSING",
+            "LOW_MEMORY");
     assertThat(TextReport.of(found)).contains("give all kubelets the same --root-dir");
     assertThat(found.exit()).isEqualTo(ExitCode.UNSUPPORTED);
   }
@@ -121,15 +151,25 @@ final class AssessmentTest {
   @Test
   void aLargeClusterGetsEachProblemOnceAndAValidList() {
     List<NodeResult> nodes =
-        IntStream.range(0, 200).mapToObj(n -> node("n" + n, IntStream.range(0, 6).mapToObj(d -> disk(n + "-" + d)).toArray(FoundDisk[]::new))).toList();
+        IntStream.range(0, 200)
+            .mapToObj(n ->
+                node(
+                    "n" + n,
+                    IntStream.range(0, 6)
+                        .mapToObj(d -> disk(n + "-" + d))
+                        .toArray(FoundDisk[]::new)))
+            .toList();
     Assessment found = Assessment.of(new Survey("/wrong", List.of(), nodes));
-    assertThat(TextReport.problems(found)).hasLineCount(2).contains("and 190 more", "csi.kubeletDir=/var/lib/kubelet");
+    assertThat(TextReport.problems(found))
+        .hasLineCount(2)
+        .contains("and 190 more", "csi.kubeletDir=/var/lib/kubelet");
     assertThat(spec(found).findValuesAsText("byId")).hasSize(1000);
   }
 
   @Test
   void theProposalNeverNamesAnExistingCluster() {
-    Assessment found = Assessment.of(new Survey(Surveys.KUBELET, List.of("kurve", "kurve-2"), List.of(node("a"))));
+    Assessment found =
+        Assessment.of(new Survey(Surveys.KUBELET, List.of("kurve", "kurve-2"), List.of(node("a"))));
     assertThat(found.manifest().orElseThrow()).contains("name: kurve-3\n");
     assertThat(codes(found)).contains("CLUSTER_EXISTS");
   }

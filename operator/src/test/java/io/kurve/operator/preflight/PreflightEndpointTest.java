@@ -29,12 +29,19 @@ final class PreflightEndpointTest {
   }
 
   private static JsonNode output(String answer) {
-    return parse(answer.lines().filter(line -> line.startsWith("out ")).map(line -> line.substring(4)).collect(Collectors.joining("\n")));
+    return parse(
+        answer
+            .lines()
+            .filter(line -> line.startsWith("out "))
+            .map(line -> line.substring(4))
+            .collect(Collectors.joining("\n")));
   }
 
   @Test
   void textListsTheFactsAndTheCluster() throws IOException {
-    assertThat(ask("", ONE_NODE)).contains("6.8.0", "fuse present", "/var/lib/kubelet", "/dev/sdb", "kind: KurveCluster").endsWith("\nexit 0\n");
+    assertThat(ask("", ONE_NODE))
+        .contains("6.8.0", "fuse present", "/var/lib/kubelet", "/dev/sdb", "kind: KurveCluster")
+        .endsWith("\nexit 0\n");
   }
 
   @Test
@@ -53,7 +60,13 @@ final class PreflightEndpointTest {
 
   @Test
   void badArgumentsStartNoPod() throws IOException {
-    Surveyor never = _ -> { throw new IllegalStateException("the nodes were surveyed"); };
-    assertThat(ask("--timeout\n0\n--output\nxml\n", never)).startsWith("code INVALID_ARGUMENT\n").contains("--timeout", "xml").endsWith("exit 2\n");
+    Surveyor never =
+        _ -> {
+          throw new IllegalStateException("the nodes were surveyed");
+        };
+    assertThat(ask("--timeout\n0\n--output\nxml\n", never))
+        .startsWith("code INVALID_ARGUMENT\n")
+        .contains("--timeout", "xml")
+        .endsWith("exit 2\n");
   }
 }

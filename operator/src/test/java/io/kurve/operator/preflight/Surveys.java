@@ -6,10 +6,10 @@ import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.DiskAgent.Kind;
 import io.kurve.core.metadata.DiskAgent.Names;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
+import io.kurve.core.metadata.NodeFacts;
 import io.kurve.core.metadata.NodeFacts.Folder;
 import io.kurve.core.metadata.NodeFacts.KernelModule;
 import io.kurve.core.metadata.NodeFacts.ModuleState;
-import io.kurve.core.metadata.NodeFacts;
 import java.util.List;
 import java.util.Optional;
 
@@ -33,8 +33,12 @@ final class Surveys {
 
   static NodeFacts facts(long freeGib, FoundDisk... disks) {
     return new NodeFacts(
-        List.of(new KernelModule("fuse", ModuleState.PRESENT), new KernelModule("loop", ModuleState.LOADABLE)),
-        Optional.of(folder(KUBELET, freeGib)), folder("/var/lib/kurve", freeGib), List.of(disks));
+        List.of(
+            new KernelModule("fuse", ModuleState.PRESENT),
+            new KernelModule("loop", ModuleState.LOADABLE)),
+        Optional.of(folder(KUBELET, freeGib)),
+        folder("/var/lib/kurve", freeGib),
+        List.of(disks));
   }
 
   static NodeResult node(String name, FoundDisk... disks) {
@@ -46,7 +50,13 @@ final class Surveys {
   }
 
   static FoundDisk disk(String link, String wwn, Kind kind, Optional<Obstacle> obstacle) {
-    return new FoundDisk(new Names("/dev/sdb", "", wwn, List.of(link), false, kind, List.of(), false), 1L << 40, "", false, obstacle, Optional.empty());
+    return new FoundDisk(
+        new Names("/dev/sdb", "", wwn, List.of(link), false, kind, List.of(), false),
+        1L << 40,
+        "",
+        false,
+        obstacle,
+        Optional.empty());
   }
 
   static JsonNode parse(String text) {

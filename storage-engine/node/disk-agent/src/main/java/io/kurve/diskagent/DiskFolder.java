@@ -52,7 +52,11 @@ final class DiskFolder {
   private boolean probed;
 
   DiskFolder(
-      Path folder, ClusterId cluster, ByteSize size, int freePercent, FileSystemLookup fileSystems) {
+      Path folder,
+      ClusterId cluster,
+      ByteSize size,
+      int freePercent,
+      FileSystemLookup fileSystems) {
     this.folder = folder;
     this.cluster = cluster;
     this.wantedBytes = size.bytes() / MEBIBYTE * MEBIBYTE;
@@ -80,8 +84,7 @@ final class DiskFolder {
     } catch (IOException | KurveException e) {
       files.add(
           planned(
-              0,
-              Optional.of(e + " — check that the folder is writable and supports direct I/O")));
+              0, Optional.of(e + " — check that the folder is writable and supports direct I/O")));
     }
     return files;
   }

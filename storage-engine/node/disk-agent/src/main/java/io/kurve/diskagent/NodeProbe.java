@@ -1,10 +1,10 @@
 package io.kurve.diskagent;
 
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.NodeFacts;
 import io.kurve.core.metadata.NodeFacts.Folder;
 import io.kurve.core.metadata.NodeFacts.KernelModule;
 import io.kurve.core.metadata.NodeFacts.ModuleState;
-import io.kurve.core.metadata.NodeFacts;
 import io.kurve.linux.posix.MountTable;
 import java.io.File;
 import java.io.IOException;
@@ -37,7 +37,9 @@ final class NodeProbe {
     this.proc = proc;
     this.mounts =
         MountTable.parse(
-            new String(Files.readAllBytes(proc.resolve("1/mountinfo")), StandardCharsets.UTF_8).lines().toList());
+            new String(Files.readAllBytes(proc.resolve("1/mountinfo")), StandardCharsets.UTF_8)
+                .lines()
+                .toList());
   }
 
   NodeFacts facts(String podUid, List<FoundDisk> disks) throws IOException {
@@ -60,7 +62,8 @@ final class NodeProbe {
 
   private KernelModule driver(String name, String device, String installed) {
     ModuleState state = state(name, isListed("misc", device), installed);
-    boolean lacksDevice = state != ModuleState.MISSING && !Files.exists(onNode(Path.of("/dev", device)));
+    boolean lacksDevice =
+        state != ModuleState.MISSING && !Files.exists(onNode(Path.of("/dev", device)));
     return new KernelModule(name, lacksDevice ? ModuleState.NO_DEVICE : state);
   }
 
@@ -76,13 +79,18 @@ final class NodeProbe {
     return List.of(Sysfs.text(proc.resolve(table)).split("\\s+")).contains(name);
   }
 
-  /** The first candidate that holds this pod. Mounts come last: they lose the kubelet's spelling. */
+  /**
+   * The first candidate that holds this pod. Mounts come last: they lose the kubelet's spelling.
+   */
   private Optional<Folder> kubeletFolder(String podUid) throws IOException {
     String ofPod = "/pods/" + podUid + "/";
     List<String> candidates = new ArrayList<>();
     for (Path process : Sysfs.list(proc)) {
       if (Sysfs.text(process.resolve("comm")).matches("kubelet|k3s.*")) {
-        ROOT_DIR.matcher(Sysfs.raw(process.resolve("cmdline"))).results().forEach(found -> candidates.addFirst(found.group(1)));
+        ROOT_DIR
+            .matcher(Sysfs.raw(process.resolve("cmdline")))
+            .results()
+            .forEach(found -> candidates.addFirst(found.group(1)));
       }
     }
     candidates.addAll(USUAL_KUBELET_FOLDERS);
@@ -100,18 +108,36 @@ final class NodeProbe {
 
   private Folder folder(String path) throws IOException {
     Path real = realPath(path);
-    MountTable.Mount mount = mounts.holding(real).orElseThrow(() -> new IOException("no mount of the node holds " + path));
+    MountTable.Mount mount =
+        mounts
+            .holding(real)
+            .orElseThrow(() -> new IOException("no mount of the node holds " + path));
     Path existing = real;
     while (existing.getNameCount() > 0 && !Files.exists(onNode(existing))) {
       existing = existing.resolve("..").normalize();
     }
     // Not a FileStore, which would look the path up among this container's mounts.
     File space = onNode(existing).toFile();
-    FolderFileSystem fileSystem = new FolderFileSystem(mount.type(), mount.source(), mount.fileSystemOptions(), space.getTotalSpace(), space.getUsableSpace());
-    return new Folder(path, mount.type(), !mount.readOnly() && space.isDirectory(), mount.shared(), fileSystem.totalBytes(), fileSystem.freeBytes(), fileSystem.unsuitable());
+    FolderFileSystem fileSystem =
+        new FolderFileSystem(
+            mount.type(),
+            mount.source(),
+            mount.fileSystemOptions(),
+            space.getTotalSpace(),
+            space.getUsableSpace());
+    return new Folder(
+        path,
+        mount.type(),
+        !mount.readOnly() && space.isDirectory(),
+        mount.shared(),
+        fileSystem.totalBytes(),
+        fileSystem.freeBytes(),
+        fileSystem.unsuitable());
   }
 
-  /** Follows links as the node would. The kernel would resolve an absolute one in this container. */
+  /**
+   * Follows links as the node would. The kernel would resolve an absolute one in this container.
+   */
   private Path realPath(String path) throws IOException {
     List<Path> remaining = names(Path.of(path));
     Path real = Path.of("/");

@@ -13,7 +13,9 @@ import java.util.UUID;
 /** The program of a preflight pod. */
 public final class NodeProbeMain {
   private static final Option<String> POD_UID =
-      Option.text("--pod-uid", "UID", "this pod's UID, which identifies the kubelet's folder").notBlank().required();
+      Option.text("--pod-uid", "UID", "this pod's UID, which identifies the kubelet's folder")
+          .notBlank()
+          .required();
 
   private static final Syntax SYNTAX =
       new Syntax(
@@ -34,11 +36,13 @@ public final class NodeProbeMain {
     String podUid = SYNTAX.parse(arguments).get(POD_UID);
     LocalDisks disks =
         new LocalDisks(
-            new BlockDeviceScan(Path.of("/sys/block"), Path.of("/dev"), Path.of("/proc/1/mountinfo")),
+            new BlockDeviceScan(
+                Path.of("/sys/block"), Path.of("/dev"), Path.of("/proc/1/mountinfo")),
             // No store belongs to this cluster, so every store is reported as an obstacle.
             new ClusterId(UUID.randomUUID()),
             task -> Thread.ofPlatform().daemon().name("disk").start(task));
-    NodeFacts facts = new NodeProbe(Path.of("/proc")).facts(podUid, disks.disks().toCompletableFuture().join());
+    NodeFacts facts =
+        new NodeProbe(Path.of("/proc")).facts(podUid, disks.disks().toCompletableFuture().join());
     System.out.println(NodeFactsMessages.line(facts));
   }
 }

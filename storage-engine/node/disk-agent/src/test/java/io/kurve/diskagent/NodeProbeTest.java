@@ -2,10 +2,10 @@ package io.kurve.diskagent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.metadata.NodeFacts;
 import io.kurve.core.metadata.NodeFacts.Folder;
 import io.kurve.core.metadata.NodeFacts.KernelModule;
 import io.kurve.core.metadata.NodeFacts.ModuleState;
-import io.kurve.core.metadata.NodeFacts;
 import io.kurve.protocol.convert.NodeFactsMessages;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -91,6 +91,7 @@ final class NodeProbeTest {
   void factsAreReadBackFromANoisyLog() throws IOException {
     linkDefaultFolderTo("/data");
     NodeFacts facts = facts();
-    assertThat(NodeFactsMessages.fromLog("a warning\n" + NodeFactsMessages.line(facts) + "\n")).isEqualTo(facts);
+    assertThat(NodeFactsMessages.fromLog("a warning\n" + NodeFactsMessages.line(facts) + "\n"))
+        .isEqualTo(facts);
   }
 }

@@ -80,7 +80,9 @@ public final class FileDisk implements Disk {
     return openForReading(path, true);
   }
 
-  /** As {@link #openReadOnly}, but without a lock: another process may own the disk, or claim it. */
+  /**
+   * As {@link #openReadOnly}, but without a lock: another process may own the disk, or claim it.
+   */
   public static FileDisk observe(Path path) throws IOException {
     return openForReading(path, false);
   }
@@ -96,7 +98,12 @@ public final class FileDisk implements Disk {
   }
 
   private static FileDisk open(
-      Path path, FileChannel lock, int cachedFlags, int directFlags, boolean submits, boolean claims)
+      Path path,
+      FileChannel lock,
+      int cachedFlags,
+      int directFlags,
+      boolean submits,
+      boolean claims)
       throws IOException {
     @Nullable NativeFile cached = null;
     @Nullable NativeFile direct = null;

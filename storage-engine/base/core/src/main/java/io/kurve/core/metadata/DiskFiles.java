@@ -5,8 +5,8 @@ import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import java.util.regex.Pattern;
 
 /**
- * How a {@link DiskAgent} lists files as disks (ADR 145). A file's name is its serial number: {@code
- * file-}, the first eight digits of the cluster's id, a dash and a number.
+ * How a {@link DiskAgent} lists files as disks (ADR 145). A file's name is its serial number:
+ * {@code file-}, the first eight digits of the cluster's id, a dash and a number.
  */
 public final class DiskFiles {
   /** The model of a file that exists. */

@@ -11,7 +11,10 @@ import java.util.Optional;
  * @param stateFolder where Kurve keeps its files on a node; it need not exist yet
  */
 public record NodeFacts(
-    List<KernelModule> modules, Optional<Folder> kubeletFolder, Folder stateFolder, List<FoundDisk> disks) {
+    List<KernelModule> modules,
+    Optional<Folder> kubeletFolder,
+    Folder stateFolder,
+    List<FoundDisk> disks) {
 
   public NodeFacts {
     modules = List.copyOf(modules);
@@ -37,5 +40,11 @@ public record NodeFacts(
    * @param objection why the disk agent would keep no disk file there
    */
   public record Folder(
-      String path, String fileSystem, boolean writable, boolean shared, long totalBytes, long freeBytes, Optional<String> objection) {}
+      String path,
+      String fileSystem,
+      boolean writable,
+      boolean shared,
+      long totalBytes,
+      long freeBytes,
+      Optional<String> objection) {}
 }

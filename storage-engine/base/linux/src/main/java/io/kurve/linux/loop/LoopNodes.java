@@ -34,8 +34,8 @@ final class LoopNodes {
   }
 
   /**
-   * The kubelet takes the lowest free loop device for each raw block volume, and creates no node for
-   * it. So each device that is bound may need a second one.
+   * The kubelet takes the lowest free loop device for each raw block volume, and creates no node
+   * for it. So each device that is bound may need a second one.
    */
   private void createSpares(int major) throws IOException {
     if (MountTable.own()

@@ -2,10 +2,10 @@ package io.kurve.protocol.convert;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.NodeFacts;
 import io.kurve.core.metadata.NodeFacts.Folder;
 import io.kurve.core.metadata.NodeFacts.KernelModule;
 import io.kurve.core.metadata.NodeFacts.ModuleState;
-import io.kurve.core.metadata.NodeFacts;
 import io.kurve.protocol.v1.NodeFactsRecord;
 import java.util.Base64;
 import java.util.Optional;
@@ -30,7 +30,9 @@ public final class NodeFactsMessages {
     facts.kubeletFolder().ifPresent(folder -> message.setKubeletFolder(encode(folder)));
     for (KernelModule module : facts.modules()) {
       message.addModules(
-          NodeFactsRecord.ModuleRecord.newBuilder().setName(module.name()).setState(module.state().name()));
+          NodeFactsRecord.ModuleRecord.newBuilder()
+              .setName(module.name())
+              .setState(module.state().name()));
     }
     return FORM.formatted(Base64.getEncoder().encodeToString(message.build().toByteArray()));
   }
@@ -44,12 +46,16 @@ public final class NodeFactsMessages {
       throw new IllegalArgumentException("the log has no complete result");
     }
     try {
-      NodeFactsRecord message = NodeFactsRecord.parseFrom(Base64.getDecoder().decode(line.group(1)));
+      NodeFactsRecord message =
+          NodeFactsRecord.parseFrom(Base64.getDecoder().decode(line.group(1)));
       return new NodeFacts(
           message.getModulesList().stream()
-              .map(module -> new KernelModule(module.getName(), ModuleState.valueOf(module.getState())))
+              .map(module ->
+                  new KernelModule(module.getName(), ModuleState.valueOf(module.getState())))
               .toList(),
-          message.hasKubeletFolder() ? Optional.of(decode(message.getKubeletFolder())) : Optional.empty(),
+          message.hasKubeletFolder()
+              ? Optional.of(decode(message.getKubeletFolder()))
+              : Optional.empty(),
           decode(message.getStateFolder()),
           DiskMessages.disks(message.getDisks()));
     } catch (InvalidProtocolBufferException | KurveException e) {
@@ -70,6 +76,13 @@ public final class NodeFactsMessages {
   }
 
   private static Folder decode(NodeFactsRecord.FolderRecord folder) {
-    return new Folder(folder.getPath(), folder.getFileSystem(), folder.getWritable(), folder.getShared(), folder.getTotalBytes(), folder.getFreeBytes(), Optional.of(folder.getObjection()).filter(text -> !text.isEmpty()));
+    return new Folder(
+        folder.getPath(),
+        folder.getFileSystem(),
+        folder.getWritable(),
+        folder.getShared(),
+        folder.getTotalBytes(),
+        folder.getFreeBytes(),
+        Optional.of(folder.getObjection()).filter(text -> !text.isEmpty()));
   }
 }

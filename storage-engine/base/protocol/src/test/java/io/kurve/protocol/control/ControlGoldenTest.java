@@ -102,7 +102,10 @@ class ControlGoldenTest {
         VersionList.newBuilder()
             .setVersion("0.2.0")
             .addCallers(
-                VersionList.Server.newBuilder().setRole("chunkserver").setName("3").setVersion("0.1.0"))
+                VersionList.Server.newBuilder()
+                    .setRole("chunkserver")
+                    .setName("3")
+                    .setVersion("0.1.0"))
             .build());
     return all;
   }

@@ -44,7 +44,8 @@ public final class SliceIds {
       if (next == range.getFirst() + range.getCount()) {
         FileRequest.Builder allocate =
             FileRequest.newBuilder().setAllocateSliceIds(Empty.getDefaultInstance());
-        SliceIdRange allocated = ErrnoException.check(session.changeRepeatably(allocate)).getSliceIds();
+        SliceIdRange allocated =
+            ErrnoException.check(session.changeRepeatably(allocate)).getSliceIds();
         synchronized (ledger) {
           range = allocated;
           next = allocated.getFirst();

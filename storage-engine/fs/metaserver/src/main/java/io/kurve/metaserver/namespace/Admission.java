@@ -67,7 +67,8 @@ record Admission(Records records, Liveness liveness, Runnable orphansMayGo) {
   }
 
   void renew(SessionRecord session, Renew renew) {
-    Refusals.when(Errno.EINVAL,
+    Refusals.when(
+        Errno.EINVAL,
         Long.compareUnsigned(renew.getSeenPosition(), records.transaction().position()) > 0
             || renew.getSettledBelow() < 0);
     // Stored, because the sweep deletes on this promise and a later metaserver must enforce it.
@@ -114,7 +115,8 @@ record Admission(Records records, Liveness liveness, Runnable orphansMayGo) {
     requireName(wanted.getHostBytes());
     requireEpoch(publish.getEpoch());
     Optional<Publication> existing = publicationOf(wanted.getHostBytes());
-    Refusals.when(Errno.EEXIST, existing.isPresent() && existing.get().getReadOnly() != wanted.getReadOnly());
+    Refusals.when(
+        Errno.EEXIST, existing.isPresent() && existing.get().getReadOnly() != wanted.getReadOnly());
     Refusals.when(Errno.EUSERS, existing.isEmpty() && publications().size() >= SESSIONS);
 
     records.put(publicationKey(wanted.getHostBytes()), wanted);

@@ -121,7 +121,9 @@ final class Attempt {
     if (!(outcome instanceof Answered(FileReply unpositioned))) {
       return outcome;
     }
-    if (request.hasLock() && unpositioned.getErrno() == Errno.EAGAIN.number() && records.writtenBytes() == 0) {
+    if (request.hasLock()
+        && unpositioned.getErrno() == Errno.EAGAIN.number()
+        && records.writtenBytes() == 0) {
       records.transaction().whenApplied(() -> liveness.lockRefused(request.getSession(), slot));
       return outcome;
     }

@@ -41,7 +41,8 @@ final class Commits {
   FileReply.Builder commit(Commit commit) {
     Inode inode = regular(commit.getInode());
     Change change = overlay(inode, commit.getSlice(), commit.getExtentsList());
-    Refusals.when(Errno.ESTALE,
+    Refusals.when(
+        Errno.ESTALE,
         commit.hasExpectedDataVersion()
             && commit.getExpectedDataVersion() != inode.attributes().getDataVersion());
     Refusals.when(Errno.ESTALE, commit.hasBasis() && isOvertaken(commit.getBasis(), inode));
@@ -114,7 +115,8 @@ final class Commits {
   }
 
   private void requireUnused(SliceId id) {
-    Refusals.unless(Errno.EINVAL,
+    Refusals.unless(
+        Errno.EINVAL,
         SliceIds.holder(records, id).equals(Optional.of(session.getId()))
             && id.getId() >= session.getSettledBelow()
             && !SliceIds.isRecorded(records, id));
@@ -141,7 +143,8 @@ final class Commits {
 
   /** Validates the slice and its extents. */
   private static long blockOf(Slice slice, List<Extent> extents) {
-    Refusals.unless(Errno.EINVAL,
+    Refusals.unless(
+        Errno.EINVAL,
         slice.getLength() > 0
             && slice.getLength() <= BLOCK_BYTES
             && slice.getChecksumsCount()
@@ -150,8 +153,10 @@ final class Commits {
             && extents.size() <= FileLimits.EXTENTS_PER_COMMIT);
     long index = extents.getFirst().getFileOffset() / BLOCK_BYTES;
     for (Extent extent : extents) {
-      Refusals.when(Errno.EFBIG, Long.compareUnsigned(extent.getFileOffset(), FileLimits.FILE_BYTES) >= 0);
-      Refusals.unless(Errno.EINVAL,
+      Refusals.when(
+          Errno.EFBIG, Long.compareUnsigned(extent.getFileOffset(), FileLimits.FILE_BYTES) >= 0);
+      Refusals.unless(
+          Errno.EINVAL,
           extent.getSlice() == slice.getId().getId()
               && extent.getLength() > 0
               && extent.getSliceOffset() >= 0

@@ -174,7 +174,9 @@ final class Directories {
       if (other.id() == moved.id()) {
         return saved();
       }
-      Refusals.when(flags == EXCHANGE ? Errno.EINVAL : Errno.ENOTEMPTY, !sameDirectory && isWithin(from, other));
+      Refusals.when(
+          flags == EXCHANGE ? Errno.EINVAL : Errno.ENOTEMPTY,
+          !sameDirectory && isWithin(from, other));
       if (flags != EXCHANGE) {
         requireRemovable(other, moved.isDirectory());
       }
@@ -206,7 +208,8 @@ final class Directories {
   private void requireRemovable(Inode inode, boolean asDirectory) {
     Refusals.when(Errno.ENOTDIR, asDirectory && !inode.isDirectory());
     Refusals.when(Errno.EISDIR, !asDirectory && inode.isDirectory());
-    Refusals.when(Errno.ENOTEMPTY, asDirectory && !records.scan(Table.COOKIES.key(inode.id()), 1).isEmpty());
+    Refusals.when(
+        Errno.ENOTEMPTY, asDirectory && !records.scan(Table.COOKIES.key(inode.id()), 1).isEmpty());
   }
 
   private boolean isWithin(Inode directory, Inode ancestor) {

@@ -72,7 +72,8 @@ record Inodes(Records records) {
   }
 
   FileReply.Builder noteAccesses(Accesses accesses) {
-    Refusals.unless(Errno.EINVAL,
+    Refusals.unless(
+        Errno.EINVAL,
         accesses.getAccessesCount() <= FileLimits.ACCESSES_PER_REQUEST
             && accesses.getAccessesList().stream().allMatch(access -> isValid(access.getTime())));
     for (Access access : accesses.getAccessesList()) {

@@ -44,7 +44,8 @@ record Xattrs(Records records, Quota quota) {
     Refusals.when(Errno.EINVAL, (set.getFlags() & ~(CREATE | REPLACE)) != 0);
     validate(set.getName());
     Refusals.when(Errno.E2BIG, set.getValue().size() > FileLimits.XATTR_VALUE_BYTES);
-    Refusals.when(Errno.EPERM,
+    Refusals.when(
+        Errno.EPERM,
         set.getName().startsWith(USER) && inode.type() != Inode.REGULAR && !inode.isDirectory());
     Map<ByteString, ByteString> xattrs = read(inode);
     boolean existed = xattrs.put(set.getName(), set.getValue()) != null;

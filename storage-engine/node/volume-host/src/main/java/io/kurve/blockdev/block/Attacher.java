@@ -25,7 +25,12 @@ final class Attacher {
   private final Detacher detacher;
   private final Duration flushTimeout;
 
-  Attacher(Attachments attachments, Openings openings, Devices devices, Detacher detacher, Duration flushTimeout) {
+  Attacher(
+      Attachments attachments,
+      Openings openings,
+      Devices devices,
+      Detacher detacher,
+      Duration flushTimeout) {
     this.attachments = attachments;
     this.openings = openings;
     this.devices = devices;

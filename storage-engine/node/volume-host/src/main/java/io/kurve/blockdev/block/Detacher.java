@@ -164,8 +164,7 @@ final class Detacher {
   /**
    * @return whether there was a device to do it to
    */
-  boolean abort(VolumeAttachment attachment, String why)
-      throws IOException, InterruptedException {
+  boolean abort(VolumeAttachment attachment, String why) throws IOException, InterruptedException {
     Optional<Device> device = attachment.device();
     if (device.isPresent()) {
       attachment.failed(why);

@@ -54,7 +54,8 @@ public final class Inheritance {
   /**
    * @return those that go on; the others are leftovers
    */
-  public List<AttachmentId> goOn(List<KeptAttachment> left, VolumeHost host) throws InterruptedException {
+  public List<AttachmentId> goOn(List<KeptAttachment> left, VolumeHost host)
+      throws InterruptedException {
     List<AttachmentId> served = new ArrayList<>();
     List<Resumed> resumed = new ArrayList<>();
     for (KeptAttachment kept : left) {

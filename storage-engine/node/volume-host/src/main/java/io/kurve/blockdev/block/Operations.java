@@ -68,8 +68,7 @@ final class Operations {
     return result;
   }
 
-  static <T> void complete(
-      CompletableFuture<T> result, String what, Operation<T> operation) {
+  static <T> void complete(CompletableFuture<T> result, String what, Operation<T> operation) {
     try {
       result.complete(operation.run());
     } catch (KurveException e) {

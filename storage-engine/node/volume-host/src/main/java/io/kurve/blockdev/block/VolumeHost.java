@@ -46,7 +46,8 @@ public final class VolumeHost implements VolumeHostService {
 
   @Override
   public CompletionStage<AttachedDevice> attach(String volumeName, Set<AttachmentId> takeOver) {
-    return operations.run("attach", volumeName, () -> attacher.attach(volumeName, TakeOver.from(takeOver)));
+    return operations.run(
+        "attach", volumeName, () -> attacher.attach(volumeName, TakeOver.from(takeOver)));
   }
 
   @Override
@@ -102,7 +103,8 @@ public final class VolumeHost implements VolumeHostService {
     attachment.beginOperation(Operations.DEADLINE);
     try {
       Device device = attachment.requireDevice();
-      var unused = Operations.await(device.volume().refresh().toCompletableFuture(), Operations.DEADLINE);
+      var unused =
+          Operations.await(device.volume().refresh().toCompletableFuture(), Operations.DEADLINE);
       devices.grow(device);
       return attachment.describe(device);
     } catch (TimeoutException e) {

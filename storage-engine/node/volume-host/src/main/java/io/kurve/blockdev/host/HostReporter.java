@@ -11,7 +11,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells the MDS what impairs this host's file systems. A healthy host reports too, so that the MDS knows its version. */
+/**
+ * Tells the MDS what impairs this host's file systems. A healthy host reports too, so that the MDS
+ * knows its version.
+ */
 final class HostReporter implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(HostReporter.class);
 

@@ -1,6 +1,4 @@
-/**
- * The volume host's process: its arguments, its wiring and its connection to the keeper.
- */
+/** The volume host's process: its arguments, its wiring and its connection to the keeper. */
 @NullMarked
 package io.kurve.blockdev.host;
 

@@ -40,6 +40,7 @@ final class HostReporterTest {
       reporter.run();
     }
 
-    assertThat(sent).containsExactly(HEALTHY, HEALTHY, TROUBLED, TROUBLED, HEALTHY, HEALTHY, HEALTHY);
+    assertThat(sent)
+        .containsExactly(HEALTHY, HEALTHY, TROUBLED, TROUBLED, HEALTHY, HEALTHY, HEALTHY);
   }
 }

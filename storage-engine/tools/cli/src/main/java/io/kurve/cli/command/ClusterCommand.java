@@ -122,7 +122,11 @@ public final class ClusterCommand {
                 format.map(ClusterFormat::supported),
                 versions.distinct(),
                 servers),
-            () -> text(health, status, format, versions) + Reasons.table("NOTICE", notices) + versions.table() + hint(status));
+            () ->
+                text(health, status, format, versions)
+                    + Reasons.table("NOTICE", notices)
+                    + versions.table()
+                    + hint(status));
   }
 
   /** The MDS knows nothing of nodes and pods. */
@@ -412,7 +416,11 @@ public final class ClusterCommand {
         : String.valueOf(format.version());
   }
 
-  private static String text(String health, ClusterStatus status, Optional<ClusterFormat> format, ClusterVersions versions) {
+  private static String text(
+      String health,
+      ClusterStatus status,
+      Optional<ClusterFormat> format,
+      ClusterVersions versions) {
     String head =
         "health: %s%nused: %s of %s%nformat: %s%nversion: %s%n"
             .formatted(

@@ -79,7 +79,8 @@ public final class PlaygroundCommand implements Callable<Integer> {
         names = "--disk-size",
         paramLabel = "SIZE",
         converter = SizeConverter.class,
-        description = "size of each chunkserver's disk (default: 8GiB, or less to fit the free space; at least 512MiB)")
+        description =
+            "size of each chunkserver's disk (default: 8GiB, or less to fit the free space; at least 512MiB)")
     @Nullable ByteSize diskSize;
 
     @Option(

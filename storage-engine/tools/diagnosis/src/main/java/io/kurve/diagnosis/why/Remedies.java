@@ -53,9 +53,9 @@ final class Remedies {
     String remedy =
         switch (reason) {
           case "SecretLost" ->
-              "restore the cluster's Secret from your copy (docs/operate/metadata-kubernetes.md)";
+              "restore the cluster's Secret from your copy (docs/operate/metadata.md)";
           case "MetastoreLost" ->
-              "restore the volumes of etcd's members, or a copy of the metadata (docs/operate/metadata-kubernetes.md)";
+              "restore the volumes of etcd's members, or a copy of the metadata (docs/operate/metadata.md)";
           case "TooFewNodes" ->
               "add nodes, or correct chunkservers.nodeSelector and the placements";
           case "EtcdVolumeNotDurable" ->
