@@ -1151,6 +1151,52 @@ spec:
                     - message: "the scrub rate must be 1Mi to 16Gi"
                       rule: "!quantity(self).isGreaterThan(quantity('16Gi'))"
                 type: "object"
+              storage:
+                description: "Storage for nodes without a spare disk."
+                properties:
+                  folder:
+                    description: "A folder on each storage node, in which preallocated\
+                      \ files serve as disks of the pool default."
+                    properties:
+                      freePercent:
+                        default: 15
+                        description: "The share of the file system that a new file\
+                          \ must leave free: the kubelet's eviction threshold. Kurve\
+                          \ adds a margin of 5 percent, at most 5Gi."
+                        maximum: 90.0
+                        minimum: 0.0
+                        type: "integer"
+                      nodeSelector:
+                        additionalProperties:
+                          type: "string"
+                        description: "Limits the folder to some of the nodes of chunkservers.nodeSelector."
+                        type: "object"
+                      path:
+                        default: "/var/lib/kurve"
+                        description: "An absolute path on ext4 or XFS. It is created\
+                          \ if it is missing. A change applies only once the cluster\
+                          \ has no file in the old folder."
+                        maxLength: 255
+                        pattern: "^(/[.]?[^/.:$][^/:$]*)+/?$"
+                        type: "string"
+                        x-kubernetes-validations:
+                        - message: "the system owns or clears this folder, so data\
+                            \ is not durable there: use one such as /var/lib/kurve"
+                          rule: "!self.matches('^/(boot|dev|etc|proc|run|sys|tmp|var/run|var/tmp|var/lib/kubelet)(/|$)')"
+                      size:
+                        description: "The total size of the files on each node, such\
+                          \ as 20Gi. Raising it by 2Gi or more adds a file. Lowering\
+                          \ it removes none."
+                        maxLength: 20
+                        pattern: "^[0-9]{1,6}([.][0-9]{1,3})?[MGT]i?$"
+                        type: "string"
+                        x-kubernetes-validations:
+                        - message: "a folder needs a size of at least 2Gi"
+                          rule: "isQuantity(self) && !quantity(self).isLessThan(quantity('2Gi'))"
+                    required:
+                    - "size"
+                    type: "object"
+                type: "object"
               tracing:
                 description: "OpenTelemetry traces. A change restarts no pod."
                 properties:
@@ -1194,10 +1240,11 @@ spec:
                 type: "object"
             type: "object"
             x-kubernetes-validations:
-            - message: "chunkservers.devices should have at least 1 item, unless chunkservers.volumeClaims\
-                \ or pools is set"
+            - message: "chunkservers.devices should have at least 1 item, unless storage.folder,\
+                \ chunkservers.volumeClaims or pools is set"
               rule: "size(self.chunkservers.devices) > 0 || has(self.chunkservers.volumeClaims)\
-                \ || (has(self.pools) && size(self.pools) > 0)"
+                \ || (has(self.pools) && size(self.pools) > 0) || (has(self.storage)\
+                \ && has(self.storage.folder))"
             - message: "zones.pools can name only default and the entries of pools"
               rule: "!has(self.zones) || !has(self.zones.pools) || self.zones.pools.all(name,\
                 \ name == 'default' || (has(self.pools) && self.pools.exists(pool,\

@@ -101,7 +101,8 @@ spec:
                       \ formatted again for this claim."
                     type: "boolean"
                   link:
-                    description: "The disk's name in /dev/disk/by-id, or by-path/NAME."
+                    description: "The disk's name in /dev/disk/by-id, by-path/NAME,\
+                      \ or the path of its file."
                     type: "string"
                   overwrite:
                     description: "Whether overwriting the disk's contents was confirmed."
