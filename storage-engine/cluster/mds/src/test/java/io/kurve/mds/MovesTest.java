@@ -366,6 +366,14 @@ class MovesTest {
     cluster.until(() -> !isMember(dead));
   }
 
+  @Test
+  void aDiskAddedToAYoungClusterGetsReplicasWithoutTheGracePeriod() {
+    cluster.run(Duration.ofSeconds(20));
+    cluster.addDisk(5, "server-5");
+    cluster.run(Duration.ofMinutes(2));
+    assertThat(isMember(cluster.disk(5).id.orElseThrow())).isTrue();
+  }
+
   private void drain(TestCluster where, ChunkserverId disk, boolean drains) {
     where.await(where.mds.services().volumes().drain(disk, drains));
   }

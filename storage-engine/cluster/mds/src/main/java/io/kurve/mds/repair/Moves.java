@@ -91,7 +91,7 @@ public final class Moves {
 
   private final RebuildProgress progress;
   private boolean looking;
-  private long restlessNanos;
+  private final RestTimer rest;
   private long looks;
 
   public Moves(
@@ -111,7 +111,7 @@ public final class Moves {
     this.commands = commands;
     this.policy = policy;
     this.permits = permits;
-    this.restlessNanos = context.loop().nanoTime();
+    this.rest = new RestTimer(policy.rest(), context.loop().nanoTime());
     this.progress = new RebuildProgress(context.loop());
   }
 
@@ -133,9 +133,10 @@ public final class Moves {
           topologyTable.chunkservers().keySet().stream()
               .flatMap(disk -> detector.report(disk).stream())
               .toList());
-      if (isRestless()) {
-        restlessNanos = context.loop().nanoTime();
-      }
+      rest.observe(
+          context.loop().nanoTime(),
+          topologyTable.copysets().isEmpty() || isRestless(),
+          topologyTable.chunkservers().keySet());
       plan = MovePlanner.plan(context.image(), new Heard(), free());
       if (plan.waiting() == 0) {
         progress.reset();
@@ -615,8 +616,7 @@ public final class Moves {
 
     @Override
     public boolean atRest() {
-      return looks % LOOKS_TO_EVEN_OUT == 0
-          && context.loop().nanoTime() - restlessNanos >= policy.rest().toNanos();
+      return looks % LOOKS_TO_EVEN_OUT == 0 && rest.isOver(context.loop().nanoTime());
     }
 
     private boolean isDrained(ChunkserverRecord disk) {
