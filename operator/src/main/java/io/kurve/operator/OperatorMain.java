@@ -30,6 +30,7 @@ import io.prometheus.client.CollectorRegistry;
 import io.prometheus.client.hotspot.StandardExports;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -103,7 +104,7 @@ public final class OperatorMain {
         new LeaderCallbacks(
             () -> {
               Repeater.start("failover", FAILOVER_PAUSE, failover::reconcile);
-              Repeater.start("removing preflight pods", PROBES_PAUSE, probes::removeAbandoned);
+              Repeater.start("removing preflight pods", PROBES_PAUSE, () -> probes.removeAbandoned(Instant.now()));
               // Not informers, which would keep the operator from starting without the definitions.
               Repeater.start(
                   "schedules", BACKUP_PAUSE, new Schedules(context, clusters)::reconcile);

@@ -64,8 +64,8 @@ public final class ProbePods implements Surveyor {
   }
 
   /** Removes the pods of an operator that died during a check. */
-  public void removeAbandoned() {
-    Instant limit = Instant.now().minus(MAX_POD_AGE);
+  public void removeAbandoned(Instant now) {
+    Instant limit = now.minus(MAX_POD_AGE);
     Pages.stream(client.pods().inNamespace(namespace).withLabel(RUN_LABEL))
         .filter(pod -> Instant.parse(pod.getMetadata().getCreationTimestamp()).isBefore(limit))
         .forEach(pod -> remove(Owned.name(pod)));
