@@ -162,7 +162,10 @@ final class Proposal {
     return name;
   }
 
-  /** Takes half of the spare space, because the size can be raised later but not lowered. */
+  /**
+   * Leaves space over, because the size can be raised later but not lowered. All replicas must fit
+   * even if the nodes share one file system, as kind's do.
+   */
   private List<String> folderLines() {
     Folder smallest =
         checked.stream()
@@ -176,7 +179,7 @@ final class Proposal {
         "  storage:",
         "    folder:",
         "      path: " + new TextNode(smallest.path()),
-        "      size: " + Math.clamp(spareGib(smallest) / 2, MIN_FOLDER_GIB, MAX_FOLDER_GIB) + "Gi");
+        "      size: " + Math.clamp(spareGib(smallest) / (replicas() + 1L), MIN_FOLDER_GIB, MAX_FOLDER_GIB) + "Gi");
   }
 
   private List<String> deviceLines() {

@@ -69,9 +69,17 @@ final class AssessmentTest {
   void withTooFewDisksAFolderFitsTheFullestNode() {
     Assessment found =
         assess(node("a", disk("x")), node("b"), new NodeResult.Checked(summary("c"), facts(40)));
-    assertThat(spec(found).at("/storage/folder/size").asText()).isEqualTo("10Gi");
+    assertThat(spec(found).at("/storage/folder/size").asText()).isEqualTo("5Gi");
     assertThat(spec(found).findValuesAsText("byId")).containsExactly("x");
     assertThat(found.exit()).isEqualTo(ExitCode.OK);
+  }
+
+  @Test
+  void theFilesOfAllReplicasFitIntoOneFileSystem() {
+    // Each node can spare 60 GiB.
+    assertThat(spec(assess(node("a"))).at("/storage/folder/size").asText()).isEqualTo("30Gi");
+    assertThat(spec(assess(node("a"), node("b"), node("c"))).at("/storage/folder/size").asText())
+        .isEqualTo("15Gi");
   }
 
   @Test
