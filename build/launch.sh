@@ -17,5 +17,5 @@ java_command() {
   text="$(<"$2/jvm.flags") $("$3" host "$4")"
   read -ra words <<<"${text//$'\n'/ }"
   # shellcheck disable=SC2034 # the result
-  java=("$1/bin/java" "${words[@]}" "-Dkurve.flags=$3" "-Dkurve.command=$called" -cp "$2/lib/*")
+  java=("$1/bin/java" "${words[@]}" "-Dkurve.flags=$3" "-Dkurve.class.path=$2/lib/*" "-Dkurve.command=$called" -cp "$2/lib/*")
 }

@@ -244,11 +244,19 @@ final class ServerProcess {
         "-D" + SettingsFile.VARIABLE + "=" + SettingsFile.listOf(layout.telemetryFile(name)));
     command.add(FolderWatch.flag(layout, name));
     command.add("-cp");
-    command.add(System.getProperty("java.class.path"));
+    command.add(classPath());
     command.add(MAIN_CLASS);
     command.add(role);
     command.addAll(arguments);
     return command;
+  }
+
+  /**
+   * The launcher's wildcard, which Java has expanded in {@code java.class.path}. A keeper must
+   * still start hosts after an upgrade has changed the names of the jars.
+   */
+  private static String classPath() {
+    return System.getProperty("kurve.class.path", System.getProperty("java.class.path"));
   }
 
   ProcessHandle start(List<String> command, Map<String, String> variables) throws IOException {
