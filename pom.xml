@@ -623,6 +623,10 @@
             </goals>
             <configuration>
               <propertyName>jacoco.args</propertyName>
+              <!-- Otherwise every test JVM also instruments the libraries, which no report shows. -->
+              <includes>
+                <include>io.kurve.*</include>
+              </includes>
             </configuration>
           </execution>
           <execution>
