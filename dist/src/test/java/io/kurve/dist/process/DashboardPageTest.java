@@ -289,6 +289,7 @@ final class DashboardPageTest {
   }
 
   @Test
+  @Tag("long")
   void anMdsThatHangsMakesEverythingOutdatedUntilItAnswersAgain() throws Exception {
     mds.answer("status", status(Health.OK));
     open();

@@ -162,6 +162,7 @@ final class FailureIT {
   }
 
   @Test
+  @Tag("long")
   void twoKilledChunkserversStallIoUntilOneIsBack() throws Exception {
     ProcessHandle first = playground.handle("chunkserver-1");
     ProcessHandle third = playground.handle("chunkserver-3");

@@ -107,6 +107,7 @@ class S3FileSystemIT {
   }
 
   @Test
+  @Tag("long")
   void f16FaultsOfS3AreRetriedOrGiveEio() throws Exception {
     Mounted files = mount("faults");
     for (Fault fault : List.of(Fault.BUSY, Fault.CUT, Fault.FLIP, Fault.NO_ANSWER)) {

@@ -283,6 +283,7 @@ final class UseIT {
 
   @Test
   @Order(7)
+  @Tag("long")
   void aColdMeasurementReadsTheDisksAndIsRefusedWithoutRoot() throws Exception {
     long before = bytesReadFromDisks();
     JsonNode figures =

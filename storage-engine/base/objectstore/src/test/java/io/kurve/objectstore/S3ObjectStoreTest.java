@@ -102,6 +102,7 @@ class S3ObjectStoreTest {
   }
 
   @Test
+  @Tag("long")
   void aSecondTestServerSharesNothingWithTheFirst(@TempDir Path folder) throws Exception {
     await(s3.put("first/a", ByteBuffer.allocate(1)));
     try (S3TestServer second = startServer(folder);

@@ -19,13 +19,13 @@ class PlantedBugsTest {
   @ParameterizedTest
   @EnumSource(
       mode = EXCLUDE,
-      names = {"FSYNC_SKIPPED", "BLOCK_CHECKSUM_NOT_VERIFIED"})
+      names = {"FSYNC_SKIPPED", "BLOCK_CHECKSUM_NOT_VERIFIED", "FENCE_BEFORE_DATA"})
   void aBugThatShowsInFewSeedsIsCaught(PlantedBug bug) {
     assertCaught(bug);
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"FSYNC_SKIPPED", "BLOCK_CHECKSUM_NOT_VERIFIED"})
+  @EnumSource(names = {"FSYNC_SKIPPED", "BLOCK_CHECKSUM_NOT_VERIFIED", "FENCE_BEFORE_DATA"})
   @Tag("long")
   void aBugThatNeedsManySeedsIsCaught(PlantedBug bug) {
     assertCaught(bug);
