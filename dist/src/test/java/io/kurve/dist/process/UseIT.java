@@ -283,7 +283,6 @@ final class UseIT {
 
   @Test
   @Order(7)
-  @Tag("long")
   void aColdMeasurementReadsTheDisksAndIsRefusedWithoutRoot() throws Exception {
     long before = bytesReadFromDisks();
     JsonNode figures =
