@@ -230,7 +230,7 @@ spec:
                   rule: "[has(self.dataDir), has(self.storageClassName), has(self.external)].filter(given,\
                     \ given).size() <= 1"
                 - message: "etcd can't be changed after the cluster is created, except\
-                    \ for dataDir"
+                    \ for dataDir and the endpoints and Secrets of external"
                   rule: "self.members == oldSelf.members && (has(self.storageClassName)\
                     \ ? has(oldSelf.storageClassName) && self.storageClassName ==\
                     \ oldSelf.storageClassName : !has(oldSelf.storageClassName))"
@@ -405,7 +405,9 @@ spec:
                       - message: "a prefix can't contain . or .. as a folder"
                         rule: "!self.matches('(^|/)[.][.]?(/|$)')"
                     region:
-                      description: "The region for signatures. Defaults to us-east-1."
+                      description: "The region for signatures. Defaults to the region\
+                        \ in an Amazon host name, then to AWS_REGION in the pods,\
+                        \ and then to us-east-1."
                       pattern: "^[-A-Za-z0-9_]{1,63}$"
                       type: "string"
                     serverSideEncryption:

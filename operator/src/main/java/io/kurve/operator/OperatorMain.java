@@ -104,7 +104,10 @@ public final class OperatorMain {
         new LeaderCallbacks(
             () -> {
               Repeater.start("failover", FAILOVER_PAUSE, failover::reconcile);
-              Repeater.start("removing preflight pods", PROBES_PAUSE, () -> probes.removeAbandoned(Instant.now()));
+              Repeater.start(
+                  "removing preflight pods",
+                  PROBES_PAUSE,
+                  () -> probes.removeAbandoned(Instant.now()));
               // Not informers, which would keep the operator from starting without the definitions.
               Repeater.start(
                   "schedules", BACKUP_PAUSE, new Schedules(context, clusters)::reconcile);

@@ -49,7 +49,8 @@ public record ClusterSpec(
                 "self.members == oldSelf.members && (has(self.storageClassName) ?"
                     + " has(oldSelf.storageClassName) && self.storageClassName =="
                     + " oldSelf.storageClassName : !has(oldSelf.storageClassName))",
-            message = "etcd can't be changed after the cluster is created, except for dataDir and the endpoints and Secrets of external")
+            message =
+                "etcd can't be changed after the cluster is created, except for dataDir and the endpoints and Secrets of external")
         @ValidationRule(
             value = "has(self.external) == has(oldSelf.external)",
             message =

@@ -44,7 +44,8 @@ public record ObjectStoreSpec(
             value = "!self.matches('(^|/)[.][.]?(/|$)')",
             message = "a prefix can't contain . or .. as a folder")
         @Nullable String prefix,
-    @JsonPropertyDescription("The region for signatures. Defaults to the region in an Amazon host name, then to AWS_REGION in the pods, and then to us-east-1.")
+    @JsonPropertyDescription(
+            "The region for signatures. Defaults to the region in an Amazon host name, then to AWS_REGION in the pods, and then to us-east-1.")
         @Pattern("^[-A-Za-z0-9_]{1,63}$")
         @Nullable String region,
     @JsonPropertyDescription("Whether requests name the bucket in the path or in the host name.")

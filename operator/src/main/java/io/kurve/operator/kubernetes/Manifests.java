@@ -194,9 +194,7 @@ public final class Manifests {
     if (role == PodRole.VOLUME_HOST) {
       return workload(role, Map.of(), List.of("privileged", "object-stores"));
     }
-    return role == PodRole.DISK_AGENT
-        ? diskAgents(Optional.empty())
-        : workload(role, Map.of(), List.of("privileged"));
+    return workload(role, Map.of(), List.of("privileged"));
   }
 
   public ObjectNode diskAgents(Optional<AgentFolder> folder) {

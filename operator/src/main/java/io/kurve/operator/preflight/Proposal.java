@@ -179,7 +179,9 @@ final class Proposal {
         "  storage:",
         "    folder:",
         "      path: " + new TextNode(smallest.path()),
-        "      size: " + Math.clamp(spareGib(smallest) / (replicas() + 1L), MIN_FOLDER_GIB, MAX_FOLDER_GIB) + "Gi");
+        "      size: "
+            + Math.clamp(spareGib(smallest) / (replicas() + 1L), MIN_FOLDER_GIB, MAX_FOLDER_GIB)
+            + "Gi");
   }
 
   private List<String> deviceLines() {

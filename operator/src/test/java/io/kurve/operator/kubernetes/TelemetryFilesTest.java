@@ -8,6 +8,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.telemetry.SettingsFile;
 import io.kurve.operator.api.KurveCluster;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -38,7 +39,7 @@ class TelemetryFilesTest {
         manifests.metaservers(),
         manifests.daemonSet(PodRole.VOLUME_HOST),
         manifests.daemonSet(PodRole.KEEPER),
-        manifests.daemonSet(PodRole.DISK_AGENT));
+        manifests.diskAgents(Optional.empty()));
   }
 
   @Test

@@ -77,7 +77,7 @@ final class Installation {
             manifests.service(PodRole.MDS, "kurve-mds-0"),
             manifests.chunkserver(yaml.unmarshal(DISK, KurveDisk.class), claim, 1L << 32),
             manifests.metaservers(),
-            manifests.daemonSet(PodRole.DISK_AGENT),
+            manifests.diskAgents(Optional.empty()),
             manifests.claimAgent("claim", "default", Optional.empty()),
             manifests.daemonSet(PodRole.VOLUME_HOST),
             manifests.cacheCleaner(false),
