@@ -203,6 +203,23 @@ final class TwoHostsIT {
         .isEqualTo("same\nsame\n");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {">", ">>"})
+  void readersThatOpenedBeforeTheAppenderSeeNoPadding(String firstWrite) throws Exception {
+    String follow = Path.of("src/test/guest/follow-log").toAbsolutePath().toString();
+    script("echo 0 " + firstWrite + "\"$A/log\"");
+    Shell.run(follow, a.resolve("log").toString(), "1000").ok();
+  }
+
+  @Test
+  void concurrentAppendsBesideCachedReadersStayInOnePiece() throws Exception {
+    List<Path> paths = List.of(Files.createFile(a.resolve("log")), b.resolve("log"));
+    try (FileChannel _ = FileChannel.open(paths.getFirst(), READ, WRITE);
+        FileChannel _ = FileChannel.open(paths.getLast(), READ, WRITE)) {
+      ConcurrentAppends.appendAndVerify(paths, 100, _ -> {});
+    }
+  }
+
   @Test
   void appendsThroughOpenDescriptorsNeedNoLock() throws Exception {
     script(

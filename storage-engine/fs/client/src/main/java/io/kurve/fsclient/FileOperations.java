@@ -30,11 +30,14 @@ import java.util.concurrent.CompletionStage;
  * <p>The kernel checks permissions and truncates with SETATTR. Directories need no handles.
  */
 public interface FileOperations {
+  /** An open flag beside those of open(2): the handle must use the kernel's pages. */
+  int NEEDS_PAGES = 1 << 30;
+
   /**
    * An open file.
    *
    * @param keepPages whether the kernel's cached pages are still valid
-   * @param direct whether the handle must bypass the kernel's pages, as with O_APPEND
+   * @param direct whether the handle must bypass the kernel's pages
    */
   record Opened(long handle, Attributes attributes, boolean keepPages, boolean direct) {}
 
@@ -103,9 +106,6 @@ public interface FileOperations {
   Opened create(long request, Make make, int flags);
 
   Opened open(long request, long inode, int flags);
-
-  /** Whether this mount has the file open with O_APPEND. */
-  boolean hasAppender(long inode);
 
   /** Fills the buffer up to its limit or the end of the file, and moves its position. */
   void read(long inode, long offset, ByteBuffer into);

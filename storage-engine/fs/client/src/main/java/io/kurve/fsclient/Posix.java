@@ -23,12 +23,16 @@ public final class Posix {
     return (flags & O_ACCMODE) != 0;
   }
 
+  public static boolean reads(int flags) {
+    return (flags & O_ACCMODE) != O_WRONLY;
+  }
+
   public static boolean appends(int flags) {
     return (flags & O_APPEND) != 0;
   }
 
   public static boolean updatesAccessTime(int flags) {
-    return (flags & O_ACCMODE) != O_WRONLY && (flags & O_NOATIME) == 0;
+    return reads(flags) && (flags & O_NOATIME) == 0;
   }
 
   public static boolean syncs(int flags) {

@@ -84,7 +84,7 @@ final class CachedMount implements Mount {
     this.timers = timers;
     this.whenLeft = whenLeft;
     inodes = new Inodes(mount.session(), mount.ledger(), lifetime, mount.metrics());
-    handles = new Handles(mount.session(), mount.ledger(), inodes);
+    handles = new Handles(mount.session(), mount.ledger(), inodes, clock);
     credit = new Credit(mount.session(), mount.ledger());
     ids = new SliceIds(mount.session(), mount.ledger());
     uploads = new Uploads(mount, inodes, credit, ids);

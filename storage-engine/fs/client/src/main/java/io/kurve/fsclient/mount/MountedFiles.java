@@ -237,11 +237,6 @@ final class MountedFiles implements FileOperations {
   }
 
   @Override
-  public boolean hasAppender(long inode) {
-    return inodes.test(inode, file -> file.appenders > 0);
-  }
-
-  @Override
   public void read(long inode, long offset, ByteBuffer into) {
     int start = into.position();
     runOnFile("read", inode, file -> reads.read(file, offset, into));
@@ -256,7 +251,9 @@ final class MountedFiles implements FileOperations {
         file -> {
           int written = writes.write(request, file, handle, offset, data, Posix.appends(flags));
           meter.written(written);
-          if (Posix.syncs(flags)) {
+          // The kernel sends FSYNC after the last part of a cached write.
+          if (Posix.syncs(flags)
+              && !(Posix.appends(flags) && writes.mayContinue(handle, offset, written))) {
             sync(file, handle);
           }
           return written;
@@ -332,6 +329,8 @@ final class MountedFiles implements FileOperations {
   }
 
   private void sync(FileState file, long handle) {
+    // The kernel sends no FSYNC between the parts of a write.
+    uploads.stopAwaitingRest(file);
     switch (mount.settings().mode()) {
       case THROUGH -> uploads.drain(file);
       case BACK -> writes.syncLocally(file);

@@ -44,8 +44,10 @@ public final class FileState {
   /** The handles whose reads update the access time. */
   public int readers;
 
-  /** The handles with O_APPEND. */
-  public int appenders;
+  final PageCacheUse cacheUse = new PageCacheUse();
+
+  /** Whether a change was seen that may be another mount's. */
+  public boolean hasOtherWriters;
 
   private final SequencedMap<Long, ChunkMap> maps = new LinkedHashMap<>();
   private Attributes committed = Attributes.newBuilder().setDataVersion(NO_VERSION).build();
@@ -88,6 +90,10 @@ public final class FileState {
     return !pending.isEmpty() && pending.getLast().logged.isAppend();
   }
 
+  public boolean awaitsRest() {
+    return !pending.isEmpty() && pending.getLast().awaitsRest;
+  }
+
   private long size(boolean withAppends) {
     long size = committed.getSize();
     for (PendingSlice slice : pending) {
@@ -107,6 +113,10 @@ public final class FileState {
   /** Replies may be handled out of order, so only a higher data version counts. */
   void observe(Attributes attributes) {
     if (attributes.getDataVersion() > dataVersion()) {
+      hasOtherWriters |=
+          isKnown()
+              && (attributes.getDataVersion() > dataVersion() + 1
+                  || attributes.getLastWriter().getSession() != session);
       committed = attributes;
       maps.clear();
       pages.invalidate();

@@ -13,6 +13,7 @@ import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.InodeRef;
 import io.kurve.fsprotocol.v1.Make;
 import io.kurve.fsprotocol.v1.Renew;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -24,11 +25,13 @@ public final class Handles {
   private final Session session;
   private final Ledger ledger;
   private final Inodes inodes;
+  private final InstantSource clock;
   // Guarded by the ledger. For each running CREATE, the position that was seen before it.
   private final List<Long> creating = new ArrayList<>();
   private final AtomicInteger count = new AtomicInteger();
 
-  public Handles(Session session, Ledger ledger, Inodes inodes) {
+  public Handles(Session session, Ledger ledger, Inodes inodes, InstantSource clock) {
+    this.clock = clock;
     this.session = session;
     this.ledger = ledger;
     this.inodes = inodes;
@@ -96,7 +99,7 @@ public final class Handles {
       if (open.isPresent()) {
         ledger.record(LogEntry.newBuilder().setReleased(handle));
         file.handles--;
-        file.appenders -= open.get().getAppends() ? 1 : 0;
+        file.cacheUse.count(open.get(), -1);
         file.readers -= open.get().getUpdatesAccessTime() ? 1 : 0;
         count.decrementAndGet();
         inodes.unpin(file);
@@ -106,27 +109,35 @@ public final class Handles {
 
   private FileOperations.Opened add(long request, Attributes reply, int flags) {
     synchronized (ledger) {
+      Attributes attributes = inodes.complete(reply);
       if (find(request).isEmpty()) {
+        boolean direct =
+            inodes.with(
+                reply.getInode(),
+                file -> file.cacheUse.opensDirect(flags, attributes, clock.instant()));
         Handle.Builder handle =
             Handle.newBuilder()
                 .setHandle(request)
                 .setInode(reply.getInode())
                 .setWritable(Posix.writes(flags))
                 .setAppends(Posix.appends(flags))
+                .setDirect(direct)
+                .setWriteOnly(!Posix.reads(flags))
                 .setUpdatesAccessTime(Posix.updatesAccessTime(flags));
         ledger.record(LogEntry.newBuilder().setOpened(handle));
         hold(handle.build());
       }
-      Attributes attributes = inodes.complete(reply);
+
       boolean keepPages = inodes.with(reply.getInode(), file -> file.pages.revalidate());
-      return new FileOperations.Opened(request, attributes, keepPages, Posix.appends(flags));
+      return new FileOperations.Opened(
+          request, attributes, keepPages, find(request).orElseThrow().getDirect());
     }
   }
 
   private void hold(Handle handle) {
     FileState file = inodes.pin(handle.getInode());
     file.handles++;
-    file.appenders += handle.getAppends() ? 1 : 0;
+    file.cacheUse.count(handle, 1);
     file.readers += handle.getUpdatesAccessTime() ? 1 : 0;
     count.incrementAndGet();
   }

@@ -33,6 +33,11 @@ public final class PendingSlice {
 
   public boolean synced;
 
+  /** The slice ends in what may be the start of a split append, so sealing waits for the rest. */
+  public boolean awaitsRest;
+
+  private boolean sealDeferred;
+
   public PendingSlice(LoggedSlice logged, FileChannel content, CRC32C checksum, long begunNanos) {
     this.logged = logged;
     this.content = content;
@@ -40,8 +45,17 @@ public final class PendingSlice {
     this.begunNanos = begunNanos;
   }
 
+  public void stopAwaitingRest() {
+    awaitsRest = false;
+    if (sealDeferred) {
+      seal();
+    }
+  }
+
   public void seal() {
-    if (stage == Stage.OPEN) {
+    if (awaitsRest) {
+      sealDeferred = true;
+    } else if (stage == Stage.OPEN) {
       stage = Stage.SEALED;
     }
   }

@@ -57,6 +57,9 @@ public final class Uploads {
   /** At most 32 slices are under way, so commits never take all slots. */
   private static final int LEAST_WEIGHT_BYTES = 1 << 20;
 
+  /** An append may also end at the end of a page by chance. Then no rest follows. */
+  private static final Duration REST_TIMEOUT = Duration.ofSeconds(1);
+
   private final MountContext mount;
   private final Ledger ledger;
   private final Lifetime lifetime;
@@ -121,8 +124,41 @@ public final class Uploads {
     mount.cache().addPending(slices, bytes);
   }
 
+  /**
+   * Keeps the slice open for the rest of an append that the kernel may have split (F31). The caller
+   * holds the ledger.
+   *
+   * @param length of the slice with the append's first part
+   */
+  void awaitRest(FileState file, PendingSlice slice, int length) {
+    slice.awaitsRest = true;
+    lifetime.spawn(
+        "append",
+        () -> {
+          lifetime.pause(REST_TIMEOUT);
+          synchronized (ledger) {
+            if (slice.logged.length() <= length) {
+              slice.stopAwaitingRest();
+              start(file);
+            }
+          }
+        });
+  }
+
+  public void stopAwaitingRest(FileState file) {
+    synchronized (ledger) {
+      if (file.awaitsRest()) {
+        file.pending.getLast().stopAwaitingRest();
+        start(file);
+      }
+    }
+  }
+
   public void seal(FileState file) {
     synchronized (ledger) {
+      if (!file.hasOtherWriters) {
+        stopAwaitingRest(file);
+      }
       file.pending.forEach(PendingSlice::seal);
       start(file);
     }

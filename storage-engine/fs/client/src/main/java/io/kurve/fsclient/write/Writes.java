@@ -62,8 +62,15 @@ public final class Writes {
    * The part of a write that goes into one slice.
    *
    * @param append whether the metaserver places the piece, so that the offset is a guess
+   * @param mayContinue whether the next write may be the rest of the same append
    */
-  private record Piece(long request, long handle, long offset, ByteBuffer data, boolean append) {
+  private record Piece(
+      long request,
+      long handle,
+      long offset,
+      ByteBuffer data,
+      boolean append,
+      boolean mayContinue) {
     int length() {
       return data.remaining();
     }
@@ -124,6 +131,7 @@ public final class Writes {
           uploads.await(
               () -> file.pending.isEmpty() || !file.pending.getLast().logged.isTentative());
           if (!placed && file.hasPendingAppends()) {
+            uploads.stopAwaitingRest(file);
             uploads.drain(file);
           }
           done = ledger.state().progress(request);
@@ -143,7 +151,15 @@ public final class Writes {
                 ? rest
                 : (int) Math.min(rest, BLOCK_BYTES - at % BLOCK_BYTES);
         ByteBuffer bytes = data.slice(data.position() + done.getBytes(), length);
-        write(file, new Piece(request, handle, at, bytes, placed));
+        write(
+            file,
+            new Piece(
+                request,
+                handle,
+                at,
+                bytes,
+                placed,
+                placed && mayContinue(handle, offset, data.remaining())));
         if (append) {
           synchronized (ledger) {
             file.pages.invalidate();
@@ -155,8 +171,17 @@ public final class Writes {
     }
   }
 
+  /** The kernel splits a cached write after its first page if it has not read that page. */
+  public boolean mayContinue(long handle, long offset, int length) {
+    synchronized (ledger) {
+      return length < PAGE_BYTES
+          && (offset + length) % PAGE_BYTES == 0
+          && ledger.state().handle(handle).filter(open -> !open.getDirect()).isPresent();
+    }
+  }
+
   private void write(FileState file, Piece piece) {
-    awaitSpace();
+    awaitSpace(file);
     try {
       append(file, piece);
     } catch (IOException first) {
@@ -182,6 +207,7 @@ public final class Writes {
     file.writer.lock();
     try {
       synchronized (ledger) {
+        uploads.stopAwaitingRest(file);
         uploads.seal(file);
         unsynced = file.pending.stream().filter(slice -> !slice.synced).toList();
       }
@@ -227,9 +253,9 @@ public final class Writes {
         .filter(last -> last.logged.isAppend() && last.stage == PendingSlice.Stage.OPEN);
   }
 
-  private void awaitSpace() {
+  private void awaitSpace(FileState file) {
     synchronized (ledger) {
-      if (!hasSpace()) {
+      if (!file.awaitsRest() && !hasSpace()) {
         uploads.sealOlderThan(Duration.ZERO);
         uploads.await(this::hasSpace);
       }
@@ -248,6 +274,7 @@ public final class Writes {
     if (!covered) {
       // Pending slices hold credit for pages that they may only overwrite.
       boolean hadPending = !uploads.isIdle();
+      uploads.stopAwaitingRest(file);
       uploads.drain(file);
       covered = hadPending && credit.take(cost);
     }
@@ -319,7 +346,14 @@ public final class Writes {
   private Optional<PendingSlice> claimOpenSlice(FileState file, Piece piece) {
     synchronized (ledger) {
       Optional<PendingSlice> open = openSlice(file, piece);
-      open.ifPresent(slice -> slice.appending = true);
+      open.ifPresent(slice -> {
+        slice.appending = true;
+        if (piece.mayContinue()) {
+          uploads.awaitRest(file, slice, slice.logged.length() + piece.length());
+        } else {
+          slice.stopAwaitingRest();
+        }
+      });
       return open;
     }
   }
@@ -330,10 +364,9 @@ public final class Writes {
   private static Optional<PendingSlice> openSlice(FileState file, Piece piece) {
     if (piece.append()) {
       // An append across a block's end is stored twice, so it gets a small slice of its own.
-      Optional<PendingSlice> open =
-          openAppend(file)
-              .filter(last -> piece.offset() + piece.length() <= last.logged.blockEnd());
+      Optional<PendingSlice> open = openAppend(file).filter(last -> takes(last, piece));
       if (open.isEmpty()) {
+        file.pending.forEach(PendingSlice::stopAwaitingRest);
         file.pending.forEach(PendingSlice::seal);
       }
       return open;
@@ -348,6 +381,14 @@ public final class Writes {
       }
     }
     return Optional.empty();
+  }
+
+  private static boolean takes(PendingSlice last, Piece append) {
+    if (last.awaitsRest && !append.mayContinue() && append.length() <= MAX_ATOMIC_APPEND_BYTES) {
+      return true;
+    }
+    int reserve = append.mayContinue() ? MAX_ATOMIC_APPEND_BYTES : 0;
+    return append.offset() + append.length() + reserve <= last.logged.blockEnd();
   }
 
   private void begin(FileState file, Piece piece, long taken, boolean tentative)
@@ -380,6 +421,9 @@ public final class Writes {
         PendingSlice slice =
             new PendingSlice(ledger.state().slice(number), content, checksum, lifetime.nanoTime());
         uploads.add(slice);
+        if (piece.mayContinue() && !tentative) {
+          uploads.awaitRest(file, slice, piece.length());
+        }
         sealIfComplete(slice);
         uploads.start(file);
       }

@@ -10,6 +10,7 @@ import static io.kurve.fsclient.mount.TestHost.O_RDWR;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.fsclient.CacheMode;
+import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.MountStatus;
 import io.kurve.fsclient.mount.TestHost.Open;
 import io.kurve.fsprotocol.v1.FileReply;
@@ -26,6 +27,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
 final class AppendTest {
@@ -98,6 +101,53 @@ final class AppendTest {
         assertThat(found).isEqualTo(expected);
       }
       assertThat(next).containsExactly(records, records);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {4096, 4 * MIB})
+  void anAppendThatTheKernelSplitsStaysWhole(int pageEnd) {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      TestHost a = fs.mount("a");
+      TestHost b = fs.mount("b");
+      Open ofB = log(b);
+      Open ofA = a.open("log", O_RDWR | O_APPEND | FileOperations.NEEDS_PAGES);
+      b.write(ofB, 0, new byte[pageEnd - 2]);
+      b.fsync(ofB);
+      Open other = a.open("log", O_RDWR);
+      Set<Integer> committed = ConcurrentHashMap.newKeySet();
+      a.intercept =
+          request -> {
+            if (request.hasAppend()) {
+              committed.add(request.getAppend().getSlice().getLength());
+            }
+            return Optional.empty();
+          };
+
+      a.write(ofA, pageEnd - 2, new byte[] {1, 2});
+      // A release seals the file's slices.
+      a.call((files, _) -> {
+        files.release(other.handle());
+        return true;
+      });
+      a.write(ofA, pageEnd, new byte[] {3});
+      a.fsync(ofA);
+      assertThat(fs.mount("c").load("log")).hasSize(pageEnd + 1).endsWith(1, 2, 3);
+      assertThat(committed).containsExactly(3);
+    }
+  }
+
+  @Test
+  void anAppendThatEndsWithAPageByChanceIsCommitted() {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      TestHost a = fs.mount("a");
+      TestHost b = fs.mount("b");
+      Open ofB = log(b);
+      Open ofA = a.open("log", O_RDWR | O_APPEND | FileOperations.NEEDS_PAGES);
+      appendAndSync(b, ofB, 1);
+      appendAndSync(a, ofA, 2);
+      a.write(ofA, 4095, new byte[] {3});
+      assertThat(a.read(ofA, 0, 9)).containsExactly(1, 2, 3);
     }
   }
 

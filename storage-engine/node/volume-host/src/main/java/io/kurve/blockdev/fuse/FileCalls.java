@@ -300,11 +300,7 @@ final class FileCalls {
     if (!file.keepPages() || files.awaitsRead(file.attributes())) {
       invalidateAttributes.accept(request.inode());
     }
-    // The kernel does not keep a cached last page in step with direct appends.
-    boolean direct =
-        file.direct() || (openFlags.kernelMapsDirectFiles() && files.hasAppender(request.inode()));
-    return FileReplies.opened(
-        new Opened(file.handle(), file.attributes(), file.keepPages(), direct));
+    return FileReplies.opened(file);
   }
 
   private void fallocate(KernelRequest request) {

@@ -1,14 +1,12 @@
 package io.kurve.blockdev.fuse;
 
+import io.kurve.fsclient.FileOperations;
+
 /**
- * Decides which descriptors are opened as appenders. An appender gets direct I/O, which cannot be
- * mapped shared before Linux 6.6. There, only write-only descriptors are appenders, since mmap(2)
- * refuses those anyway.
+ * Adapts open flags to the kernel. Before Linux 6.6 a direct handle cannot be mapped shared, so
+ * readers need the kernel's pages. Appenders must then keep those pages current.
  */
 record OpenFlags(boolean kernelMapsDirectFiles) {
-  private static final int O_ACCMODE = 03;
-  private static final int O_WRONLY = 01;
-  private static final int O_APPEND = 02000;
 
   /**
    * Goes by the release, because a successor never sees the features that INIT offered.
@@ -23,6 +21,6 @@ record OpenFlags(boolean kernelMapsDirectFiles) {
 
   /** The flags to open a file with, given those of open(2). */
   int effective(int flags) {
-    return kernelMapsDirectFiles || (flags & O_ACCMODE) == O_WRONLY ? flags : flags & ~O_APPEND;
+    return kernelMapsDirectFiles ? flags : flags | FileOperations.NEEDS_PAGES;
   }
 }
