@@ -294,7 +294,7 @@ final class ArchitectureTest {
               "io.kurve.metastore..",
               "io.kurve.client..",
               "io.kurve.blockdev..",
-              "io.kurve.linux..",
+              "io.kurve.linux.loop..",
               "io.kurve.cli..",
               "io.kurve.admin..",
               "io.kurve.diagnosis..",
