@@ -176,7 +176,11 @@ public final class Writes {
     synchronized (ledger) {
       return length < PAGE_BYTES
           && (offset + length) % PAGE_BYTES == 0
-          && ledger.state().handle(handle).filter(open -> !open.getDirect()).isPresent();
+          && ledger
+              .state()
+              .handle(handle)
+              .filter(open -> open.hasDirect() && !open.getDirect())
+              .isPresent();
     }
   }
 

@@ -5,6 +5,7 @@ import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations;
+import io.kurve.fsclient.Posix;
 import io.kurve.fsclient.SuspendedException;
 import java.lang.foreign.MemorySegment;
 import java.util.Map;
@@ -45,6 +46,13 @@ final class FileRequests {
 
     boolean waitsForLock() {
       return is(FuseWire.SETLKW) && request.u32(32) != FileReplies.NO_LOCK;
+    }
+
+    boolean appendsWithin(KernelRequest read) {
+      return is(FuseWire.WRITE)
+          && request.inode() == read.inode()
+          && Posix.appends(request.u32(32))
+          && request.u64(8) < read.u64(8) + read.u32(16);
     }
 
     boolean is(int opcode) {
@@ -118,7 +126,7 @@ final class FileRequests {
 
   private void run(Running call) {
     switch (call.request().opcode()) {
-      case FuseWire.READ -> start(call, () -> read(call));
+      case FuseWire.READ -> startAfterAppends(call);
       case FuseWire.WRITE -> start(call, () -> write(call));
       case FuseWire.GETLK, FuseWire.SETLK -> startAfterReleases(call);
       default -> {
@@ -152,6 +160,20 @@ final class FileRequests {
         () -> {
           released.join();
           answer(call);
+        });
+  }
+
+  /**
+   * The kernel may have dropped the page of a cached append. A read must not refill the page too
+   * early.
+   */
+  private void startAfterAppends(Running call) {
+    CompletableFuture<Void> appended = answers(other -> other.appendsWithin(call.request()));
+    start(
+        call,
+        () -> {
+          appended.join();
+          read(call);
         });
   }
 
