@@ -59,7 +59,10 @@ final class PreflightCommand {
             case JSON -> lines("out", JsonReport.of(assessment));
             case YAML ->
                 lines("err", TextReport.problems(assessment))
-                    + lines("out", assessment.manifest().orElse(""));
+                    + assessment
+                        .manifest()
+                        .map(yaml -> lines("out", yaml))
+                        .orElseGet(() -> lines("err", TextReport.NO_PROPOSAL));
           };
       return report + "exit " + assessment.exit().number() + "\n";
     } catch (KurveException e) {

@@ -12,6 +12,9 @@ import java.util.stream.Collectors;
 
 /** An assessment for people. */
 final class TextReport {
+  static final String NO_PROPOSAL =
+      "No KurveCluster is proposed: too few nodes have an empty disk or enough free space.\n";
+
   private static final int MAX_NAMED_NODES = 10;
 
   private TextReport() {}
@@ -25,7 +28,7 @@ final class TextReport {
             .manifest()
             .map(yaml ->
                 "\nA KurveCluster to edit and apply; -o yaml prints it alone:\n\n---\n" + yaml)
-            .orElse("");
+            .orElse(NO_PROPOSAL);
   }
 
   static String problems(Assessment assessment) {
