@@ -208,7 +208,7 @@ final class TwoHostsIT {
   void readersThatOpenedBeforeTheAppenderSeeNoPadding(String firstWrite) throws Exception {
     String follow = Path.of("src/test/guest/follow-log").toAbsolutePath().toString();
     script("echo 0 " + firstWrite + "\"$A/log\"");
-    Shell.run(follow, a.resolve("log").toString(), "1000").ok();
+    Shell.run(follow, a.resolve("log").toString(), "400").ok();
   }
 
   @Test

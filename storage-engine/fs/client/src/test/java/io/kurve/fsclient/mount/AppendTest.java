@@ -151,6 +151,36 @@ final class AppendTest {
     }
   }
 
+  @Test
+  void aCachedReaderAndADirectAppenderAreNeverOpenTogether() {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      TestHost a = fs.mount("a");
+      Open cached = a.create(TestHost.file("log").build(), O_RDWR);
+      a.write(cached, 0, new byte[] {1});
+      assertThat(opensDirect(a, O_RDWR | O_APPEND))
+          .as("an appender beside a cached reader")
+          .isFalse();
+      a.close(cached);
+      assertThat(opensDirect(a, 0)).as("a reader of an ordinary file").isFalse();
+      assertThat(opensDirect(a, O_RDWR | O_APPEND)).as("an appender alone").isTrue();
+
+      Open appender = a.open("log", O_RDWR | O_APPEND);
+      assertThat(opensDirect(a, O_RDWR)).as("any handle beside a direct appender").isTrue();
+      appendAndSync(a, appender, 2);
+      a.close(appender);
+      assertThat(opensDirect(a, 0)).as("a reader of an active log").isTrue();
+    }
+  }
+
+  private static boolean opensDirect(TestHost host, int flags) {
+    long inode = host.inode("log");
+    return host.call((files, request) -> {
+      FileOperations.Opened opened = files.open(request, inode, flags);
+      files.release(opened.handle());
+      return opened.direct();
+    });
+  }
+
   private static byte[] record(int writer, int index) {
     byte[] record = bytes(index, (128 << 10) - index * 1009);
     record[0] = (byte) writer;
