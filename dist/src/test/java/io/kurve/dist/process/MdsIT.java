@@ -343,8 +343,7 @@ final class MdsIT {
   }
 
   /**
-   * Over two chunks; what an earlier run wrote would pass for a write that was lost. No flush: it
-   * waits for all earlier writes (rule 30), also for one that waits for the MDS.
+   * Over two chunks; what an earlier run wrote would pass for a write that was lost. 
    */
   private void writeAnew() throws Exception {
     Shell.run(Fio.wipe(playground.device(), "32m")).ok();

@@ -32,7 +32,6 @@ final class DataRequests {
   private final FuseReplies replies;
   private final FlightTable flights;
   private final Refusal refusal;
-  private final FlushBarrier barrier = new FlushBarrier();
   private final AtomicLong failures = new AtomicLong();
   private final Meter reads;
   private final Meter writes;
@@ -102,7 +101,6 @@ final class DataRequests {
       pending.fail(Errno.ENOSPC);
     } else {
       pending.dataBytes = count;
-      FlushBarrier.Phase phase = barrier.arrived();
       follow(
           volume.write(offset, buffer.payload(count), flight),
           failure -> {
@@ -110,7 +108,6 @@ final class DataRequests {
               FuseWire.putWritten(buffer.body(), count);
             }
             pending.end(failure);
-            barrier.answered(phase);
           });
     }
   }
@@ -135,20 +132,14 @@ final class DataRequests {
     return true;
   }
 
-  /** Never ENOSYS: the kernel would take that for "no sync needed", for ever. */
+  /** A flush covers only completed writes, which are durable already. Never ENOSYS: the kernel would take that for "no sync needed", for ever. */
   void sync(RequestBuffer buffer) {
     Pending pending = new Pending(flushes, buffer, FuseWire.unique(buffer.request()), 0);
     if (refusal.isFinal()) {
       pending.fail(Errno.EIO);
       return;
     }
-    barrier.afterEarlierChanges(() -> {
-      if (refusal.isFinal()) {
-        pending.fail(Errno.EIO);
-      } else {
-        pending.follow(volume.flush());
-      }
-    });
+    pending.succeed(); // rule D1
   }
 
   /** Punching a hole and zeroing a range both leave zeros, durably, edges too. */
@@ -175,15 +166,10 @@ final class DataRequests {
         return;
       }
       pending.dataBytes = length;
-      FlushBarrier.Phase phase = barrier.arrived();
-      follow(
+      pending.follow(
           punch
               ? volume.discard(offset, length, flight)
-              : volume.writeZeroes(offset, length, flight),
-          failure -> {
-            pending.end(failure);
-            barrier.answered(phase);
-          });
+              : volume.writeZeroes(offset, length, flight));
     }
   }
 

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -83,13 +84,35 @@ class FencingTest {
     try (FileChannel channel = open(device)) {
       write(channel, 0);
       channel.force(false);
-      int flushes = volume.flushes();
-
-      volume.fence();
+      
+      volume.fenceAndTell();
 
       assertThatThrownBy(() -> channel.force(false)).hasMessageContaining("Input/output error");
       assertThatThrownBy(() -> channel.force(false)).hasMessageContaining("Input/output error");
-      assertThat(volume.flushes()).isEqualTo(flushes);
+      }
+  }
+
+  @Test
+  void d1AFlushAndLaterWritesPassAStalledWrite() throws Exception {
+    MemoryVolume volume = fixture.offer(new MemoryVolume("demo", 7, SIZE, 4096));
+    try (FileChannel channel = open(fixture.attach("demo"))) {
+      write(channel, 0);
+      volume.stall();
+      CompletableFuture<Void> stalled = inBackground(() -> write(channel, 1 << 20));
+      try {
+        volume.awaitWaiting(1);
+
+        assertThat(inBackground(() -> channel.force(false))).as("the flush").succeedsWithin(Duration.ofSeconds(20));
+        volume.serveNewRequests();
+        write(channel, 8192);
+
+        assertThat(stalled).isNotDone();
+        assertThat(volume.content()[0]).isOne();
+        assertThat(volume.content()[8192]).isOne();
+      } finally {
+        volume.resume();
+      }
+      assertThat(stalled).succeedsWithin(Duration.ofSeconds(20));
     }
   }
 

@@ -36,7 +36,7 @@ public final class MemoryVolume implements BlockVolume {
   private boolean closed;
   private @Nullable String fenced;
   private @Nullable KurveException nextFailure;
-  private int flushes;
+  
 
   public MemoryVolume(String name, long attachment, int sizeBytes, int logicalBlockBytes) {
     this(name, attachment, sizeBytes, logicalBlockBytes, true);
@@ -100,13 +100,9 @@ public final class MemoryVolume implements BlockVolume {
     }
   }
 
-  int flushes() {
-    lock.lock();
-    try {
-      return flushes;
-    } finally {
-      lock.unlock();
-    }
+  /** The requests that wait already go on waiting. */
+  void serveNewRequests() {
+    locked(() -> stalled = false);
   }
 
   void refuseClose(boolean refused) {
@@ -165,7 +161,7 @@ public final class MemoryVolume implements BlockVolume {
 
   @Override
   public CompletionStage<Void> flush() {
-    return request(() -> flushes++);
+    return request(() -> {});
   }
 
   @Override
