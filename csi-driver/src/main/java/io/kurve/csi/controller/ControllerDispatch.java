@@ -14,6 +14,8 @@ import io.kurve.csi.v1.ControllerGetCapabilitiesResponse;
 import io.kurve.csi.v1.ControllerGetVolumeRequest;
 import io.kurve.csi.v1.ControllerGetVolumeResponse;
 import io.kurve.csi.v1.ControllerGrpc;
+import io.kurve.csi.v1.ControllerModifyVolumeRequest;
+import io.kurve.csi.v1.ControllerModifyVolumeResponse;
 import io.kurve.csi.v1.ControllerPublishVolumeRequest;
 import io.kurve.csi.v1.ControllerPublishVolumeResponse;
 import io.kurve.csi.v1.ControllerUnpublishVolumeRequest;
@@ -108,6 +110,11 @@ public final class ControllerDispatch extends ControllerGrpc.ControllerImplBase 
   public void controllerGetVolume(
       ControllerGetVolumeRequest request, StreamObserver<ControllerGetVolumeResponse> out) {
     of(request.getHandle()).controllerGetVolume(request, out);
+  }
+
+  @Override
+  public void controllerModifyVolume(ControllerModifyVolumeRequest request, StreamObserver<ControllerModifyVolumeResponse> out) {
+    of(request.getHandle()).controllerModifyVolume(request, out);
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.Provisioning.Publication;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.csi.call.Calls;
@@ -27,6 +28,8 @@ import io.kurve.csi.v1.ControllerGetCapabilitiesResponse;
 import io.kurve.csi.v1.ControllerGetVolumeRequest;
 import io.kurve.csi.v1.ControllerGetVolumeResponse;
 import io.kurve.csi.v1.ControllerGrpc;
+import io.kurve.csi.v1.ControllerModifyVolumeRequest;
+import io.kurve.csi.v1.ControllerModifyVolumeResponse;
 import io.kurve.csi.v1.ControllerPublishVolumeRequest;
 import io.kurve.csi.v1.ControllerPublishVolumeResponse;
 import io.kurve.csi.v1.ControllerUnpublishVolumeRequest;
@@ -44,6 +47,7 @@ import io.kurve.csi.v1.ValidateVolumeCapabilitiesResponse;
 import io.kurve.csi.v1.VolumeCapability;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -54,7 +58,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The controller's calls for block volumes. None has more than one step that changes anything (rule
- * 34).
+ * 34), except that a new volume gets its rate limits in a second step, which a retry repeats.
  */
 public final class ControllerService extends ControllerGrpc.ControllerImplBase {
 
@@ -72,6 +76,7 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
   private static final int LIST_VOLUMES_PUBLISHED_NODES = 10;
   private static final int GET_VOLUME = 12;
   private static final int SINGLE_NODE_MULTI_WRITER = 13;
+  private static final int MODIFY_VOLUME = 14;
   private static final int GET_SNAPSHOT = 15;
 
   private final Clusters clusters;
@@ -102,6 +107,7 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
           LIST_VOLUMES_PUBLISHED_NODES,
           GET_VOLUME,
           SINGLE_NODE_MULTI_WRITER,
+          MODIFY_VOLUME,
           GET_SNAPSHOT
         }) {
       all.addFeaturesBuilder().getCallBuilder().setNumber(number);
@@ -290,6 +296,17 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
               .setLargestVolumeBytes(Int64Value.newBuilder().setValue(free))
               .build();
         });
+  }
+
+  @Override
+  public void controllerModifyVolume(ControllerModifyVolumeRequest request, StreamObserver<ControllerModifyVolumeResponse> out) {
+    Calls.answer(out, () -> {
+VolumeHandle handle = Driver.handle(request.getHandle());
+RateLimits.Update limits = LimitParameters.of(Map.of(), request.getModifiableMap());
+Volume volume = inFlight.alone(handle.toString(), () -> Stages.await(clusters.of(handle).volumes().limit(handle.volume(), limits)));
+LOG.info("limits of volume {}: {}", volume.name(), volume.limits().toHuman());
+return ControllerModifyVolumeResponse.getDefaultInstance();
+});
   }
 
   @Override

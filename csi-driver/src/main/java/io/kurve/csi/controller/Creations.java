@@ -5,6 +5,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Snapshots.NewClone;
 import io.kurve.core.metadata.Snapshots.Source;
 import io.kurve.core.metadata.Volume;
@@ -75,6 +76,7 @@ final class Creations {
     uses.forEach(parameters::allow);
     refuseMixedModes(uses);
     refuseWhatIsNotServed(request);
+    RateLimits.Update limits = LimitParameters.of(request.getParametersMap(), request.getModifiableMap());
     Cluster cluster = clusters.named(parameters.cluster());
     cluster.requireUsable(parameters.pool());
     Creations creation = new Creations(cluster, request, parameters, uses);
@@ -83,12 +85,26 @@ final class Creations {
     Volume volume = request.hasSource() ? creation.cloned(existing) : creation.blank(existing);
     Provisioned made = Stages.await(cluster.provisioning().provisioned(volume.id()));
     creation.requireAsRequested(made);
+    creation.limit(volume, limits);
     io.kurve.csi.v1.Volume.Builder facts =
         facts(cluster, made).toBuilder().putAllContext(parameters.volumeContext());
     if (request.hasSource()) {
       facts.setSource(request.getSource());
     }
     return facts.build();
+  }
+
+  private void limit(Volume volume, RateLimits.Update limits) {
+    if (limits.applyTo(volume.limits()).equals(volume.limits())) {
+      return;
+    }
+    Calls.requireAwaited(name);
+    try {
+      Volume _ = Stages.await(cluster.volumes().limit(volume.id(), limits));
+    } catch (KurveException e) {
+      // After a final error, the provisioner would assume that there is no volume to delete.
+      throw new CsiException(Status.Code.UNAVAILABLE, e);
+    }
   }
 
   private Volume blank(Optional<Volume> existing) throws IOException, InterruptedException {
@@ -221,12 +237,6 @@ final class Creations {
 
   static void refuseWhatIsNotServed(CreateVolumeRequest request) {
     String name = request.getName();
-    if (request.getModifiableCount() > 0) {
-      throw new CsiException(
-          Status.Code.INVALID_ARGUMENT,
-          "volume " + name + ": attribute classes are not supported",
-          "omit volumeAttributesClassName");
-    }
     List<Topology> required = request.getPlacement().getRequiredList();
     if (!required.isEmpty() && required.stream().noneMatch(Driver::reaches)) {
       throw new CsiException(

@@ -25,6 +25,8 @@ import io.kurve.csi.v1.ControllerExpandVolumeResponse;
 import io.kurve.csi.v1.ControllerGetVolumeRequest;
 import io.kurve.csi.v1.ControllerGetVolumeResponse;
 import io.kurve.csi.v1.ControllerGrpc;
+import io.kurve.csi.v1.ControllerModifyVolumeRequest;
+import io.kurve.csi.v1.ControllerModifyVolumeResponse;
 import io.kurve.csi.v1.ControllerPublishVolumeRequest;
 import io.kurve.csi.v1.ControllerPublishVolumeResponse;
 import io.kurve.csi.v1.ControllerUnpublishVolumeRequest;
@@ -291,6 +293,14 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
               .setLargestVolumeBytes(Int64Value.newBuilder().setValue(largest))
               .build();
         });
+  }
+
+  @Override
+  public void controllerModifyVolume(ControllerModifyVolumeRequest request, StreamObserver<ControllerModifyVolumeResponse> out) {
+    Calls.answer(out, () -> {
+LimitParameters.refuseForFileSystem(request.getHandle(), request.getModifiableMap());
+return ControllerModifyVolumeResponse.getDefaultInstance();
+});
   }
 
   @Override

@@ -54,6 +54,7 @@ final class SharedCreations {
     }
     Creations.refuseMixedModes(uses);
     Creations.refuseWhatIsNotServed(request);
+    LimitParameters.refuseForFileSystem(request.getName(), request.getModifiableMap());
     Cluster cluster = clusters.named(parameters.cluster());
     cluster.requireUsable(parameters.pool());
     NewFileSystem wanted =

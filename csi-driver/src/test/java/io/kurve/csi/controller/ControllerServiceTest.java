@@ -10,6 +10,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Pools;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
@@ -22,6 +23,7 @@ import io.kurve.csi.call.Driver;
 import io.kurve.csi.call.FakeFileSystems;
 import io.kurve.csi.v1.ControllerExpandVolumeRequest;
 import io.kurve.csi.v1.ControllerExpandVolumeResponse;
+import io.kurve.csi.v1.ControllerModifyVolumeRequest;
 import io.kurve.csi.v1.ControllerUnpublishVolumeRequest;
 import io.kurve.csi.v1.ControllerUnpublishVolumeResponse;
 import io.kurve.csi.v1.CreateVolumeRequest;
@@ -44,6 +46,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * What csi-sanity does not try: retries after a death, calls at once, and the words of refusals.
@@ -58,6 +62,7 @@ class ControllerServiceTest {
   private final Map<String, Runnable> before = new HashMap<>();
   private final List<NewVolume> asked = new ArrayList<>();
   private boolean loseAnswer;
+  private RateLimits limits = RateLimits.NONE;
   private final List<Cluster> clusters =
       new ArrayList<>(
           List.of(
@@ -95,6 +100,10 @@ class ControllerServiceTest {
               List.of());
       case "originOf" -> Optional.empty();
       case "listPools" -> FakeFileSystems.POOLS;
+      case "limit" -> {
+        limits = ((RateLimits.Update) arguments[1]).applyTo(limits);
+        yield use(volume -> volume.id().equals(arguments[0])).volume();
+      }
       case "room" -> 3L << 30;
       case "provision" -> {
         NewVolume wanted = (NewVolume) arguments[1];
@@ -199,6 +208,29 @@ class ControllerServiceTest {
     assertThat(asked).map(NewVolume::pool).containsExactly("hdd");
     GetCapacityRequest room = GetCapacityRequest.newBuilder().putParameters("pool", "hdd").build();
     assertThat(Answer.of(controller::getCapacity, room).ok().getFreeBytes()).isEqualTo(5L << 30);
+  }
+
+  @Test
+  void attributesWinOverTheStorageClassAndCanBeChanged() {
+    Consumer<CreateVolumeRequest.Builder> limited =
+        request -> request.putParameters("iops", "100").putParameters("bandwidth", "1Mi").putModifiable("iops", "200");
+    refuse("limit", ErrorCode.UNSUPPORTED);
+    assertThat(create(limited)).startsWith("UNAVAILABLE");
+    assertThat(create(limited)).startsWith("OK");
+    assertThat(limits).isEqualTo(new RateLimits(200, 1 << 20));
+
+    ControllerModifyVolumeRequest change = ControllerModifyVolumeRequest.newBuilder().setHandle(CLUSTER + ":1").putModifiable("iops", "0").build();
+    var _ = Answer.of(controller::controllerModifyVolume, change).ok();
+
+    assertThat(limits).isEqualTo(new RateLimits(0, 1 << 20));
+    assertThat(volumes).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"iops, -1", "iops, 1.5", "iops, ''", "bandwidth, fast", "bandwidth, 100"})
+  void anUnusableLimitCreatesNothing(String name, String value) {
+    assertThat(create(request -> request.putParameters(name, value))).startsWith("INVALID_ARGUMENT");
+    assertThat(volumes).isEmpty();
   }
 
   private String inPool(String pool) {
@@ -375,8 +407,7 @@ class ControllerServiceTest {
         .contains("304Mi");
     assertThat(create(request -> request.getSizeBuilder().setLeastBytes(Long.MAX_VALUE)))
         .startsWith("OUT_OF_RANGE");
-    assertThat(create(request -> request.putModifiable("iops", "100")))
-        .contains("attribute classes are not supported");
+    assertThat(create(request -> request.putModifiable("iosp", "100"))).contains("no parameter iosp");
     refuse("provision", ErrorCode.NO_SPACE);
     assertThat(create()).startsWith("RESOURCE_EXHAUSTED").containsPattern("has 3(.0)? ?GiB free");
     assertThat(volumes).isEmpty();

@@ -7,15 +7,21 @@ import java.time.Duration;
  *
  * @param longestWait the age of the oldest request without an answer. A stalled volume completes no
  *     request, so only this tells it from an idle one.
+ * @param throttled whether a rate limit has delayed a request
  */
-public record IoLoad(Flow reads, Flow writes, Duration longestWait) {
+public record IoLoad(Flow reads, Flow writes, Duration longestWait, boolean throttled) {
   public static final IoLoad IDLE = new IoLoad(Flow.NONE, Flow.NONE, Duration.ZERO);
+
+  public IoLoad(Flow reads, Flow writes, Duration longestWait) {
+    this(reads, writes, longestWait, false);
+  }
 
   public IoLoad plus(IoLoad other) {
     return new IoLoad(
         reads.plus(other.reads),
         writes.plus(other.writes),
-        longestWait.compareTo(other.longestWait) >= 0 ? longestWait : other.longestWait);
+        longestWait.compareTo(other.longestWait) >= 0 ? longestWait : other.longestWait,
+        throttled || other.throttled);
   }
 
   /** The completed requests of one direction. */

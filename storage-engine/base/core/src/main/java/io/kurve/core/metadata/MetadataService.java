@@ -44,6 +44,12 @@ public interface MetadataService {
     return renew(host, attachments);
   }
 
+  /** The same, and also tells the attachments' rate limits. */
+  default CompletionStage<Renewal.Reply> renew(Renewal renewal) {
+    return renew(renewal.host(), renewal.attachments(), renewal.loads())
+        .thenApply(fenced -> new Renewal.Reply(fenced, Map.of()));
+  }
+
   /** Ends when no copyset admits the attachment any more; NOT_FOUND if another host has it. */
   CompletionStage<Void> close(String host, AttachmentId attachment);
 

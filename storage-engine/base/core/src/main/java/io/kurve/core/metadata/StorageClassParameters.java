@@ -15,9 +15,11 @@ public final class StorageClassParameters {
   public static final String OBJECT_STORE = "objectStore";
   public static final String CACHE_MODE = "cacheMode";
   public static final String FS_TYPE = "fsType";
+  public static final String IOPS = "iops";
+  public static final String BANDWIDTH = "bandwidth";
 
   public static final List<String> OF_BLOCK_VOLUMES =
-      List.of(CLUSTER, POOL, RETENTION, ALLOW_SHARED_BLOCK, MKFS_OPTIONS, FS_TYPE);
+      List.of(CLUSTER, POOL, RETENTION, ALLOW_SHARED_BLOCK, MKFS_OPTIONS, FS_TYPE, IOPS, BANDWIDTH);
   public static final List<String> OF_SHARED_FILE_SYSTEMS =
       List.of(CLUSTER, POOL, RETENTION, OBJECT_STORE, CACHE_MODE, FS_TYPE);
 

@@ -22,7 +22,13 @@ public record Volume(
     Instant created,
     Optional<Formatted> formatted,
     long mappedBytes,
-    String pool) {
+    String pool,
+    RateLimits limits) {
+
+  /** Without rate limits. */
+  public Volume(VolumeId id, String name, long sizeBytes, int logicalBlockBytes, boolean shared, long sequence, State state, Instant created, Optional<Formatted> formatted, long mappedBytes, String pool) {
+    this(id, name, sizeBytes, logicalBlockBytes, shared, sequence, state, created, formatted, mappedBytes, pool, RateLimits.NONE);
+  }
 
   /** In the default pool. */
   public Volume(

@@ -1,5 +1,7 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.VolumeId;
@@ -7,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -26,6 +29,11 @@ public interface VolumeAdmin {
 
   /** Grows only; the same size again is no error. */
   CompletionStage<Volume> resize(String name, long sizeBytes);
+
+  /** Attachments apply the limits after their next renewal. UNSUPPORTED before format 3. */
+  default CompletionStage<Volume> limit(VolumeId volume, RateLimits.Update update) {
+    return CompletableFuture.failedStage(new KurveException(ErrorCode.UNSUPPORTED, "this MDS has no rate limits", "upgrade the MDS"));
+  }
 
   /**
    * Puts it into the recycle bin, or destroys it when it need not be kept. Its name is free for
@@ -89,12 +97,18 @@ public interface VolumeAdmin {
   /**
    * @param purgeProgress of one that is being destroyed
    * @param bin of one in the recycle bin
+   * @param throttled whether a rate limit has delayed a request in the last few seconds
    */
   record VolumeUse(
       Volume volume,
       List<Attachment> attachments,
       Optional<String> purgeProgress,
-      Optional<InBin> bin) {}
+      Optional<InBin> bin,
+      boolean throttled) {
+    public VolumeUse(Volume volume, List<Attachment> attachments, Optional<String> purgeProgress, Optional<InBin> bin) {
+      this(volume, attachments, purgeProgress, bin, false);
+    }
+  }
 
   /**
    * @param left until it is destroyed, in time that an MDS has led

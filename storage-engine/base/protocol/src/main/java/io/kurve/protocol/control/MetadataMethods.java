@@ -9,11 +9,12 @@ import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.Renewal;
 import io.kurve.protocol.convert.ActivityMessages;
 import io.kurve.protocol.convert.Ids;
 import io.kurve.protocol.convert.PlaceMessages;
+import io.kurve.protocol.convert.RateLimitMessages;
 import io.kurve.protocol.convert.VolumeMessages;
-import io.kurve.protocol.v1.AttachmentIds;
 import io.kurve.protocol.v1.CloseRequest;
 import io.kurve.protocol.v1.MetadataGrpc;
 import io.kurve.protocol.v1.OpenVolumeRequest;
@@ -53,19 +54,16 @@ record MetadataMethods(Caller mds) implements MetadataService {
             .build());
   }
 
-  private static final Rpc<MetadataService, RenewRequest, List<AttachmentId>> RENEW =
+  private static final Rpc<MetadataService, RenewRequest, Renewal.Reply> RENEW =
       Rpc.of(
           MetadataGrpc.getRenewMethod(),
           (service, request) ->
-              service.renew(
+              service.renew(new Renewal(
                   request.getHost(),
                   request.getAttachmentIdsList().stream().map(Ids::attachment).toList(),
-                  ActivityMessages.loads(request)),
-          fenced ->
-              AttachmentIds.newBuilder()
-                  .addAllIds(fenced.stream().map(AttachmentId::value).toList())
-                  .build(),
-          fenced -> fenced.getIdsList().stream().map(Ids::attachment).toList());
+                  ActivityMessages.loads(request))),
+ RateLimitMessages::renewed,
+ RateLimitMessages::renewed);
 
   @Override
   public CompletionStage<List<AttachmentId>> renew(String host, List<AttachmentId> attachments) {
@@ -75,7 +73,12 @@ record MetadataMethods(Caller mds) implements MetadataService {
   @Override
   public CompletionStage<List<AttachmentId>> renew(
       String host, List<AttachmentId> attachments, Map<AttachmentId, IoLoad> loads) {
-    return RENEW.call(mds, ActivityMessages.renew(host, attachments, loads));
+    return renew(new Renewal(host, attachments, loads)).thenApply(Renewal.Reply::fenced);
+  }
+
+  @Override
+  public CompletionStage<Renewal.Reply> renew(Renewal renewal) {
+    return RENEW.call(mds, ActivityMessages.renew(renewal.host(), renewal.attachments(), renewal.loads()));
   }
 
   private static final Rpc<MetadataService, CloseRequest, Void> CLOSE =

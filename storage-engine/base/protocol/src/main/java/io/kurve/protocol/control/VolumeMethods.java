@@ -3,17 +3,20 @@ package io.kurve.protocol.control;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.protocol.convert.Ids;
 import io.kurve.protocol.convert.PolicyMessages;
+import io.kurve.protocol.convert.RateLimitMessages;
 import io.kurve.protocol.convert.VolumeMessages;
 import io.kurve.protocol.v1.AttachmentRef;
 import io.kurve.protocol.v1.ChangePolicyRequest;
 import io.kurve.protocol.v1.CreateVolumeRequest;
 import io.kurve.protocol.v1.DeleteVolumeRequest;
 import io.kurve.protocol.v1.DrainRequest;
+import io.kurve.protocol.v1.LimitVolumeRequest;
 import io.kurve.protocol.v1.Nothing;
 import io.kurve.protocol.v1.ResizeVolumeRequest;
 import io.kurve.protocol.v1.UndeleteVolumeRequest;
@@ -79,6 +82,18 @@ record VolumeMethods(Caller mds) implements VolumeAdmin {
   public CompletionStage<Volume> resize(String name, long sizeBytes) {
     return RESIZE.call(
         mds, ResizeVolumeRequest.newBuilder().setName(name).setSizeBytes(sizeBytes).build());
+  }
+
+  private static final Rpc<VolumeAdmin, LimitVolumeRequest, Volume> LIMIT =
+      Rpc.of(
+          VolumeAdminGrpc.getLimitMethod(),
+          (service, request) -> service.limit(Ids.volume(request.getId()), RateLimitMessages.update(request)),
+          VolumeMessages::volume,
+          VolumeMessages::volume);
+
+  @Override
+  public CompletionStage<Volume> limit(VolumeId volume, RateLimits.Update update) {
+    return LIMIT.call(mds, RateLimitMessages.update(volume, update));
   }
 
   private static final Rpc<VolumeAdmin, DeleteVolumeRequest, Void> DELETE =
@@ -180,6 +195,7 @@ record VolumeMethods(Caller mds) implements VolumeAdmin {
               LIST.requires(Precondition.READY),
               INFO.requires(Precondition.READY),
               RESIZE.requires(Precondition.READY),
+ LIMIT.requires(Precondition.READY),
               DELETE.requires(Precondition.READY),
               UNDELETE.requires(Precondition.READY),
               PURGE.requires(Precondition.READY),

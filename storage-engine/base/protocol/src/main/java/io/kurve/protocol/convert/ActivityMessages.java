@@ -55,7 +55,8 @@ public final class ActivityMessages {
         .setId(id)
         .setReads(flow(load.reads()))
         .setWrites(flow(load.writes()))
-        .setLongestWaitMillis(load.longestWait().toMillis())
+        .setThrottled(load.throttled())
+.setLongestWaitMillis(load.longestWait().toMillis())
         .build();
   }
 
@@ -67,7 +68,8 @@ public final class ActivityMessages {
           new IoLoad(
               flow(record.getReads()),
               flow(record.getWrites()),
-              Duration.ofMillis(record.getLongestWaitMillis())));
+              Duration.ofMillis(record.getLongestWaitMillis()),
+ record.getThrottled()));
     }
     return loads;
   }

@@ -60,6 +60,9 @@ public final class VolumeMessages {
             .setMappedBytes(volume.mappedBytes())
             .setPool(PoolMessages.poolField(volume.pool()));
     volume.formatted().map(VolumeMessages::formatted).ifPresent(record::setFormatted);
+    if (volume.limits().isLimited()) {
+      record.setLimits(RateLimitMessages.limits(volume.limits()));
+    }
     return record.build();
   }
 
@@ -84,7 +87,8 @@ public final class VolumeMessages {
                 ? Optional.of(formatted(record.getFormatted()))
                 : Optional.empty(),
             record.getMappedBytes(),
-            PoolMessages.poolOf(record.getPool())));
+            PoolMessages.poolOf(record.getPool()),
+ RateLimitMessages.limits(record.getLimits())));
   }
 
   static FormattedRecord formatted(Volume.Formatted formatted) {
@@ -138,7 +142,8 @@ public final class VolumeMessages {
         VolumeUseRecord.newBuilder()
             .setVolume(volume(use.volume()))
             .addAllAttachments(use.attachments().stream().map(VolumeMessages::attachment).toList())
-            .setPurgeProgress(use.purgeProgress().orElse(""));
+            .setThrottled(use.throttled())
+.setPurgeProgress(use.purgeProgress().orElse(""));
     use.bin().ifPresent(bin -> record.setBin(bin(bin)));
     return record.build();
   }
@@ -148,7 +153,8 @@ public final class VolumeMessages {
         volume(record.getVolume()),
         record.getAttachmentsList().stream().map(VolumeMessages::attachment).toList(),
         Optional.of(record.getPurgeProgress()).filter(text -> !text.isEmpty()),
-        record.hasBin() ? Optional.of(bin(record.getBin())) : Optional.empty());
+        record.hasBin() ? Optional.of(bin(record.getBin())) : Optional.empty(),
+ record.getThrottled());
   }
 
   static RecycleBinRecord bin(InBin bin) {

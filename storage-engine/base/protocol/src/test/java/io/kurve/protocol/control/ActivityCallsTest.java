@@ -10,13 +10,19 @@ import io.kurve.core.metadata.Claim;
 import io.kurve.core.metadata.ClusterInspection.Activity;
 import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.IoLoad.Flow;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Rebuild;
+import io.kurve.core.metadata.Renewal;
+import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.protocol.convert.ActivityMessages;
 import io.kurve.protocol.convert.BadMessage;
 import io.kurve.protocol.convert.ClaimMessages;
+import io.kurve.protocol.convert.RateLimitMessages;
+import io.kurve.protocol.convert.VolumeMessages;
 import io.kurve.protocol.v1.IoLoadRecord;
 import io.kurve.protocol.v1.RenewRequest;
 import io.kurve.testkit.golden.GoldenFile;
+import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -61,6 +67,20 @@ class ActivityCallsTest {
     assertThat(request.toByteArray())
         .startsWith(new GoldenFile(ActivityCallsTest.class, "control-renew-v1.hex").read());
     assertThat(ActivityMessages.loads(request)).isEqualTo(loads);
+  }
+
+  @Test
+  void limitsAndThrottlingCrossTheWire() {
+    RateLimits limits = new RateLimits(500, 1 << 20);
+    Renewal.Reply reply = new Renewal.Reply(List.of(), Map.of(Samples.ATTACHMENT_ID, limits));
+    RateLimits.Update update = new RateLimits.Update(Optional.of(0L), Optional.empty());
+    VolumeUse use = new VolumeUse(VolumeFixture.builder().limits(limits).build(), List.of(), Optional.empty(), Optional.empty(), true);
+    Map<AttachmentId, IoLoad> loads = Map.of(Samples.ATTACHMENT_ID, new IoLoad(Flow.NONE, Flow.NONE, Duration.ZERO, true));
+
+    assertThat(RateLimitMessages.renewed(RateLimitMessages.renewed(reply))).isEqualTo(reply);
+    assertThat(RateLimitMessages.update(RateLimitMessages.update(Samples.VOLUME_ID, update))).isEqualTo(update);
+    assertThat(VolumeMessages.use(VolumeMessages.use(use))).isEqualTo(use);
+    assertThat(ActivityMessages.loads(ActivityMessages.renew("h", List.of(), loads))).isEqualTo(loads);
   }
 
   @Test

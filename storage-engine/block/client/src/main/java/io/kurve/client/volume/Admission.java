@@ -3,6 +3,7 @@ package io.kurve.client.volume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.IoLoad;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.unit.Geometry;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -17,15 +18,19 @@ import java.util.stream.Stream;
 
 /**
  * The requests of one volume, in the order in which they came: those that wait, because too many
- * numbers or bytes are in flight, and those in flight. Starts them and ends them.
+ * numbers or bytes are in flight or a rate limit is reached, and those in flight. Starts them and ends them.
  */
 final class Admission {
   private static final Duration LOOK_AGAIN = Duration.ofMillis(1);
+
+  /** A raised limit takes effect after at most this time. */
+  private static final Duration MAX_THROTTLE_WAIT = Duration.ofMillis(100);
 
   private final Engine engine;
   private final VolumePorts ports;
   private final Unmapped unmapped;
   private final IoMeter meter;
+  private final Throttle throttle = new Throttle();
   private final Deque<Request> waiting = new ArrayDeque<>();
   private final Map<Request, OverlapOrder.Entry> inFlight = new LinkedHashMap<>();
   private final OverlapOrder order = new OverlapOrder();
@@ -38,13 +43,19 @@ final class Admission {
   private long bytesInFlight;
   private long arrivals;
   private boolean lookingAgain;
+  private boolean awaitingTokens;
 
   Admission(Engine engine, VolumePorts ports) {
     this.engine = engine;
     this.ports = ports;
     this.unmapped = new Unmapped(engine.segments(), this);
     this.meter = new IoMeter(ports.loop().nanoTime());
+    throttle.limit(engine.session().volume().limits(), ports.loop().nanoTime());
     engine.session().onFenced(this::failAll);
+  }
+
+  void limit(RateLimits limits) {
+    throttle.limit(limits, ports.loop().nanoTime());
   }
 
   Engine engine() {
@@ -169,7 +180,7 @@ final class Admission {
   private void admit() {
     closeNumbers();
     for (Request next = waiting.peek();
-        next != null && hasNumberFor(next) && hasSpaceFor(next);
+        next != null && hasNumberFor(next) && hasSpaceFor(next) && passesThrottle(next);
         next = waiting.peek()) {
       waiting.remove();
       launch(next);
@@ -183,6 +194,23 @@ final class Admission {
   /** Nobody says when what lingers is over. */
   private void lookAgain() {
     lookingAgain = false;
+    admit();
+  }
+
+  /** Takes the request's tokens, or arranges another attempt (rule D2). */
+  private boolean passesThrottle(Request request) {
+    long waitNanos = throttle.isLimited() ? throttle.tryTake(weight(request), ports.loop().nanoTime()) : 0;
+    if (waitNanos > 0 && !awaitingTokens) {
+      awaitingTokens = true;
+      meter.throttled();
+      Duration delay = Duration.ofNanos(Math.min(waitNanos, MAX_THROTTLE_WAIT.toNanos()));
+      var _ = ports.loop().schedule(delay, () -> engine.turn().enter(this::tokensDue));
+    }
+    return waitNanos == 0;
+  }
+
+  private void tokensDue() {
+    awaitingTokens = false;
     admit();
   }
 

@@ -10,6 +10,7 @@ final class IoMeter {
   private final Sums reads = new Sums();
   private final Sums writes = new Sums();
   private long sinceNanos;
+  private boolean throttled;
 
   IoMeter(long nowNanos) {
     this.sinceNanos = nowNanos;
@@ -24,11 +25,17 @@ final class IoMeter {
     }
   }
 
+  void throttled() {
+    throttled = true;
+  }
+
   /** Returns the load since the last call, and starts the next interval. */
   IoLoad take(long nowNanos, Duration longestWait) {
     double seconds = Math.max(1, nowNanos - sinceNanos) / NANOS_PER_SECOND;
     sinceNanos = nowNanos;
-    return new IoLoad(reads.take(seconds), writes.take(seconds), longestWait);
+    IoLoad load = new IoLoad(reads.take(seconds), writes.take(seconds), longestWait, throttled);
+    throttled = false;
+    return load;
   }
 
   private static final class Sums {

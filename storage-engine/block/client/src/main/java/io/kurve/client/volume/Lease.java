@@ -4,10 +4,12 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.IoLoad;
+import io.kurve.core.metadata.RateLimits;
+import io.kurve.core.metadata.Renewal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
+import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +25,7 @@ final class Lease {
   private final MetadataCalls metadata;
   private final Turn turn;
   private final Duration interval;
-  private final Supplier<IoLoad> load;
+  private final Admission admission;
   private boolean stopped;
   private boolean failing;
 
@@ -33,13 +35,13 @@ final class Lease {
       MetadataCalls metadata,
       Turn turn,
       Duration leaseDuration,
-      Supplier<IoLoad> load) {
+      Admission admission) {
     this.ports = ports;
     this.session = session;
     this.metadata = metadata;
     this.turn = turn;
     this.interval = leaseDuration.dividedBy(3);
-    this.load = load;
+    this.admission = admission;
   }
 
   void start() {
@@ -53,9 +55,9 @@ final class Lease {
    */
   void confirm(Runnable answered) {
     metadata.askOnce(
-        () -> ports.metadata().renew(session.host(), List.of(session.attachment())),
-        fenced -> {
-          renewed(fenced);
+        () -> send(Map.of()),
+ reply -> {
+ renewed(reply);
           answered.run();
         },
         failure -> {
@@ -72,21 +74,26 @@ final class Lease {
     if (stopped || session.isFenced()) {
       return;
     }
-    Map<AttachmentId, IoLoad> loads = Map.of(session.attachment(), load.get());
+    Map<AttachmentId, IoLoad> loads = Map.of(session.attachment(), admission.takeLoad());
     metadata.askOnce(
-        () -> ports.metadata().renew(session.host(), List.of(session.attachment()), loads),
+        () -> send(loads),
         this::renewed,
         this::notRenewed);
   }
 
-  private void renewed(List<AttachmentId> fenced) {
+  private CompletionStage<Renewal.Reply> send(Map<AttachmentId, IoLoad> loads) {
+    return ports.metadata().renew(new Renewal(session.host(), List.of(session.attachment()), loads));
+  }
+
+  private void renewed(Renewal.Reply reply) {
     if (stopped) {
       return;
     }
-    if (fenced.contains(session.attachment())) {
+    if (reply.fenced().contains(session.attachment())) {
       session.fence("the MDS fenced the attachment");
       return;
     }
+    admission.limit(reply.limits().getOrDefault(session.attachment(), RateLimits.NONE));
     if (failing) {
       failing = false;
       LOG.info("volume '{}': lease renewal works again", session.volume().name());

@@ -71,7 +71,7 @@ public final class OpenVolume implements BlockVolume {
         new Admission(new Engine(limits, session, window, segments, copysets, calls, turn), ports);
     this.lease =
         new Lease(
-            ports, session, metadata, turn, identity.opened().leaseDuration(), admission::takeLoad);
+            ports, session, metadata, turn, identity.opened().leaseDuration(), admission);
     session.onFenced(() -> {
       ended.complete(null);
       ports.metrics().fenced();

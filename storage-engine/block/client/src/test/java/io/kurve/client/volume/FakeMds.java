@@ -9,12 +9,14 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.unit.Geometry;
+import io.kurve.core.metadata.Renewal;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,6 +46,7 @@ public final class FakeMds implements MetadataService {
   Duration latency = Duration.ofMillis(1);
   long sizeBytes;
   boolean shared;
+  RateLimits limits = RateLimits.NONE;
 
   private final EventLoop loop;
   private final FakeChunkservers chunkservers;
@@ -103,6 +106,12 @@ public final class FakeMds implements MetadataService {
   }
 
   @Override
+  public CompletionStage<Renewal.Reply> renew(Renewal renewal) {
+    return renew(renewal.host(), renewal.attachments(), renewal.loads())
+        .thenApply(ids -> new Renewal.Reply(ids, Map.of(renewal.attachments().getFirst(), limits)));
+  }
+
+  @Override
   public CompletionStage<Void> close(String host, AttachmentId attachment) {
     return answer(
         "close",
@@ -145,7 +154,7 @@ public final class FakeMds implements MetadataService {
   }
 
   private Volume record() {
-    return VolumeFixture.builder().id(VOLUME).name("demo").sizeBytes(sizeBytes).build();
+    return VolumeFixture.builder().id(VOLUME).name("demo").sizeBytes(sizeBytes).limits(limits).build();
   }
 
   private static SegmentMap newSegment(long index) {

@@ -189,7 +189,7 @@ class ResumeTest {
     test.end(next.flush());
   }
 
-  private static BlockVolume resume(TestVolume test, long highest, Long... unanswered) {
+  static BlockVolume resume(TestVolume test, long highest, Long... unanswered) {
     return resume(test, VolumeLimits.defaults(), highest, unanswered);
   }
 

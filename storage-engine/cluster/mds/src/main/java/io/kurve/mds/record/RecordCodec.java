@@ -48,7 +48,7 @@ public final class RecordCodec {
 
   public static Bytes encode(StoredRecord record) {
     RecordKind<?> kind = record.kind();
-    int version = kind.version() - (record.fitsPreviousVersion() ? 1 : 0);
+    int version = record.writtenVersion();
     RecordWriter out = new RecordWriter().u8(MAGIC).u8(kind.code()).u8(version);
     kind.write(record, out);
     byte[] body = out.toBytes();

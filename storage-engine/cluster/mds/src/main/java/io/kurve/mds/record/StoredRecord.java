@@ -12,4 +12,9 @@ public interface StoredRecord {
   default boolean fitsPreviousVersion() {
     return false;
   }
+
+  /** The oldest version that holds all of the record, so that older releases can read it. */
+  default int writtenVersion() {
+    return kind().version() - (fitsPreviousVersion() ? 1 : 0);
+  }
 }

@@ -71,6 +71,10 @@ public final class AttachmentLeases {
     return byVolume;
   }
 
+  boolean isThrottled(AttachmentId id) {
+    return !expired(id) && loads.getOrDefault(id, IoLoad.IDLE).throttled();
+  }
+
   void forget(AttachmentId id) {
     loads.remove(id);
     renewedNanos.remove(id);

@@ -11,6 +11,7 @@ import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
@@ -24,6 +25,7 @@ import io.kurve.mds.state.Change;
 import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.MetastoreBehind;
 import io.kurve.mds.topology.TopologyTable;
+import io.kurve.core.metadata.Renewal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -102,11 +105,18 @@ public final class Attachments implements MetadataService {
   @Override
   public CompletionStage<List<AttachmentId>> renew(
       String host, List<AttachmentId> attachments, Map<AttachmentId, IoLoad> loads) {
+return renew(new Renewal(host, attachments, loads)).thenApply(Renewal.Reply::fenced);
+  }
+
+  @Override
+  public CompletionStage<Renewal.Reply> renew(Renewal renewal) {
+    String host = renewal.host();
     return context
         .gate()
         .read(() -> {
           List<AttachmentId> fenced = new ArrayList<>();
-          for (AttachmentId id : attachments) {
+          Map<AttachmentId, RateLimits> limits = new TreeMap<>();
+ for (AttachmentId id : renewal.attachments()) {
             behind.check(id);
             Optional<Holding> holding = holding(id);
             if (holding.isEmpty() || holding.get().fencing()) {
@@ -117,10 +127,11 @@ public final class Attachments implements MetadataService {
                   "renew with the host name that opened the attachment");
             } else {
               leases.renew(id);
-              leases.report(id, Optional.ofNullable(loads.get(id)));
+              leases.report(id, Optional.ofNullable(renewal.loads().get(id)));
+ attachmentTable.volumeOf(id).flatMap(volumeTable::volume).map(VolumeRecord::limits).filter(RateLimits::isLimited).ifPresent(found -> limits.put(id, found));
             }
           }
-          return List.copyOf(fenced);
+          return new Renewal.Reply(List.copyOf(fenced), limits);
         });
   }
 

@@ -2,6 +2,7 @@ package io.kurve.mds.volume;
 
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.mds.record.Keys;
@@ -31,14 +32,16 @@ public record VolumeRecord(
     Optional<Volume.Formatted> formatted,
     String requestId,
     Optional<Binned> binned,
-    String pool)
+    String pool,
+    RateLimits limits)
     implements StoredRecord {
 
   /**
    * Version 2 added the stay in the recycle bin. Version 3 adds the pool, unless it is the default.
+   * Version 4 adds the rate limits, if there are any.
    */
   static final RecordKind<VolumeRecord> KIND =
-      RecordKind.fixedLayout(6, 3, VolumeRecord.class, VolumeRecord::write, VolumeRecord::read);
+      RecordKind.fixedLayout(6, 4, VolumeRecord.class, VolumeRecord::write, VolumeRecord::read);
 
   /** Begins the names of file systems' volumes. No name that a user can choose has a slash. */
   static final String HIDDEN_PREFIX = "fs/";
@@ -59,7 +62,8 @@ public record VolumeRecord(
         Optional.empty(),
         requestId,
         Optional.empty(),
-        wanted.pool());
+ wanted.pool(),
+ RateLimits.NONE);
   }
 
   /** A clone until it has all segments of its origin. No request id is blank, so none matches. */
@@ -128,8 +132,7 @@ public record VolumeRecord(
         state,
         created,
         formatted,
-        mappedBytes,
-        pool);
+        mappedBytes, pool, limits);
   }
 
   public VolumeRecord withSize(long newSizeBytes) {
@@ -148,8 +151,11 @@ public record VolumeRecord(
         created,
         Optional.of(fileSystem),
         requestId,
-        binned,
-        pool);
+        binned, pool, limits);
+  }
+
+  public VolumeRecord withLimits(RateLimits newLimits) {
+    return new VolumeRecord(id, name, sizeBytes, logicalBlockBytes, shared, sequence, state, created, formatted, requestId, binned, pool, newLimits);
   }
 
   public VolumeRecord withSequence(long epoch) {
@@ -164,8 +170,7 @@ public record VolumeRecord(
         created,
         formatted,
         requestId,
-        binned,
-        pool);
+        binned, pool, limits);
   }
 
   public VolumeRecord named(String newName, String newRequestId) {
@@ -180,8 +185,7 @@ public record VolumeRecord(
         created,
         formatted,
         newRequestId,
-        binned,
-        pool);
+        binned, pool, limits);
   }
 
   public VolumeRecord deleted(Binned since) {
@@ -209,8 +213,7 @@ public record VolumeRecord(
         created,
         formatted,
         requestId,
-        newBinned,
-        pool);
+        newBinned, pool, limits);
   }
 
   @Override
@@ -224,8 +227,11 @@ public record VolumeRecord(
   }
 
   @Override
-  public boolean fitsPreviousVersion() {
-    return pool.equals(Pool.DEFAULT);
+  public int writtenVersion() {
+    if (limits.isLimited()) {
+      return 4;
+    }
+    return pool.equals(Pool.DEFAULT) ? 2 : 3;
   }
 
   private void write(RecordWriter out) {
@@ -241,8 +247,11 @@ public record VolumeRecord(
     out.text(requestId);
     out.optional(
         binned, (w, b) -> w.instant(b.deleted()).i64(b.atMillis()).duration(b.retention()));
-    if (!fitsPreviousVersion()) {
+    if (writtenVersion() >= 3) {
       out.text(pool);
+    }
+    if (writtenVersion() >= 4) {
+      out.i64(limits.iops()).i64(limits.bytesPerSecond());
     }
   }
 
@@ -266,6 +275,7 @@ public record VolumeRecord(
         version >= 2
             ? in.optional(r -> new Binned(r.instant(), r.i64(), r.duration()))
             : Optional.empty(),
-        version >= 3 ? in.text() : Pool.DEFAULT);
+        version >= 3 ? in.text() : Pool.DEFAULT,
+ version >= 4 ? new RateLimits(in.i64(), in.i64()) : RateLimits.NONE);
   }
 }

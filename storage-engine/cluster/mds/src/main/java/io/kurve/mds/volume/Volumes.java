@@ -7,7 +7,9 @@ import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Attachment;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.Provisioning.Publication;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
@@ -109,6 +111,25 @@ public final class Volumes implements VolumeAdmin {
   public CompletionStage<Volume> resize(String name, long sizeBytes) {
     VolumeRules.size(name, sizeBytes);
     return context.gate().write(() -> decideResize(writable(active(name)), sizeBytes));
+  }
+
+  @Override
+  public CompletionStage<Volume> limit(VolumeId id, RateLimits.Update update) {
+    return context.gate().write(() -> decideLimit(writable(active(id)), update));
+  }
+
+  private Decision<Volume> decideLimit(VolumeRecord volume, RateLimits.Update update) {
+    VolumeRecord limited = volume.withLimits(update.applyTo(volume.limits()));
+    if (limited.equals(volume)) {
+      return Decision.reply(volumeTable.describe(volume));
+    }
+    if (clusterTable.format() < ClusterFormat.WITH_RATE_LIMITS) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "volume %s can't be limited: rate limits need format 3, and this cluster has format %d".formatted(volume.name(), clusterTable.format()),
+          "run `kurve cluster upgrade`; on Kubernetes, set `spec.formatVersion` to 3");
+    }
+    return new Decision<>(List.of(new Change.Put(limited)), () -> volumeTable.describe(limited));
   }
 
   @Override
@@ -437,7 +458,8 @@ public final class Volumes implements VolumeAdmin {
         volumeTable.describe(volume),
         holdings.stream().map(holding -> leases.describe(volume, holding)).toList(),
         progress,
-        volume.binned().map(bin::describe));
+        volume.binned().map(bin::describe),
+ volume.limits().isLimited() && holdings.stream().map(Holding::id).anyMatch(leases::isThrottled));
   }
 
   /** For error texts: who, since when, and how it is with it now. */

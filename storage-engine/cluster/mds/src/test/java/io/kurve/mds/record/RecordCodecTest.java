@@ -28,6 +28,7 @@ import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.Provisioning.Publication;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.RebuildLimits;
 import io.kurve.core.metadata.ScrubPolicy;
 import io.kurve.core.metadata.ScrubSteps;
@@ -250,6 +251,8 @@ public class RecordCodecTest {
         Arguments.of(
             "chunkserver-v3.hex",
             chunkserver(replica, new DiskLabels("ssd", Optional.of("rack-1")))),
+        Arguments.of("volume-v4.hex",
+            VolumeRecord.create(new VolumeId(20), "request-1", new VolumeAdmin.NewVolume("demo", 4L << 30, 512, false, "ssd"), WHEN).withLimits(new RateLimits(500, 1 << 20))),
         Arguments.of(
             "volume-v3.hex",
             VolumeRecord.create(
@@ -362,7 +365,8 @@ public class RecordCodecTest {
         Optional.of(new Volume.Formatted("ext4", "0-1")),
         "request-1",
         binned,
-        Pool.DEFAULT);
+        Pool.DEFAULT,
+        RateLimits.NONE);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.kurve.testkit.volume;
 
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import java.time.Instant;
@@ -19,6 +20,7 @@ public final class VolumeFixture {
   private Instant created = Instant.EPOCH;
   private Optional<Volume.Formatted> formatted = Optional.empty();
   private long mappedBytes;
+  private RateLimits limits = RateLimits.NONE;
   private String pool = Pool.DEFAULT;
 
   private VolumeFixture() {}
@@ -40,7 +42,7 @@ public final class VolumeFixture {
         .created(volume.created())
         .formatted(volume.formatted())
         .mappedBytes(volume.mappedBytes())
-        .pool(volume.pool());
+        .pool(volume.pool()).limits(volume.limits());
   }
 
   /** The volume that the request creates. */
@@ -113,6 +115,11 @@ public final class VolumeFixture {
     return this;
   }
 
+  public VolumeFixture limits(RateLimits value) {
+    limits = value;
+    return this;
+  }
+
   public Volume build() {
     return new Volume(
         id,
@@ -125,6 +132,7 @@ public final class VolumeFixture {
         created,
         formatted,
         mappedBytes,
-        pool);
+        pool,
+        limits);
   }
 }

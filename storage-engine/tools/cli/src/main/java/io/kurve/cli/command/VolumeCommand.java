@@ -4,8 +4,11 @@ import io.kurve.admin.Connections;
 import io.kurve.admin.Detaching;
 import io.kurve.admin.Fencing;
 import io.kurve.admin.TakingOver;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Snapshots.NewClone;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
@@ -34,7 +37,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kurve volume …}. */
 @Command(
     name = "volume",
-    description = "Creates, clones, shows, grows, deletes, attaches and detaches volumes.",
+    description = "Creates, clones, shows, grows, limits, deletes, attaches and detaches volumes.",
     synopsisSubcommandLabel = "COMMAND",
     mixinStandardHelpOptions = true)
 public final class VolumeCommand {
@@ -92,8 +95,16 @@ public final class VolumeCommand {
   int list(
       @Option(names = "--deleted", description = "show the deleted volumes that can be restored")
           boolean deleted,
+ @Option(names = "--limited", description = "show the rate limits, and which volumes they delay now") boolean limited,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
+    if (deleted && limited) {
+      throw new KurveException(ErrorCode.INVALID_ARGUMENT, "--deleted and --limited select different lists", "give one of them");
+    }
+    if (limited) {
+      LimitView.show(call(volumes(cluster).list()), session.console(), output);
+      return 0;
+    }
     if (deleted) {
       bin(cluster).show(output);
       return 0;
@@ -199,6 +210,26 @@ public final class VolumeCommand {
         : has
             + "; its devices have not grown yet: repeat this command with --socket on each"
             + " host that has the volume attached";
+  }
+
+  @Command(
+      name = "limit",
+      description = {
+        "Limits a volume's requests and bytes a second, for reads and writes together.",
+        "The limits apply to each attachment within a few seconds. An omitted option leaves its limit unchanged."
+      },
+      mixinStandardHelpOptions = true)
+  int limit(
+      @Parameters(paramLabel = "NAME") String name,
+      @Mixin LimitView.Options options,
+      @Mixin ClusterOptions cluster,
+      @Mixin OutputOption output) {
+    RateLimits.Update update = options.toUpdate(name);
+    VolumeUse before = call(volumes(cluster).info(name));
+    Volume volume = call(volumes(cluster).limit(before.volume().id(), update));
+    session.console().result(output.json(), details(cluster).view(volume, before.attachments()),
+        () -> "limits of volume " + name + ": " + volume.limits().toHuman());
+    return 0;
   }
 
   @Command(

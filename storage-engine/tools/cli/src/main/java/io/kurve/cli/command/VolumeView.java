@@ -43,7 +43,9 @@ record VolumeView(
     Optional<Integer> flattenedPercent,
     Optional<Long> usedBytes,
     Optional<Long> allocatedBytes,
-    String pool) {
+    String pool,
+ long iopsLimit,
+ long bandwidthLimitBytes) {
 
   /** The arguments of {@code kurve volume create}. */
   static final class CreateOptions {
@@ -162,7 +164,9 @@ record VolumeView(
         origin.flatMap(CloneOrigin::flattenedPercent),
         usage.map(SpaceUsage.OfVolume::heldBytes),
         usage.map(SpaceUsage.OfVolume::allocatedBytes),
-        volume.pool());
+        volume.pool(),
+ volume.limits().iops(),
+ volume.limits().bytesPerSecond());
   }
 
   /** A deleted snapshot has only its volume's name, which after a rollback is this volume's. */
@@ -183,6 +187,7 @@ record VolumeView(
         .row("allocated", Details.sizeText(allocatedBytes))
         .row("origin", originText())
         .row("pool", pool)
+.row("limits", volume.limits().toHuman() + (use.throttled() ? " (throttled now)" : ""))
         .row("block size", volume.logicalBlockBytes())
         .row("shared", volume.shared() ? "yes" : "no")
         .row("state", lower(volume.state()))

@@ -22,6 +22,7 @@ class JsonShapesTest {
           VolumeView.class,
           VolumeView.AttachmentView.class,
           Attached.class,
+          LimitView.class,
           SnapshotView.class,
           SnapshotDiff.class,
           ByteRange.class,
