@@ -1,6 +1,7 @@
 package io.kurve.csi;
 
 import io.kurve.core.Release;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.option.CommandLine;
 import io.kurve.core.option.Option;
@@ -81,6 +82,7 @@ public final class CsiMain {
   private static final Duration SWEEP_PAUSE = Duration.ofMinutes(1);
 
   private static final Duration REPORT_PAUSE = Duration.ofSeconds(5);
+  private static final Duration CLUSTERS_PAUSE = Duration.ofSeconds(2);
 
   private CsiMain() {}
 
@@ -121,6 +123,7 @@ public final class CsiMain {
       observe(metrics, List.of(socket, introduction), registration::notRegistered);
       // In a thread of its own: a repair may wait for minutes.
       Thread.ofPlatform().daemon().name("report").start(() -> report(service));
+      Thread.ofPlatform().daemon().name("clusters").start(() -> watchClusters(clusters, node.get()));
       repair(service);
       while (true) {
         Thread.sleep(SWEEP_PAUSE);
@@ -148,6 +151,19 @@ public final class CsiMain {
                         .map(gone -> gone + " is gone"),
                 notReady));
     LOG.info("{} {} is listening on {}", Driver.NAME, Release.VERSION, sockets.getFirst());
+  }
+
+  private static void watchClusters(ClusterFolder clusters, String node) {
+    while (!Thread.currentThread().isInterrupted()) {
+      try {
+        Thread.sleep(CLUSTERS_PAUSE);
+        clusters.startSyncWorkers(node);
+      } catch (IOException | KurveException e) {
+        LOG.warn("the list of clusters can't be read: {}", e.toString());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
   }
 
   private static void report(NodeService service) {

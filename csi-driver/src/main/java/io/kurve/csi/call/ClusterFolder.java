@@ -1,6 +1,7 @@
 package io.kurve.csi.call;
 
 import io.kurve.fsprotocol.net.MetaserverAccess;
+import io.kurve.linux.loop.SyncWorker;
 import io.kurve.protocol.control.ClusterContact;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
@@ -67,6 +68,12 @@ public final class ClusterFolder implements Clusters {
     return all;
   }
 
+  /** Starts syncing this node's volumes before snapshots, for each cluster that is new. */
+  public synchronized void startSyncWorkers(String node) throws IOException {
+    List<Cluster> _ = all();
+    connected.values().forEach(cluster -> cluster.startSyncWorker(node));
+  }
+
   private Map<String, String> objectStores(String cluster) throws IOException {
     try {
       return Files.readAllLines(folder.resolve("." + cluster + ".object-stores")).stream()
@@ -83,6 +90,7 @@ public final class ClusterFolder implements Clusters {
     private final MdsClient mds;
     private final MetaserverAccess access;
     private @Nullable VolumeHostClient host;
+    private @Nullable SyncWorker syncWorker;
 
     Connected(ClusterContact contact) {
       this.contact = contact;
@@ -111,7 +119,16 @@ public final class ClusterFolder implements Clusters {
       return host;
     }
 
+    synchronized void startSyncWorker(String node) {
+      if (syncWorker == null) {
+        syncWorker = SyncWorker.start(node, mds.metadata(), host());
+      }
+    }
+
     synchronized void close() {
+      if (syncWorker != null) {
+        syncWorker.close();
+      }
       access.close();
       mds.close();
       if (host != null) {

@@ -32,6 +32,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -159,6 +160,9 @@ final class Creations {
           case Source.OfSnapshot(var id) -> "snapshot-" + id.value();
           case Source.OfVolume(var id) -> "volume-" + id.value();
         };
+    if (existing.isEmpty() && source instanceof Source.OfVolume(var volume)) {
+      SnapshotCalls.sync(cluster, name, UUID.randomUUID().toString(), List.of(volume));
+    }
     return make(origin, requestId -> cluster.snapshots().cloneVolume(requestId, wanted));
   }
 

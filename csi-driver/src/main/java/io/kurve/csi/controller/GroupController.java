@@ -83,12 +83,12 @@ public final class GroupController extends GroupControllerGrpc.GroupControllerIm
     String name = request.getName();
     CsiException.require(!name.isEmpty(), "name");
     List<VolumeHandle> volumes = volumesOf(request);
-    SnapshotCalls.refuseParameters(request.getParametersMap());
+    boolean sync = SnapshotCalls.wantsSync(request.getParametersMap());
     Cluster cluster = clusters.of(volumes.getFirst());
     VolumeGroupSnapshot group =
         inFlight.alone(
             "group snapshot " + name,
-            () -> groupOf(SnapshotCalls.take(cluster, name, volumes, Kind.GROUP)));
+            () -> groupOf(SnapshotCalls.take(cluster, name, volumes, Kind.GROUP, sync)));
     LOG.info("{} is group snapshot {}", name, group.getHandle());
     return group;
   }

@@ -8,6 +8,7 @@ import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.SnapshotHandle;
 import io.kurve.core.metadata.SnapshotHandle.Kind;
 import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.metadata.VolumeSync;
 import io.kurve.csi.call.Calls;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.CsiException;
@@ -18,9 +19,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The steps that single snapshots, group snapshots and clones have in common. */
 final class SnapshotCalls {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotCalls.class);
+  private static final String SYNC = "sync";
 
   private SnapshotCalls() {}
 
@@ -53,16 +59,26 @@ final class SnapshotCalls {
                 "check the handle in the VolumeSnapshotContent"));
   }
 
-  /** Kubernetes' own parameters have a slash in their names. */
-  static void refuseParameters(Map<String, String> parameters) {
+  /** Reads a snapshot class. Kubernetes' own parameters have a slash in their names. */
+  static boolean wantsSync(Map<String, String> parameters) {
     List<String> unknown =
-        parameters.keySet().stream().filter(name -> !name.contains("/")).sorted().toList();
+        parameters.keySet().stream().filter(name -> !name.contains("/") && !name.equals(SYNC)).sorted().toList();
     if (!unknown.isEmpty()) {
       throw new CsiException(
           Status.Code.INVALID_ARGUMENT,
-          "a snapshot class takes no parameters, but this one has " + String.join(", ", unknown),
+          "a snapshot class takes only the parameter sync, but this one has " + String.join(", ", unknown),
           "remove them from the class");
     }
+    String sync = parameters.getOrDefault(SYNC, "true");
+    if (!List.of("true", "false").contains(sync)) {
+      throw new CsiException(Status.Code.INVALID_ARGUMENT, "the snapshot class's parameter sync is '" + sync + "'", "use \"true\" or \"false\"");
+    }
+    return sync.equals("true");
+  }
+
+  /** CSI has no way to return a warning, so warnings are logged. */
+  static void sync(Cluster cluster, String name, String requestId, List<VolumeId> volumes) {
+    VolumeSync.await(cluster.snapshots(), requestId, volumes).forEach(warning -> LOG.warn("before creating {}: {}", name, warning));
   }
 
   /**
@@ -70,12 +86,15 @@ final class SnapshotCalls {
    * snapshots, and refuses the name for other volumes.
    */
   static List<Snapshot> take(
-      Cluster cluster, String askedName, List<VolumeHandle> volumes, Kind kind) {
+      Cluster cluster, String askedName, List<VolumeHandle> volumes, Kind kind, boolean sync) {
     String name = Creations.storedName(askedName);
     boolean group = kind == Kind.GROUP;
-    Calls.requireAwaited(volumes.getFirst().toString());
     String requestId = (group ? "csi/group/" : "csi/snapshot/") + name;
     List<VolumeId> ids = volumes.stream().map(VolumeHandle::volume).toList();
+    if (sync) {
+      sync(cluster, name, requestId, ids);
+    }
+    Calls.requireAwaited(volumes.getFirst().toString());
     List<io.kurve.core.metadata.Snapshot> taken =
         Sizes.awaitSpace(
             cluster,

@@ -41,12 +41,12 @@ final class SnapshotController {
     String name = request.getName();
     CsiException.require(!name.isEmpty(), "name");
     VolumeHandle volume = SnapshotCalls.blockVolume(request.getVolumeHandle());
-    SnapshotCalls.refuseParameters(request.getParametersMap());
+    boolean sync = SnapshotCalls.wantsSync(request.getParametersMap());
     Cluster cluster = clusters.of(volume);
     Snapshot snapshot =
         inFlight.alone(
             "snapshot " + name,
-            () -> SnapshotCalls.take(cluster, name, List.of(volume), Kind.SNAPSHOT).getFirst());
+            () -> SnapshotCalls.take(cluster, name, List.of(volume), Kind.SNAPSHOT, sync).getFirst());
     LOG.info("{} is snapshot {}", name, snapshot.getHandle());
     return CreateSnapshotResponse.newBuilder().setSnapshot(withoutGroup(snapshot)).build();
   }

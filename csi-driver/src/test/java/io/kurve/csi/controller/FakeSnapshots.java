@@ -16,6 +16,7 @@ import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHostService;
+import io.kurve.core.metadata.VolumeSync;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.FakeFileSystems;
 import io.kurve.testkit.volume.VolumeFixture;
@@ -104,6 +105,7 @@ final class FakeSnapshots {
   private @Nullable Object answer(String call, Object[] arguments) {
     return switch (call) {
       case "room" -> 0L;
+      case "syncVolumes" -> VolumeSync.Progress.COMPLETE;
       case "info" -> use(one(volumes, volume -> volume.name().equals(arguments[0])));
       case "provisioned" ->
           new Provisioned(use(byId(arguments[0])), Optional.empty(), false, 0, List.of());

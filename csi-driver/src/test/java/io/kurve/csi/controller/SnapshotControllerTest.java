@@ -66,6 +66,19 @@ class SnapshotControllerTest {
   }
 
   @Test
+  void theVolumeIsSyncedUnlessTheClassSaysOtherwise() {
+    CreateSnapshotRequest.Builder request = CreateSnapshotRequest.newBuilder().setName("s").setVolumeHandle(volume);
+    mds.answerOnce("syncVolumes", ErrorCode.UNAVAILABLE);
+
+    Answer.of(controller::createSnapshot, request.putParameters("sync", "no").build()).is(Code.INVALID_ARGUMENT, "sync is 'no'");
+    Answer.of(controller::createSnapshot, request.putParameters("sync", "false").build()).ok();
+    create("t", volume).is(Code.UNAVAILABLE, "the MDS's cause");
+
+    mds.answerOnce("syncVolumes", ErrorCode.UNSUPPORTED);
+    assertThat(create("t", volume).ok().getSnapshot().getReady()).as("with an older MDS").isTrue();
+  }
+
+  @Test
   void aNameBelongsToOneVolume() {
     create("Any Name", volume).ok();
 

@@ -62,6 +62,7 @@ import io.kurve.mds.volume.PoolSpaces;
 import io.kurve.mds.volume.Publications;
 import io.kurve.mds.volume.Purge;
 import io.kurve.mds.volume.RecycleBin;
+import io.kurve.mds.volume.SyncRounds;
 import io.kurve.mds.volume.VolumeTable;
 import io.kurve.mds.volume.Volumes;
 import io.kurve.protocol.control.MdsServices;
@@ -168,6 +169,7 @@ final class LeaderServices {
     this.lostMajorities =
         new LostMajorities(
             context, detector, ports.commands(), new SnapshotAudits(context, detector, fencing));
+    SyncRounds syncs = new SyncRounds(context, leases);
     Attachments attachments =
         new Attachments(
             context,
@@ -176,7 +178,8 @@ final class LeaderServices {
             leases,
             grants,
             behind,
-            new Attachments.Ground(spaces, detector::placement));
+            new Attachments.Ground(spaces, detector::placement),
+            syncs);
     BackingVolumes backing = new BackingVolumes(context, volumes, fencing);
     this.assignments =
         new Assignments(context, backing, purge, () -> isNewest() && recovery.waitsFor().isEmpty());
@@ -186,7 +189,7 @@ final class LeaderServices {
         new SnapshotService(
             context,
             detector,
-            new SnapshotService.VolumeServices(volumes, grants, purge, spaces),
+            new SnapshotService.VolumeServices(volumes, grants, purge, spaces, syncs),
             this::isNewestForMost);
     this.emptySegments = new EmptySegments(context, detector, this::isNewestForMost);
     this.scrub = new ScrubService(context, detector, this::isNewest);

@@ -13,6 +13,7 @@ import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.metadata.VolumeSync;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -71,6 +72,11 @@ final class FakeSnapshots implements Snapshots, SpaceUsage, FormatUpgrade {
     }
     all.addAll(taken);
     return answer(taken);
+  }
+
+  @Override
+  public CompletionStage<VolumeSync.Progress> syncVolumes(String requestId, List<VolumeId> volumes) {
+    return CompletableFuture.completedStage(VolumeSync.Progress.COMPLETE);
   }
 
   @Override

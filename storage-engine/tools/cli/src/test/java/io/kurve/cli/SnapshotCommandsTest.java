@@ -104,7 +104,7 @@ class SnapshotCommandsTest extends CommandLineFixture {
             """
             {"volume":"db","name":"a","id":101,"volume_id":1,"volume_deleted":false,\
             "size_bytes":2147483648,"used_bytes":3145728,"created":"2026-11-01T10:00:00Z",\
-            "group":null}\
+            "group":null,"synced":null,"sync_problem":null}\
             """);
   }
 

@@ -1,11 +1,14 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -66,6 +69,11 @@ public interface MetadataService {
   CompletionStage<List<CopysetPlacement>> placements(List<CopysetId> copysets);
 
   CompletionStage<Volume> volume(VolumeId volume);
+
+  /** Reports the host's finished syncs by ticket, and ends with those that are still wanted. */
+  default CompletionStage<List<VolumeSync.Task>> exchangeSyncs(String host, Map<Long, VolumeSync.Result> finished) {
+    return CompletableFuture.failedStage(new KurveException(ErrorCode.UNSUPPORTED, "this MDS does not sync volumes", "upgrade the MDS"));
+  }
 
   enum AccessMode {
     EXCLUSIVE,

@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param sizeBytes of the volume when the snapshot was taken
  * @param formatted the file system that was on record when the snapshot was taken
  * @param group shared by the snapshots that were taken together
+ * @param sync empty if no sync was requested, or none is on record
  */
 public record Snapshot(
     SnapshotId id,
@@ -23,7 +24,12 @@ public record Snapshot(
     int logicalBlockBytes,
     Optional<Volume.Formatted> formatted,
     Instant created,
-    Optional<Group> group) {
+    Optional<Group> group,
+    Optional<VolumeSync.Result> sync) {
+
+  public Snapshot(SnapshotId id, VolumeId volume, String volumeName, String name, long sizeBytes, int logicalBlockBytes, Optional<Volume.Formatted> formatted, Instant created, Optional<Group> group) {
+    this(id, volume, volumeName, name, sizeBytes, logicalBlockBytes, formatted, created, group, Optional.empty());
+  }
   /** The form that people type and read: {@code VOLUME@NAME}. */
   public String fullName() {
     return volumeName + "@" + name;

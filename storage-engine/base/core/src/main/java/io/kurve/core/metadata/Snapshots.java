@@ -1,11 +1,14 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.VolumeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -30,6 +33,11 @@ public interface Snapshots {
    */
   CompletionStage<List<Snapshot>> createSnapshots(
       String requestId, List<VolumeId> volumes, String name, boolean group);
+
+  /** Starts a {@link VolumeSync}, or tells the progress of the one with this request id. */
+  default CompletionStage<VolumeSync.Progress> syncVolumes(String requestId, List<VolumeId> volumes) {
+    return CompletableFuture.failedStage(new KurveException(ErrorCode.UNSUPPORTED, "this MDS does not sync volumes", "upgrade the MDS"));
+  }
 
   /**
    * By id, including the snapshots of deleted volumes.

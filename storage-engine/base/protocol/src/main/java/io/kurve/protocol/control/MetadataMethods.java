@@ -6,16 +6,19 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.Renewal;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
-import io.kurve.core.metadata.Renewal;
+import io.kurve.core.metadata.VolumeSync;
 import io.kurve.protocol.convert.ActivityMessages;
 import io.kurve.protocol.convert.Ids;
 import io.kurve.protocol.convert.PlaceMessages;
 import io.kurve.protocol.convert.RateLimitMessages;
+import io.kurve.protocol.convert.SyncMessages;
 import io.kurve.protocol.convert.VolumeMessages;
 import io.kurve.protocol.v1.CloseRequest;
+import io.kurve.protocol.v1.FinishedSyncs;
 import io.kurve.protocol.v1.MetadataGrpc;
 import io.kurve.protocol.v1.OpenVolumeRequest;
 import io.kurve.protocol.v1.PlacementsRequest;
@@ -147,6 +150,16 @@ record MetadataMethods(Caller mds) implements MetadataService {
     return VOLUME.call(mds, VolumeRef.newBuilder().setId(volume.value()).build());
   }
 
+  private static final Rpc<MetadataService, FinishedSyncs, List<VolumeSync.Task>> EXCHANGE_SYNCS =
+      Rpc.of(MetadataGrpc.getExchangeSyncsMethod(),
+          (service, request) -> service.exchangeSyncs(request.getHost(), SyncMessages.finished(request)),
+          SyncMessages::wanted, SyncMessages::wanted);
+
+  @Override
+  public CompletionStage<List<VolumeSync.Task>> exchangeSyncs(String host, Map<Long, VolumeSync.Result> finished) {
+    return EXCHANGE_SYNCS.call(mds, SyncMessages.finished(host, finished));
+  }
+
   static final MdsMethods.Service<MetadataService> TABLE =
       new MdsMethods.Service<>(
           MetadataService.class,
@@ -155,6 +168,7 @@ record MetadataMethods(Caller mds) implements MetadataService {
           List.of(
               OPEN.requires(Precondition.READY),
               RENEW.requires(Precondition.READY),
+ EXCHANGE_SYNCS.requires(Precondition.READY),
               CLOSE.requires(Precondition.READY),
               SEGMENT.requires(Precondition.READY),
               PLACEMENTS.requires(Precondition.CURRENT_METADATA),

@@ -6,6 +6,7 @@ import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeSync;
 import io.kurve.protocol.convert.Ids;
 import io.kurve.protocol.convert.RangeMessages;
 import io.kurve.protocol.convert.SnapshotMessages;
@@ -19,6 +20,8 @@ import io.kurve.protocol.v1.SnapshotByNameRequest;
 import io.kurve.protocol.v1.SnapshotDiffRequest;
 import io.kurve.protocol.v1.SnapshotRef;
 import io.kurve.protocol.v1.SnapshotsGrpc;
+import io.kurve.protocol.v1.SyncVolumesReply;
+import io.kurve.protocol.v1.SyncVolumesRequest;
 import io.kurve.protocol.v1.VolumeRef;
 import java.util.List;
 import java.util.Map;
@@ -202,13 +205,25 @@ record SnapshotMethods(Caller mds) implements Snapshots {
     return CREATE_READER.call(mds, fromSnapshot(requestId, snapshot));
   }
 
+  private static final Rpc<Snapshots, SyncVolumesRequest, VolumeSync.Progress> SYNC_VOLUMES =
+      Rpc.of(SnapshotsGrpc.getSyncVolumesMethod(),
+          (service, request) -> service.syncVolumes(request.getRequestId(), request.getVolumeIdsList().stream().map(Ids::volume).toList()),
+          progress -> SyncVolumesReply.newBuilder().setDone(progress.done()).addAllWarnings(progress.warnings()).build(),
+          reply -> new VolumeSync.Progress(reply.getDone(), List.copyOf(reply.getWarningsList())));
+
+  @Override
+  public CompletionStage<VolumeSync.Progress> syncVolumes(String requestId, List<VolumeId> volumes) {
+    return SYNC_VOLUMES.call(mds, SyncVolumesRequest.newBuilder().setRequestId(requestId).addAllVolumeIds(volumes.stream().map(VolumeId::value).toList()).build());
+  }
+
   static final MdsMethods.Service<Snapshots> TABLE =
       new MdsMethods.Service<>(
           Snapshots.class,
           SnapshotsGrpc.getServiceDescriptor(),
           MdsServices::snapshots,
           List.of(
-              CREATE_SNAPSHOTS.requires(Precondition.READY),
+              SYNC_VOLUMES.requires(Precondition.READY),
+ CREATE_SNAPSHOTS.requires(Precondition.READY),
               LIST_SNAPSHOTS.requires(Precondition.READY),
               SNAPSHOT_BY_ID.requires(Precondition.READY),
               SNAPSHOT_BY_NAME.requires(Precondition.READY),

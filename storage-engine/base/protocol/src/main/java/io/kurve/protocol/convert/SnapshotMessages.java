@@ -5,6 +5,7 @@ import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Snapshots.CloneOrigin;
 import io.kurve.core.metadata.Snapshots.NewClone;
 import io.kurve.core.metadata.Snapshots.Source;
+import io.kurve.core.metadata.VolumeSync;
 import io.kurve.protocol.v1.CloneOriginList;
 import io.kurve.protocol.v1.CloneOriginReply;
 import io.kurve.protocol.v1.CloneVolumeRequest;
@@ -32,6 +33,7 @@ public final class SnapshotMessages {
             .setCreated(PlaceMessages.moment(snapshot.created()));
     snapshot.formatted().map(VolumeMessages::formatted).ifPresent(message::setFormatted);
     snapshot.group().map(SnapshotMessages::group).ifPresent(message::setGroup);
+    snapshot.sync().map(VolumeSync.Result::problem).ifPresent(message::setSyncProblem);
     return message.build();
   }
 
@@ -46,7 +48,8 @@ public final class SnapshotMessages {
             message.getLogicalBlockBytes(),
             ifSet(message.hasFormatted(), message.getFormatted()).map(VolumeMessages::formatted),
             PlaceMessages.moment(message.getCreated()),
-            ifSet(message.hasGroup(), message.getGroup()).map(SnapshotMessages::group)));
+            ifSet(message.hasGroup(), message.getGroup()).map(SnapshotMessages::group),
+ ifSet(message.hasSyncProblem(), message.getSyncProblem()).map(VolumeSync.Result::new)));
   }
 
   private static SnapshotInfo.Group group(Snapshot.Group group) {

@@ -163,6 +163,7 @@ final class Catalog {
         snapshot.content().logicalBlockBytes(),
         snapshot.content().formatted(),
         snapshot.request().time(),
-        snapshot.request().group().map(first -> new Snapshot.Group(first, snapshot.name())));
+        snapshot.request().group().map(first -> new Snapshot.Group(first, snapshot.name())),
+        snapshot.sync());
   }
 }

@@ -6,6 +6,7 @@ import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeSync;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.state.Change;
@@ -16,6 +17,7 @@ import io.kurve.mds.volume.PoolSpaces;
 import io.kurve.mds.volume.Purge;
 import io.kurve.mds.volume.SnapshotRecord.State;
 import io.kurve.mds.volume.SnapshotTable;
+import io.kurve.mds.volume.SyncRounds;
 import io.kurve.mds.volume.VolumeRules;
 import io.kurve.mds.volume.VolumeTable;
 import io.kurve.mds.volume.Volumes;
@@ -41,6 +43,7 @@ public final class SnapshotService implements Snapshots {
   private final Drops drops;
   private final Cuts cuts;
   private final Clones clones;
+  private final SyncedCuts syncedCuts;
   private final Readers readers;
   private final Rollbacks rollbacks;
   private final Flattens flattens;
@@ -48,7 +51,7 @@ public final class SnapshotService implements Snapshots {
   private boolean started;
 
   /** The services for volumes that snapshots build on. */
-  public record VolumeServices(Volumes volumes, Grants grants, Purge purge, PoolSpaces spaces) {}
+  public record VolumeServices(Volumes volumes, Grants grants, Purge purge, PoolSpaces spaces, SyncRounds syncs) {}
 
   /**
    * @param metadataIsCurrent false while the metadata store may be an outdated copy, which does not
@@ -75,6 +78,7 @@ public final class SnapshotService implements Snapshots {
     this.rollbacks = new Rollbacks(context, catalog, turns, builder, services.volumes());
     this.flattens = new Flattens(context, catalog, calls);
     this.diffs = new Diffs(context, catalog, calls);
+    this.syncedCuts = new SyncedCuts(context, catalog, cuts, services.syncs());
   }
 
   @Override
@@ -88,8 +92,13 @@ public final class SnapshotService implements Snapshots {
           "name one volume, or a group of up to " + MOST_PER_GROUP);
     }
     return turns
-        .run(volumes, () -> cuts.take(new Cuts.Order(requestId, volumes, name, group)))
+        .run(volumes, () -> syncedCuts.take(new Cuts.Order(requestId, volumes, name, group)))
         .thenApply(taken -> taken.stream().map(catalog::describe).toList());
+  }
+
+  @Override
+  public CompletionStage<VolumeSync.Progress> syncVolumes(String requestId, List<VolumeId> volumes) {
+    return syncedCuts.sync(requestId, volumes);
   }
 
   @Override

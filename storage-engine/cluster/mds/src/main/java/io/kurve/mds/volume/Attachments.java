@@ -12,10 +12,12 @@ import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.RateLimits;
+import io.kurve.core.metadata.Renewal;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeSync;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.cluster.Ids;
@@ -25,7 +27,6 @@ import io.kurve.mds.state.Change;
 import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.MetastoreBehind;
 import io.kurve.mds.topology.TopologyTable;
-import io.kurve.core.metadata.Renewal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -63,6 +64,7 @@ public final class Attachments implements MetadataService {
   private final Grants grants;
   private final MetastoreBehind behind;
   private final Ground ground;
+  private final SyncRounds syncs;
 
   /**
    * @param placement of a copyset, with addresses and leader
@@ -76,7 +78,8 @@ public final class Attachments implements MetadataService {
       AttachmentLeases leases,
       Grants grants,
       MetastoreBehind behind,
-      Ground ground) {
+      Ground ground,
+      SyncRounds syncs) {
     this.context = context;
     this.attachmentTable = context.table(AttachmentTable.class);
     this.topologyTable = context.table(TopologyTable.class);
@@ -88,6 +91,7 @@ public final class Attachments implements MetadataService {
     this.grants = grants;
     this.behind = behind;
     this.ground = ground;
+    this.syncs = syncs;
   }
 
   @Override
@@ -133,6 +137,11 @@ return renew(new Renewal(host, attachments, loads)).thenApply(Renewal.Reply::fen
           }
           return new Renewal.Reply(List.copyOf(fenced), limits);
         });
+  }
+
+  @Override
+  public CompletionStage<List<VolumeSync.Task>> exchangeSyncs(String host, Map<Long, VolumeSync.Result> finished) {
+    return context.gate().read(() -> syncs.exchange(host, finished));
   }
 
   @Override

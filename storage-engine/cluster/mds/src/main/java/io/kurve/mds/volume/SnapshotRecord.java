@@ -8,6 +8,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Lineage.Origin;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeSync;
 import io.kurve.mds.record.Keys;
 import io.kurve.mds.record.RecordKind;
 import io.kurve.mds.record.StoredRecord;
@@ -38,7 +39,8 @@ public record SnapshotRecord(
     Request request,
     Content content,
     State state,
-    Optional<String> damage)
+    Optional<String> damage,
+    Optional<VolumeSync.Result> sync)
     implements StoredRecord {
   static final RecordKind<SnapshotRecord> KIND =
       RecordKind.protobuf(
@@ -47,6 +49,11 @@ public record SnapshotRecord(
           StoredSnapshot.parser(),
           SnapshotRecord::write,
           SnapshotRecord::read);
+
+  /** Without a sync on record. */
+  public SnapshotRecord(SnapshotId id, VolumeId volume, long epoch, Request request, Content content, State state, Optional<String> damage) {
+    this(id, volume, epoch, request, content, state, damage, Optional.empty());
+  }
 
   public enum State {
     TAKING,
@@ -120,15 +127,19 @@ public record SnapshotRecord(
   }
 
   public SnapshotRecord in(State next) {
-    return new SnapshotRecord(id, volume, epoch, request, content, next, damage);
+    return new SnapshotRecord(id, volume, epoch, request, content, next, damage, sync);
   }
 
   public SnapshotRecord withContent(Content newContent) {
-    return new SnapshotRecord(id, volume, epoch, request, newContent, state, damage);
+    return new SnapshotRecord(id, volume, epoch, request, newContent, state, damage, sync);
   }
 
   public SnapshotRecord damaged(String why) {
-    return new SnapshotRecord(id, volume, epoch, request, content, state, Optional.of(why));
+    return new SnapshotRecord(id, volume, epoch, request, content, state, Optional.of(why), sync);
+  }
+
+  public SnapshotRecord withSync(VolumeSync.Result result) {
+    return new SnapshotRecord(id, volume, epoch, request, content, state, damage, Optional.of(result));
   }
 
   /**
@@ -183,6 +194,7 @@ public record SnapshotRecord(
                 .setUuid(one.uuid()))
         .ifPresent(out::setFormatted);
     damage.ifPresent(out::setDamage);
+    sync.map(VolumeSync.Result::problem).ifPresent(out::setSyncProblem);
     return out.build();
   }
 
@@ -214,6 +226,7 @@ public record SnapshotRecord(
           case STATE_UNSPECIFIED, UNRECOGNIZED ->
               throw new IllegalArgumentException("its state is unknown");
         },
-        in.hasDamage() ? Optional.of(in.getDamage()) : Optional.empty());
+        in.hasDamage() ? Optional.of(in.getDamage()) : Optional.empty(),
+ in.hasSyncProblem() ? Optional.of(new VolumeSync.Result(in.getSyncProblem())) : Optional.empty());
   }
 }

@@ -37,6 +37,7 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.metadata.VolumeSync;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.core.object.Bucket;
 import io.kurve.mds.Tables;
@@ -196,6 +197,7 @@ public class RecordCodecTest {
     return Stream.of(
         Arguments.of("snapshot-taking-v1.hex", taking),
         Arguments.of("snapshot-ready-v1.hex", ready),
+        Arguments.of("snapshot-synced-v1.hex", ready.withSync(VolumeSync.Result.SYNCED)),
         Arguments.of("snapshot-hidden-v1.hex", taking.in(SnapshotRecord.State.HIDDEN)),
         Arguments.of("snapshot-dropping-v1.hex", taking.in(SnapshotRecord.State.DROPPING)),
         Arguments.of("clone-mapping-v1.hex", clone),

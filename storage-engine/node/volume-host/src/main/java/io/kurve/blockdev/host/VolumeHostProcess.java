@@ -19,6 +19,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.SystemRandom;
+import io.kurve.linux.loop.SyncWorker;
 import io.kurve.linux.posix.DescriptorOwner;
 import io.kurve.linux.posix.MountPoints;
 import io.kurve.linux.posix.Posix;
@@ -169,6 +170,11 @@ final class VolumeHostProcess implements AutoCloseable {
             identity,
             new VolumeHostServices(host, Optional.of(mounts)),
             tracer));
+    // A supervisor may wait for a killed host's children, and a sync waits for the next host.
+    // On Kubernetes, the CSI node plugin therefore syncs (ADR 159).
+    if (arguments.restartedBy() != RestartedBy.SUPERVISOR) {
+      part(SyncWorker.start(arguments.host(), mds.metadata(), host));
+    }
     ObservabilityServer observability =
         part(
             ObservabilityServer.start(

@@ -44,8 +44,7 @@ public final class SnapshotCommand {
       name = "create",
       description = {
         "Takes a snapshot of a volume, attached or not.",
-        "The snapshot holds what the volume would hold after a power failure. Writes pause"
-            + " briefly while it is taken.",
+        "The volume's host syncs it first, so the snapshot holds the files that were closed before. If that fails or takes more than 15 s, the command says so, and the snapshot holds what a power failure would have left. Writes pause briefly while it is taken.",
         "Several arguments with the same NAME form a group: all of its snapshots show the same"
             + " instant."
       },
@@ -56,6 +55,7 @@ public final class SnapshotCommand {
               arity = "1..*",
               description = "NAME has lower-case letters, digits, '-', '_' and '.'")
           List<String> arguments,
+      @Mixin SyncOption sync,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     List<SnapshotName> names = arguments.stream().map(SnapshotName::parse).toList();
@@ -63,11 +63,13 @@ public final class SnapshotCommand {
     Connections.Cluster servers = servers(cluster);
     SourceLookup lookup = new SourceLookup(servers);
     List<VolumeId> volumes = names.stream().map(one -> lookup.volume(one.volume())).toList();
+    String requestId = UUID.randomUUID().toString();
+    sync.run(servers.snapshots(), requestId, volumes, session.console());
     List<Snapshot> taken =
         call(
             servers
                 .snapshots()
-                .createSnapshots(UUID.randomUUID().toString(), volumes, name, volumes.size() > 1));
+                .createSnapshots(requestId, volumes, name, volumes.size() > 1));
     session
         .console()
         .result(

@@ -1,6 +1,7 @@
 package io.kurve.cli.command;
 
 import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.VolumeSync;
 import io.kurve.core.text.Table;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Moment;
@@ -22,7 +23,9 @@ record SnapshotView(
     long sizeBytes,
     Optional<Long> usedBytes,
     Instant created,
-    Optional<Long> group) {
+    Optional<Long> group,
+ Optional<Boolean> synced,
+ Optional<String> syncProblem) {
 
   static SnapshotView of(Snapshot snapshot, boolean volumeDeleted, Optional<Long> usedBytes) {
     return new SnapshotView(
@@ -34,7 +37,9 @@ record SnapshotView(
         snapshot.sizeBytes(),
         usedBytes,
         snapshot.created(),
-        snapshot.group().map(group -> group.id().value()));
+        snapshot.group().map(group -> group.id().value()),
+ snapshot.sync().map(VolumeSync.Result::isSynced),
+ snapshot.sync().filter(sync -> !sync.isSynced()).map(VolumeSync.Result::problem));
   }
 
   static String table(List<SnapshotView> snapshots) {
@@ -59,6 +64,7 @@ record SnapshotView(
         .row("used", Details.sizeText(usedBytes))
         .row("created", Moment.toHuman(created))
         .row("group", groupText())
+.row("synced", syncProblem.map(why -> "no (" + why + ")").orElse(synced.isPresent() ? "yes" : "-"))
         .row("volume", volumeState())
         .toString();
   }

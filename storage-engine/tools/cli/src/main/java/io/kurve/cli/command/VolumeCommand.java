@@ -9,6 +9,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.RateLimits;
+import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Snapshots.NewClone;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
@@ -61,6 +62,7 @@ public final class VolumeCommand {
       mixinStandardHelpOptions = true)
   int create(
       @Mixin VolumeView.CreateOptions options,
+      @Mixin SyncOption sync,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     String requestId = UUID.randomUUID().toString();
@@ -68,6 +70,9 @@ public final class VolumeCommand {
         options.toClone(() -> new SourceLookup(servers(cluster)), session.console());
     Volume volume;
     if (clone.isPresent()) {
+      if (clone.get().source() instanceof Snapshots.Source.OfVolume(var source)) {
+        sync.run(servers(cluster).snapshots(), requestId, List.of(source), session.console());
+      }
       volume = call(servers(cluster).snapshots().cloneVolume(requestId, clone.get()));
     } else {
       NewVolume wanted = options.toRequest(session.console(), () -> servers(cluster));
