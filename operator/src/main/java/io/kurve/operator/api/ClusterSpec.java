@@ -79,8 +79,8 @@ public record ClusterSpec(
             "The pool default. With fewer than 3 replicas, I/O stalls whenever a disk is down.")
         @Default("{\"replicas\":3,\"copysets\":16,\"deviceClass\":\"Any\"}")
         @ValidationRule(
-            value = Forms.UNCHANGED,
-            message = "the pool can't be changed after the cluster is created")
+            value = "self.replicas == oldSelf.replicas && self.copysets == oldSelf.copysets && self.deviceClass == oldSelf.deviceClass",
+            message = "the pool can't be changed after the cluster is created, except for snapshotReservePercent")
         Pool pool,
     @JsonPropertyDescription("More pools, each with disks of its own. They need format 2.")
         @Size(max = Pools.MOST_POOLS - 1)
@@ -137,7 +137,8 @@ public record ClusterSpec(
             pool.deviceClass(),
             null,
             chunkservers.devices(),
-            chunkservers.volumeClaims());
+            chunkservers.volumeClaims(),
+            pool.snapshotReservePercent());
     return Stream.concat(Stream.of(first), Stream.ofNullable(pools).flatMap(List::stream)).toList();
   }
 
@@ -235,6 +236,7 @@ public record ClusterSpec(
       @Pattern(Forms.SIZE) @Nullable String maxSize) {}
 
   /** The pool default, which the bootstrap creates. */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
   public record Pool(
       @Default("3") @Min(1) @Max(7) int replicas,
       @JsonPropertyDescription(
@@ -243,7 +245,9 @@ public record ClusterSpec(
           @Min(1)
           @Max(4096)
           int copysets,
-      @Default("Any") DeviceClass deviceClass) {}
+      @Default("Any") DeviceClass deviceClass,
+      @JsonPropertyDescription(PoolSpec.SNAPSHOT_RESERVE) @Min(0) @Max(100)
+          @Nullable Integer snapshotReservePercent) {}
 
   /** Which of the selected disks a pool takes. */
   public enum DeviceClass {

@@ -42,4 +42,10 @@ public record PoolSpec(
         @Size(max = 1000)
         List<ClusterSpec.DeviceSelector> devices,
     @JsonPropertyDescription("Claims of another StorageClass to use as the pool's disks.")
-        @Nullable VolumeClaimsSpec volumeClaims) {}
+        @Nullable VolumeClaimsSpec volumeClaims,
+    @JsonPropertyDescription(PoolSpec.SNAPSHOT_RESERVE) @Min(0) @Max(100)
+        @Nullable Integer snapshotReservePercent) {
+
+  static final String SNAPSHOT_RESERVE =
+      "How much of a volume's mapped size is kept free for writes after its snapshots. It needs format 3. If unset, the pool keeps its value, which is 20 for a new pool.";
+}

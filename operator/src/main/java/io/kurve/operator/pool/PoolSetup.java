@@ -83,7 +83,7 @@ public final class PoolSetup {
   }
 
   /**
-   * Sets failure domains, and removes pools that have left the spec.
+   * Sets failure domains and snapshot reserves, and removes pools that have left the spec.
    *
    * @return empty while the MDS does not answer
    */
@@ -136,6 +136,12 @@ public final class PoolSetup {
                   mds.setFailureDomain(pool.name(), domain),
                   "pool %s can't get the failure domain %s"
                       .formatted(pool.name(), domain.label())));
+    }
+    Integer reserve = wanted.snapshotReservePercent();
+    if (reserve != null && !pool.snapshotReservePercent().equals(Optional.of(reserve))) {
+      change(
+          mds.setSnapshotReserve(pool.name(), reserve),
+          "snapshotReservePercent of pool " + pool.name() + " has no effect yet");
     }
     // The condition Ready reports the pool default, which may also have no disks on purpose.
     if (pool.copysets() == 0 && !isDefault) {

@@ -72,6 +72,22 @@ class PoolsApiTest extends WorldFixture {
   }
 
   @Test
+  void theSnapshotReserveFollowsTheSpecAndRestartsNothing() {
+    ready();
+    List<String> before = world.podUids();
+    assertThat(world.engine.snapshotReserves).isEmpty();
+
+    world.change("{'pool':{'snapshotReservePercent':100}}");
+    world.change(HDD.replace("'name'", "'snapshotReservePercent':0,'name'"));
+    world.passes(2);
+
+    assertThat(world.engine.snapshotReserves).containsEntry("default", 100).containsEntry("hdd", 0);
+    assertThat(world.podUids()).isEqualTo(before);
+    assertThatThrownBy(() -> world.change("{'pool':{'snapshotReservePercent':101}}"))
+        .hasMessageContaining("less than or equal to 100");
+  }
+
+  @Test
   void aDiskStaysInItsPoolAndAPoolIsRemovedOnlyWhenItIsEmpty() {
     ready();
     world.change(HDD);

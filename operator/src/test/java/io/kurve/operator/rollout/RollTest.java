@@ -29,6 +29,6 @@ class RollTest {
   }
 
   private static PoolSpec pool(int replicas) {
-    return new PoolSpec("scratch", replicas, DeviceClass.Any, null, List.of(), null);
+    return new PoolSpec("scratch", replicas, DeviceClass.Any, null, List.of(), null, null);
   }
 }

@@ -22,7 +22,6 @@ import io.kurve.mds.record.RecordCodec;
 import io.kurve.mds.record.StoredRecord;
 import io.kurve.mds.topology.PoolRecord;
 import io.kurve.mds.volume.PolicyRecord;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -66,16 +65,14 @@ public final class ClusterBootstrap {
           "specify 1 to 4096 copysets");
     }
     List<StoredRecord> records =
-        new ArrayList<>(
-            List.of(
-                wanted,
-                new FormatRecord(ClusterFormat.NEWEST),
-                new PolicyRecord(policy),
-                new IdCounterRecord(IdKind.GENERAL, 0),
-                new IdCounterRecord(IdKind.ATTACHMENT, FIRST_RESERVED_ATTACHMENT)));
-    if (failureDomain != FailureDomain.SERVER) {
-      records.add(new PoolRecord(Pool.DEFAULT, wanted.replicas(), failureDomain));
-    }
+        List.of(
+            wanted,
+            new FormatRecord(ClusterFormat.NEWEST),
+            new PolicyRecord(policy),
+            new IdCounterRecord(IdKind.GENERAL, 0),
+            new IdCounterRecord(IdKind.ATTACHMENT, FIRST_RESERVED_ATTACHMENT),
+            new PoolRecord(Pool.DEFAULT, wanted.replicas(), failureDomain)
+                .withSnapshotReserve(Pool.DEFAULT_SNAPSHOT_RESERVE_PERCENT));
     Transaction bootstrap =
         new Transaction(
             List.of(new Transaction.Absent(Keys.CLUSTER), new Transaction.Absent(Keys.GATE)),

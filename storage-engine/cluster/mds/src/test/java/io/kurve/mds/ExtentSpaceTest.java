@@ -190,6 +190,7 @@ class ExtentSpaceTest {
     copyset().extentSlots = 10;
 
     assertThat(reasons())
+        .filteredOn(reason -> reason.code().startsWith("SNAPSHOT_SPACE"))
         .singleElement()
         .satisfies(reason -> {
           assertThat(reason.code()).isEqualTo("SNAPSHOT_SPACE_FULL");
@@ -220,15 +221,15 @@ class ExtentSpaceTest {
   }
 
   @Test
-  void snapshotsCountAgainstThePoolWithTheirExtentsAndAtLeastAFifthOfTheirVolume() {
+  void snapshotsCountAgainstThePoolWithTheirExtentsAndTheirReserve() {
     new SnapshotUser(cluster).snapshot(mapped("v", 1), "s");
     Provisioning provisioning = cluster.mds.services().provisioning();
-    assertThat(cluster.await(provisioning.room())).isEqualTo((440L - 13) * Geometry.CHUNK_BYTES);
+    assertThat(cluster.await(provisioning.room())).isEqualTo((440L - 14) * Geometry.CHUNK_BYTES);
 
     copyset().extentSlots = 100;
     cluster.run(HEARTBEATS);
 
-    assertThat(cluster.await(provisioning.room())).isEqualTo((440L - 100) * Geometry.CHUNK_BYTES);
+    assertThat(cluster.await(provisioning.room())).isEqualTo((440L - 100 - 14) * Geometry.CHUNK_BYTES);
   }
 
   @Test

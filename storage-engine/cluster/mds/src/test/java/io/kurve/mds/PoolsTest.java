@@ -98,7 +98,8 @@ class PoolsTest {
                 Health.DEGRADED,
                 SMALL_DISK_BYTES,
                 0,
-                0));
+                0,
+                Optional.of(20)));
     assertThat(admin.pool(DEFAULT).health()).isEqualTo(Health.OK);
     assertThat(cluster.await(cluster.mds.services().inspection().status()).capacityBytes())
         .isEqualTo(3 * SMALL_DISK_BYTES);

@@ -7,6 +7,7 @@ import io.kurve.core.metadata.Pools;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -39,5 +40,14 @@ public final class FakePools implements Pools {
     return pools.remove(name) == null
         ? CompletableFuture.failedStage(Pool.notFound(name))
         : CompletableFuture.completedStage(null);
+  }
+
+  @Override
+  public CompletionStage<Pool> setSnapshotReserve(String name, int percent) {
+    Pool old = Objects.requireNonNull(pools.get(name));
+    Pool pool =
+        new Pool(name, old.replicas(), old.failureDomain(), 0, 0, 0, 0, old.health(), 0, 0, 0, Optional.of(percent));
+    pools.put(name, pool);
+    return CompletableFuture.completedStage(pool);
   }
 }

@@ -2,6 +2,7 @@ package io.kurve.core.metadata;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
@@ -11,6 +12,8 @@ import java.util.regex.Pattern;
  * @param volumes including those in the recycle bin and those of file systems
  * @param capacityBytes what volumes can store, without counting replicas
  * @param availableBytes the size of the largest volume that can be created now
+ * @param snapshotReservePercent see {@link Pools#setSnapshotReserve}; empty for a pool from before
+ *     format 3, until it is set
  */
 public record Pool(
     String name,
@@ -23,15 +26,36 @@ public record Pool(
     ClusterInspection.Health health,
     long capacityBytes,
     long usedBytes,
-    long availableBytes) {
+    long availableBytes,
+    Optional<Integer> snapshotReservePercent) {
 
   /** Every cluster has this pool. It has the disks and volumes that name no other. */
   public static final String DEFAULT = "default";
 
   public static final int MOST_REPLICAS = 7;
 
+  public static final int DEFAULT_SNAPSHOT_RESERVE_PERCENT = 20;
+
   private static final Pattern NAME = Pattern.compile("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?");
   private static final int LONGEST_SHOWN = 80;
+
+  /** A pool without a snapshot reserve. */
+  public Pool(String name, int replicas, FailureDomain failureDomain, int failureDomains, int disks, int copysets, int volumes,
+      ClusterInspection.Health health, long capacityBytes, long usedBytes, long availableBytes) {
+    this(name, replicas, failureDomain, failureDomains, disks, copysets, volumes, health, capacityBytes, usedBytes, availableBytes, Optional.empty());
+  }
+
+  /**
+   * @throws KurveException INVALID_ARGUMENT
+   */
+  public static void checkSnapshotReserve(String pool, int percent) {
+    if (percent < 0 || percent > 100) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "pool %s can't have a snapshot reserve of %d %%".formatted(pool, percent),
+          "use 0 to 100");
+    }
+  }
 
   /**
    * @return the name

@@ -1,6 +1,9 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -24,6 +27,17 @@ public interface Pools {
    * too few zones the call succeeds, and the cluster's status reports them.
    */
   CompletionStage<Pool> setFailureDomain(String pool, FailureDomain failureDomain);
+
+  /**
+   * Sets how much of a volume's mapped size the pool keeps free for writes after the volume's
+   * snapshots. A reserve that does not fit is accepted, and the cluster's status reports it.
+   * UNSUPPORTED before format 3.
+   */
+  default CompletionStage<Pool> setSnapshotReserve(String pool, int percent) {
+    return CompletableFuture.failedStage(
+        new KurveException(
+            ErrorCode.UNSUPPORTED, "this service has no snapshot reserves", "upgrade it"));
+  }
 
   /**
    * Removes a pool and its copysets. IN_USE while the pool has a volume in any state, or a disk

@@ -10,6 +10,7 @@ import io.kurve.protocol.v1.PoolList;
 import io.kurve.protocol.v1.PoolName;
 import io.kurve.protocol.v1.PoolsGrpc;
 import io.kurve.protocol.v1.SetFailureDomainRequest;
+import io.kurve.protocol.v1.SetSnapshotReserveRequest;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -71,6 +72,19 @@ record PoolMethods(Caller mds) implements Pools {
             .build());
   }
 
+  private static final Rpc<Pools, SetSnapshotReserveRequest, Pool> SET_SNAPSHOT_RESERVE =
+      Rpc.of(
+          PoolsGrpc.getSetSnapshotReserveMethod(),
+          (service, request) -> service.setSnapshotReserve(request.getPool(), request.getPercent()),
+          PoolMessages::pool,
+          PoolMessages::pool);
+
+  @Override
+  public CompletionStage<Pool> setSnapshotReserve(String pool, int percent) {
+    return SET_SNAPSHOT_RESERVE.call(
+        mds, SetSnapshotReserveRequest.newBuilder().setPool(pool).setPercent(percent).build());
+  }
+
   private static final Rpc<Pools, PoolName, Void> REMOVE =
       Rpc.withoutResult(
           PoolsGrpc.getRemovePoolMethod(),
@@ -90,5 +104,6 @@ record PoolMethods(Caller mds) implements Pools {
               LIST.requires(Precondition.READY),
               CREATE.requires(Precondition.READY),
               SET_FAILURE_DOMAIN.requires(Precondition.READY),
+              SET_SNAPSHOT_RESERVE.requires(Precondition.READY),
               REMOVE.requires(Precondition.READY)));
 }

@@ -12,7 +12,9 @@ public final class PoolMessages {
   private PoolMessages() {}
 
   public static PoolInfo pool(Pool pool) {
-    return PoolInfo.newBuilder()
+    PoolInfo.Builder info = PoolInfo.newBuilder();
+    pool.snapshotReservePercent().ifPresent(info::setSnapshotReservePercent);
+    return info
         .setName(pool.name())
         .setReplicas(pool.replicas())
         .setFailureDomain(failureDomain(pool.failureDomain()))
@@ -39,7 +41,8 @@ public final class PoolMessages {
         InspectionMessages.health(info.getHealth()),
         info.getCapacityBytes(),
         info.getUsedBytes(),
-        info.getAvailableBytes());
+        info.getAvailableBytes(),
+        info.hasSnapshotReservePercent() ? Optional.of(info.getSnapshotReservePercent()) : Optional.empty());
   }
 
   public static FailureDomainKind failureDomain(FailureDomain domain) {

@@ -72,4 +72,17 @@ class PoolCallsTest extends ControlFixture {
     assertThat(InspectionMessages.disk(removed).pool()).isEmpty();
     assertThat(InspectionMessages.disk(InspectionMessages.disk(removed))).isEqualTo(removed);
   }
+
+  @Test
+  void aSnapshotReserveOfZeroDiffersFromNone() throws Exception {
+    Pool reserving = PoolMessages.pool(PoolMessages.pool(POOL).toBuilder().setSnapshotReservePercent(0).build());
+    fake.snapshots.answer = reserving;
+
+    Pool answer = get(client(identity(Role.CLI), mds()).pools().setSnapshotReserve("ssd", 35));
+
+    assertThat(answer.snapshotReservePercent()).contains(0);
+    assertThat(fake.snapshots.calls).containsExactly(List.of("setSnapshotReserve", "ssd", 35));
+    new GoldenFile(PoolCallsTest.class, "control-pool-with-reserve-v1.hex")
+        .assertWrites(PoolMessages.pool(reserving).toByteArray());
+  }
 }

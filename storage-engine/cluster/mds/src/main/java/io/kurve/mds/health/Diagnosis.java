@@ -78,9 +78,9 @@ final class Diagnosis {
       Map<VolumeId, String> purges,
       Optional<String> binHeld,
       List<FileSystemFaults.Fault> fileSystems,
-      List<Reason> damage,
+      List<Reason> urgent,
       List<Warning> metastore) {
-    reasons.addAll(damage);
+    reasons.addAll(urgent);
     detector
         .outdated()
         .recent()

@@ -8,6 +8,7 @@ import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.cluster.ClusterTable;
@@ -18,9 +19,12 @@ import io.kurve.mds.repair.Moves;
 import io.kurve.mds.repair.StopPermits;
 import io.kurve.mds.scrub.ErasePermits;
 import io.kurve.mds.scrub.ScrubService;
+import io.kurve.mds.space.UsageSurvey;
+import io.kurve.mds.space.WaitingWrites;
 import io.kurve.mds.topology.ChunkserverRecord;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.MetastoreBehind;
+import io.kurve.mds.topology.Names;
 import io.kurve.mds.topology.PoolGrowth;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentLeases;
@@ -39,6 +43,8 @@ import java.util.stream.Stream;
 
 /** Answers about the cluster, from the image and what was heard. */
 public final class Inspection implements ClusterInspection {
+  private static final SpaceUsage.Report UNSURVEYED = new SpaceUsage.Report(Map.of(), Map.of());
+
   private final LeaderContext context;
   private final ClusterTable clusterTable;
   private final TopologyTable topologyTable;
@@ -48,6 +54,7 @@ public final class Inspection implements ClusterInspection {
   private final PoolGrowth growth;
   private final PoolSpaces spaces;
   private final Work work;
+  private final UsageSurvey survey;
 
   public Inspection(
       LeaderContext context,
@@ -66,6 +73,7 @@ public final class Inspection implements ClusterInspection {
     this.growth = growth;
     this.spaces = spaces;
     this.work = work;
+    this.survey = new UsageSurvey(context, detector);
   }
 
   /** What goes on by itself. */
@@ -83,7 +91,15 @@ public final class Inspection implements ClusterInspection {
 
   @Override
   public CompletionStage<ClusterStatus> status() {
-    return context.gate().read(this::statusNow);
+    return context.gate().read(() -> statusNow(UNSURVEYED)).thenCompose(this::withSnapshotSizes);
+  }
+
+  /** Only the copysets know the sizes of snapshots, and are asked only while writes wait. */
+  private CompletionStage<ClusterStatus> withSnapshotSizes(ClusterStatus status) {
+    if (status.reasons().stream().map(Reason::code).noneMatch(ReasonCode.WRITES_WAIT_FOR_SPACE.name()::equals)) {
+      return CompletableFuture.completedStage(status);
+    }
+    return survey.usage().thenCompose(usage -> context.gate().read(() -> statusNow(usage)));
   }
 
   @Override
@@ -118,7 +134,7 @@ public final class Inspection implements ClusterInspection {
                 pool -> pool.layout().name(), pool -> pool.stored() * Geometry.CHUNK_BYTES));
   }
 
-  private ClusterStatus statusNow() {
+  private ClusterStatus statusNow(SpaceUsage.Report usage) {
     ClusterId cluster = clusterTable.cluster().map(ClusterRecord::cluster).orElseThrow();
     List<VolumeSpace> pools = spaces.all();
     List<Reason> reasons =
@@ -138,7 +154,7 @@ public final class Inspection implements ClusterInspection {
                             work.purge().holdUps(),
                             work.bin().held(),
                             work.fileSystems().find(),
-                            damage(),
+                            Stream.concat(damage().stream(), waitingWrites(pools, usage)).toList(),
                             context.ports().store().warnings())
                         .stream()
                         .sorted(Comparator.comparing(Inspection::health).reversed())
@@ -156,6 +172,18 @@ public final class Inspection implements ClusterInspection {
   private static Reason inPlainWords(Reason reason) {
     return new Reason(
         reason.code(), reason.object(), ExceptionNames.toWords(reason.text()), reason.cure());
+  }
+
+  private Stream<Reason> waitingWrites(List<VolumeSpace> pools, SpaceUsage.Report usage) {
+    WaitingWrites writes = new WaitingWrites(context.image(), detector.slotUse(), spaces.awaitingSegments());
+    return pools.stream()
+        .flatMap(pool -> writes.find(pool, usage).stream())
+        .map(shortage ->
+            new Reason(
+                ReasonCode.WRITES_WAIT_FOR_SPACE.name(),
+                Names.ofPools(List.of(shortage.pool())),
+                shortage.text(),
+                shortage.remedy()));
   }
 
   private List<Reason> damage() {

@@ -40,6 +40,7 @@ public final class PoolDiagnosis {
     founding();
     zones();
     capacity();
+    snapshotReserve();
     reasons.addAll(new SlowDisks(topology, detector, pool).find());
   }
 
@@ -189,6 +190,19 @@ public final class PoolDiagnosis {
                   new ByteSize(capacity).toHuman()),
           "replace lost disks, add disks, or delete snapshots or volumes");
     }
+  }
+
+  private void snapshotReserve() {
+    if (!space.hasSnapshots()) {
+      return;
+    }
+    String effect =
+        space.reservePercent().isPresent()
+            ? "new snapshots and volumes are refused, because "
+            : "snapshots may soon make writes wait, because ";
+    space
+        .reserveShortage(List.of())
+        .ifPresent(shortage -> add(ReasonCode.SNAPSHOT_RESERVE_SHORT, effect + shortage, space.reserveRemedy()));
   }
 
   private void add(ReasonCode code, String text, String remedy) {

@@ -100,6 +100,10 @@ public enum ReasonCode {
   SNAPSHOT_SPACE_LOW(Health.DEGRADED),
   /** A disk has no such space: some writes wait. Not STALLED: volumes without snapshots work. */
   SNAPSHOT_SPACE_FULL(Health.DEGRADED),
+  /** A pool's volumes, extents and snapshot reserves exceed its limit. */
+  SNAPSHOT_RESERVE_SHORT(Health.DEGRADED),
+  /** Attached volumes can't get the space that their writes need. Not STALLED: other I/O works. */
+  WRITES_WAIT_FOR_SPACE(Health.DEGRADED),
   /** At least three quarters of what the pool holds are in use or promised. */
   CAPACITY_75(Health.DEGRADED),
   CAPACITY_85(Health.DEGRADED),

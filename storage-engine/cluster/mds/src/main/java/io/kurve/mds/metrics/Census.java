@@ -11,6 +11,7 @@ import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.PoolLayout;
 import io.kurve.mds.volume.PoolSpace;
 import io.kurve.mds.volume.PoolSpaces;
+import io.kurve.mds.volume.VolumeSpace;
 import io.kurve.protocol.control.MdsServices;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -98,10 +99,11 @@ public final class Census {
   }
 
   private List<PoolUse> poolUses() {
-    return spaces.all().stream().map(space -> use(space.pool())).toList();
+    return spaces.all().stream().map(this::use).toList();
   }
 
-  private PoolUse use(PoolSpace space) {
+  private PoolUse use(VolumeSpace volumes) {
+    PoolSpace space = volumes.pool();
     PoolLayout pool = space.layout();
     List<Integer> byMissing = new ArrayList<>(Collections.nCopies(pool.replicas() + 1, 0));
     for (CopysetRecord copyset : pool.copysets()) {
@@ -112,6 +114,7 @@ public final class Census {
         pool.name(),
         space.stored() * Geometry.CHUNK_BYTES,
         space.extents() * Geometry.CHUNK_BYTES,
+        volumes.reserveBytes(List.of()),
         byMissing);
   }
 }

@@ -49,6 +49,10 @@ final class PoolMetrics {
         "kurve_pool_snapshot_bytes",
         "The part of the reserved space that holds writes after snapshots",
         use -> (double) use.snapshotBytes());
+    uses.add(
+        "kurve_pool_snapshot_reserve_bytes",
+        "The space to keep free for writes after the newest snapshots",
+        use -> (double) use.snapshotReserveBytes());
   }
 
   private static void addDisks(Gauges gauges, Details details) {

@@ -79,7 +79,8 @@ public final class PoolService implements Pools {
         new PoolDiagnosis(topology, detector, growth, space).health(),
         space.capacityBytes(),
         detector.usedBytes(pool),
-        space.availableBytes());
+        space.availableBytes(),
+        pool.settings().snapshotReservePercent());
   }
 
   @Override
@@ -97,7 +98,7 @@ public final class PoolService implements Pools {
     Map<String, PoolLayout> pools = PoolLayout.all(context.image());
     PoolLayout existing = pools.get(wanted.name());
     if (existing != null) {
-      if (!existing.settings().equals(wanted)) {
+      if (existing.replicas() != wanted.replicas() || existing.settings().failureDomain() != wanted.failureDomain()) {
         throw new KurveException(
             ErrorCode.ALREADY_EXISTS,
             "pool %s exists already, with %s and the failure domain %s"
@@ -109,14 +110,29 @@ public final class PoolService implements Pools {
       }
       return Decision.reply(describe(spaces.of(wanted.name())));
     }
-    requireFormat("pool " + wanted.name() + " can't be created");
+    requireFormat(ClusterFormat.WITH_POOLS, "pool " + wanted.name() + " can't be created");
     if (pools.size() >= MOST_POOLS) {
       throw VolumeRules.invalid(
           "pool %s can't be created: a cluster has at most %d pools"
               .formatted(wanted.name(), MOST_POOLS),
           "remove a pool that is not needed");
     }
-    return put(wanted);
+    return put(
+        context.table(ClusterTable.class).format() < ClusterFormat.WITH_SNAPSHOT_RESERVE
+            ? wanted
+            : wanted.withSnapshotReserve(Pool.DEFAULT_SNAPSHOT_RESERVE_PERCENT));
+  }
+
+  @Override
+  public CompletionStage<Pool> setSnapshotReserve(String pool, int percent) {
+    Pool.checkSnapshotReserve(pool, percent);
+    return context.gate().write(() -> decideSnapshotReserve(pool, percent));
+  }
+
+  private Decision<Pool> decideSnapshotReserve(String name, int percent) {
+    PoolRecord pool = PoolLayout.of(context.image(), name).settings();
+    requireFormat(ClusterFormat.WITH_SNAPSHOT_RESERVE, "the snapshot reserve of pool " + name + " can't be set");
+    return put(pool.withSnapshotReserve(percent));
   }
 
   @Override
@@ -129,11 +145,11 @@ public final class PoolService implements Pools {
     if (pool.settings().failureDomain() == failureDomain) {
       return Decision.reply(describe(space));
     }
-    requireFormat("the failure domain of pool " + pool.name() + " can't be changed");
+    requireFormat(ClusterFormat.WITH_POOLS, "the failure domain of pool " + pool.name() + " can't be changed");
     if (failureDomain == FailureDomain.ZONE) {
       requireFitInZones(space);
     }
-    return put(new PoolRecord(pool.name(), pool.replicas(), failureDomain));
+    return put(pool.settings().withFailureDomain(failureDomain));
   }
 
   /** With too few zones no replica is forced into one, so the capacity stays as it is. */
@@ -162,13 +178,13 @@ public final class PoolService implements Pools {
     return new Decision<>(List.of(new Change.Put(pool)), () -> describe(spaces.of(pool.name())));
   }
 
-  private void requireFormat(String refused) {
+  private void requireFormat(int needed, String refused) {
     int format = context.table(ClusterTable.class).format();
-    if (format < ClusterFormat.WITH_POOLS) {
+    if (format < needed) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
           refused + ": the cluster has format " + format,
-          "upgrade all servers, then run `kurve cluster upgrade`");
+          "upgrade all servers, then run `kurve cluster upgrade`; on Kubernetes, set `spec.formatVersion` to " + needed);
     }
   }
 

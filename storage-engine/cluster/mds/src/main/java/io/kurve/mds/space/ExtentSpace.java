@@ -7,6 +7,7 @@ import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverRegistry;
+import io.kurve.core.metadata.PoolCapacity;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.state.Image;
@@ -100,6 +101,39 @@ public final class ExtentSpace {
         .toList();
   }
 
+  /** The copysets in which a write that needs an extent waits. */
+  List<CopysetId> withoutSpareSlots(List<CopysetRecord> among) {
+    return among.stream()
+        .filter(copyset -> spareSlots(copyset) <= 0)
+        .map(copyset -> copyset.copyset().id())
+        .toList();
+  }
+
+  /** The copysets that can record no more changes, so that writes to clones wait too. */
+  List<CopysetId> withoutControlSpace(List<CopysetRecord> among) {
+    return among.stream()
+        .filter(copyset ->
+            spareSlots(copyset) == ChunkserverRegistry.HeartbeatReply.CONTROL_FULL
+                || use.layerPercent(copyset.copyset()) == 100)
+        .map(copyset -> copyset.copyset().id())
+        .toList();
+  }
+
+  /**
+   * The copysets of full disks on which a burst of extents has taken reserved slots (ADR 103). The
+   * first write to any chunk waits there.
+   */
+  List<CopysetId> overdrawn(List<ChunkserverRecord> among) {
+    return among.stream()
+        .filter(disk -> use.extentSlots(disk.id()) > 0)
+        .filter(disk -> use.used(disk.id()) >= PoolCapacity.usableSlots(disk.slots()))
+        .filter(disk ->
+            copysetsOf(disk).stream().mapToLong(volumeTable::reservedChunks).sum()
+                > use.used(disk.id()) - use.extentSlots(disk.id()))
+        .flatMap(disk -> copysetsOf(disk).stream())
+        .toList();
+  }
+
   private List<CopysetId> copysetsOf(ChunkserverRecord disk) {
     return topologyTable.copysetsOf(disk.replica()).stream()
         .map(copyset -> copyset.copyset().id())
@@ -109,15 +143,19 @@ public final class ExtentSpace {
   /**
    * Refuses a snapshot after which the volume's writes would soon have to wait.
    *
+   * @param reservePercent of the volume's pool
    * @throws KurveException NO_SPACE
    */
-  public void requireSpaceForSnapshot(VolumeRecord volume) {
+  void requireSpaceForSnapshot(VolumeRecord volume, Optional<Integer> reservePercent) {
     copysetLimit.requireSpaceForSnapshot(volume);
     chunksByDisk(volume.id())
         .forEach((id, chunks) -> {
           ChunkserverRecord disk = topologyTable.chunkserver(id).orElseThrow();
-          if (isNearlyFull(disk)
-              || disks.left(disk) + use.extentSlots(id) < VolumeSpace.headroom(chunks)) {
+          long needed =
+              reservePercent.isPresent()
+                  ? Math.ceilDiv(chunks * reservePercent.get(), 100)
+                  : VolumeSpace.headroom(chunks) - use.extentSlots(id);
+          if (isNearlyFull(disk) || disks.left(disk) < needed) {
             throw new KurveException(
                 ErrorCode.NO_SPACE,
                 "volume " + volume.name() + " can't be snapshotted: " + describe(disk),

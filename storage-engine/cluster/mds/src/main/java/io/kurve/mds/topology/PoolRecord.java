@@ -6,12 +6,13 @@ import io.kurve.mds.record.Keys;
 import io.kurve.mds.record.RecordKind;
 import io.kurve.mds.record.StoredRecord;
 import io.kurve.protocol.v1.StoredPool;
+import java.util.Optional;
 
 /**
- * A pool's settings. The default pool has a record only once its failure domain has been set; until
- * then the cluster's record describes it.
+ * A pool's settings. In a cluster from before format 3, the default pool has a record only once a
+ * setting has been changed; until then the cluster's record describes it.
  */
-public record PoolRecord(String name, int replicas, FailureDomain failureDomain)
+public record PoolRecord(String name, int replicas, FailureDomain failureDomain, Optional<Integer> snapshotReservePercent)
     implements StoredRecord {
   static final RecordKind<PoolRecord> KIND =
       RecordKind.protobuf(
@@ -21,6 +22,19 @@ public record PoolRecord(String name, int replicas, FailureDomain failureDomain)
     if (replicas < 1 || replicas > Pool.MOST_REPLICAS) {
       throw new IllegalArgumentException("pool " + name + " can't have " + replicas + " replicas");
     }
+  }
+
+  /** Without a snapshot reserve, as format 2 stores a pool. */
+  public PoolRecord(String name, int replicas, FailureDomain failureDomain) {
+    this(name, replicas, failureDomain, Optional.empty());
+  }
+
+  public PoolRecord withSnapshotReserve(int percent) {
+    return new PoolRecord(name, replicas, failureDomain, Optional.of(percent));
+  }
+
+  public PoolRecord withFailureDomain(FailureDomain domain) {
+    return new PoolRecord(name, replicas, domain, snapshotReservePercent);
   }
 
   @Override
@@ -34,7 +48,9 @@ public record PoolRecord(String name, int replicas, FailureDomain failureDomain)
   }
 
   private StoredPool write() {
-    return StoredPool.newBuilder()
+    StoredPool.Builder out = StoredPool.newBuilder();
+    snapshotReservePercent.ifPresent(out::setSnapshotReservePercent);
+    return out
         .setName(name)
         .setReplicas(replicas)
         .setFailureDomain(failureDomain.label())
@@ -43,6 +59,7 @@ public record PoolRecord(String name, int replicas, FailureDomain failureDomain)
 
   private static PoolRecord read(StoredPool in) {
     return new PoolRecord(
-        in.getName(), in.getReplicas(), FailureDomain.parse(in.getFailureDomain()));
+        in.getName(), in.getReplicas(), FailureDomain.parse(in.getFailureDomain()),
+        in.hasSnapshotReservePercent() ? Optional.of(in.getSnapshotReservePercent()) : Optional.empty());
   }
 }

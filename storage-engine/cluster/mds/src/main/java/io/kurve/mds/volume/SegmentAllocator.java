@@ -134,9 +134,10 @@ public final class SegmentAllocator {
    * A copyset for each chunk of a segment; those past the volume's end need no space yet.
    *
    * @param salt turns the order in which equally cheap copysets take their turns
+   * @param onWait runs if the segment has to wait for space
    * @throws KurveException UNAVAILABLE, or NO_SPACE in a pool that is overcommitted on purpose
    */
-  Allocation allocate(String what, int chunksInUse, long salt, Supplier<CopysetId> newIds) {
+  Allocation allocate(String what, int chunksInUse, long salt, Supplier<CopysetId> newIds, Runnable onWait) {
     emptiestOfAlike().forEach(copyset -> candidates.add(candidate(copyset)));
     if (candidates.isEmpty()) {
       throw new KurveException(
@@ -158,7 +159,11 @@ public final class SegmentAllocator {
         found = found.or(() -> cheapest(_ -> true));
       }
       if (found.isEmpty()) {
-        throw volumes.owesSpace() ? mustWait(what) : noSpace(what, chunksInUse, chunk);
+        if (!volumes.owesSpace()) {
+          throw noSpace(what, chunksInUse, chunk);
+        }
+        onWait.run();
+        throw mustWait(what);
       }
       take(found.get());
       chosen.add(found.get().id);

@@ -162,6 +162,14 @@ public final class SnapshotTable implements Table {
     return rollbacks(volume).ids().getLast();
   }
 
+  /** The volume that the snapshot is listed under, or what is left of that volume. */
+  public VolumeRecord owner(SnapshotRecord snapshot, VolumeTable volumes) {
+    return volumes
+        .volume(currentId(snapshot.volume()))
+        .or(() -> volumes.volume(snapshot.volume()))
+        .orElseThrow();
+  }
+
   /** The id with which the volume was created; no rollback changes it. */
   public VolumeId firstId(VolumeId volume) {
     return rollbacks(volume).ids().getFirst();

@@ -2,6 +2,8 @@ package io.kurve.mds.volume;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.unit.ByteSize;
@@ -10,6 +12,7 @@ import io.kurve.mds.state.Image;
 import io.kurve.mds.state.Versioned;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * One whose destruction has begun counts no more: nobody can stop that, and its space is on its
- * way. Snapshots count on top: with their extents, and at least with their volumes' {@link
- * #headroom}.
+ * way. Snapshots count on top: with their extents and their volumes' snapshot reserves (rule D12).
+ * A pool without that policy counts the extents, and at least the volumes' {@link #headroom}.
  */
 public final class VolumeSpace {
   private final Image image;
@@ -138,7 +141,70 @@ public final class VolumeSpace {
     return sizeBytes() + snapshotBytes();
   }
 
+  /** Empty for a pool from before format 3, until it is set. */
+  public Optional<Integer> reservePercent() {
+    return pool.layout().settings().snapshotReservePercent();
+  }
+
+  public boolean hasSnapshots() {
+    return volumes().map(VolumeRecord::id).anyMatch(image.table(SnapshotTable.class)::hasSnapshots);
+  }
+
+  /**
+   * The sum of the snapshot reserves; by the default percentage in a pool without that policy. A
+   * volume in the recycle bin keeps its reserve, because restoring the volume is never refused.
+   *
+   * @param next volumes that are about to get a snapshot
+   */
+  public long reserveBytes(List<VolumeId> next) {
+    SnapshotTable snapshots = image.table(SnapshotTable.class);
+    VolumeTable table = image.table(VolumeTable.class);
+    int percent = reservePercent().orElse(Pool.DEFAULT_SNAPSHOT_RESERVE_PERCENT);
+    return Geometry.CHUNK_BYTES
+        * volumes()
+            .filter(volume -> volume.state() != Volume.State.DELETING)
+            .map(VolumeRecord::id)
+            .filter(id -> snapshots.hasSnapshots(id) || next.contains(id))
+            .mapToLong(id -> table.snapshotReserveSlots(id, percent))
+            .sum();
+  }
+
+  /**
+   * Describes what is missing if volumes, extents and snapshot reserves exceed the pool's limit.
+   *
+   * @param next as for {@link #reserveBytes}
+   */
+  public Optional<String> reserveShortage(List<VolumeId> next) {
+    long reserve = reserveBytes(next);
+    long limit = policy().limitBytes(capacityBytes());
+    long missing = sizeBytes() + extentBytes() + reserve - limit;
+    if (missing <= 0) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "%s lacks %s: its limit is %s, volumes take %s, snapshots hold %s, and the snapshot reserve needs %s"
+            .formatted(
+                pool.layout().title(),
+                new ByteSize(missing),
+                new ByteSize(limit),
+                new ByteSize(sizeBytes()),
+                new ByteSize(extentBytes()),
+                new ByteSize(reserve)));
+  }
+
+  public String reserveRemedy() {
+    return "delete snapshots (`kurve snapshot list` shows their space), delete and purge volumes, or add disks"
+        + (reservePercent().orElse(0) > 0
+            ? "; `kurve pool set %s --snapshot-reserve PERCENT` lowers the reserve, but writes may then wait sooner"
+                .formatted(pool.layout().name())
+            : "")
+        + purgeHint();
+  }
+
   private long snapshotBytes() {
+    if (reservePercent().isPresent()) {
+      return extentBytes() + reserveBytes(List.of());
+    }
     SnapshotTable snapshots = image.table(SnapshotTable.class);
     long headroomChunks =
         volumes()

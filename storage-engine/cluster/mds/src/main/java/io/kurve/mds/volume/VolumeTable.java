@@ -255,6 +255,19 @@ public final class VolumeTable implements Table {
     return segments(volume).map(VolumeSegments::reservedByCopyset).orElse(Map.of());
   }
 
+  /**
+   * The slots that writes after the volume's newest snapshot can take: a share of its mapped chunks,
+   * and one partly used slot in each of its copysets.
+   */
+  long snapshotReserveSlots(VolumeId volume, int percent) {
+    VolumeSegments mapped = segments.get(volume);
+    if (mapped == null || percent == 0) {
+      return 0;
+    }
+    long chunks = mapped.reservedChunks();
+    return Math.ceilDiv(chunks * percent, 100) + Math.min(chunks, mapped.copysets().cardinality());
+  }
+
   /** Tests whether a volume has reserved a chunk in any of the copysets. */
   public Predicate<VolumeId> reservesIn(Collection<CopysetId> copysets) {
     BitSet numbers = tally.numbers(copysets);

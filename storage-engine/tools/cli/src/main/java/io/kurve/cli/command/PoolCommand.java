@@ -1,13 +1,18 @@
 package io.kurve.cli.command;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Pools;
 import io.kurve.core.text.Table;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Count;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
@@ -42,7 +47,8 @@ public final class PoolCommand {
       String health,
       long capacityBytes,
       long usedBytes,
-      long availableBytes) {
+      long availableBytes,
+      Optional<Integer> snapshotReservePercent) {
     static PoolView of(Pool pool) {
       return new PoolView(
           pool.name(),
@@ -55,7 +61,8 @@ public final class PoolCommand {
           VolumeView.lower(pool.health()),
           pool.capacityBytes(),
           pool.usedBytes(),
-          pool.availableBytes());
+          pool.availableBytes(),
+          pool.snapshotReservePercent());
     }
   }
 
@@ -96,7 +103,8 @@ public final class PoolCommand {
             "VOLUMES",
             "USED",
             "CAPACITY",
-            "AVAILABLE");
+            "AVAILABLE",
+            "SNAPSHOT RESERVE");
     for (PoolView pool : pools) {
       table.row(
           pool.name(),
@@ -108,7 +116,8 @@ public final class PoolCommand {
           pool.volumes(),
           new ByteSize(pool.usedBytes()),
           new ByteSize(pool.capacityBytes()),
-          new ByteSize(pool.availableBytes()));
+          new ByteSize(pool.availableBytes()),
+          pool.snapshotReservePercent().map(percent -> percent + " %").orElse("not set"));
     }
     return table.toString();
   }
@@ -155,7 +164,7 @@ public final class PoolCommand {
   @Command(
       name = "set",
       description = {
-        "Changes a pool's failure domain.",
+        "Changes a pool's failure domain or snapshot reserve.",
         "With zone, replicas that share a zone move apart in the background, and the capacity becomes what the smallest zones allow. Chunkservers name their zone with --zone."
       },
       mixinStandardHelpOptions = true)
@@ -163,13 +172,40 @@ public final class PoolCommand {
       @Parameters(paramLabel = "NAME") String name,
       @Option(
               names = "--failure-domain",
-              required = true,
               paramLabel = "server|zone",
               converter = DomainConverter.class,
               description = DOMAIN)
-          FailureDomain failureDomain,
+          @Nullable FailureDomain failureDomain,
+      @Option(
+              names = "--snapshot-reserve",
+              paramLabel = "PERCENT",
+              description =
+                  "how much of a volume's mapped size is kept free for writes after its snapshots, 0 to 100; a new pool has 20")
+          @Nullable Integer reservePercent,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
+    Pool pool = null;
+    List<String> changes = new ArrayList<>();
+    if (reservePercent != null) {
+      Pool.checkSnapshotReserve(name, reservePercent);
+      pool = VolumeCommand.call(pools(cluster).setSnapshotReserve(name, reservePercent));
+      changes.add("the snapshot reserve of pool %s is %d %%".formatted(name, reservePercent));
+    }
+    if (failureDomain != null) {
+      pool = setFailureDomain(cluster, name, failureDomain);
+      changes.add("the failure domain of pool %s is the %s".formatted(name, failureDomain.label()));
+    }
+    if (pool == null) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "no setting is given for pool " + name,
+          "give --failure-domain or --snapshot-reserve");
+    }
+    session.console().result(output.json(), PoolView.of(pool), () -> String.join("\n", changes));
+    return 0;
+  }
+
+  private Pool setFailureDomain(ClusterOptions cluster, String name, FailureDomain failureDomain) {
     Pool pool = VolumeCommand.call(pools(cluster).setFailureDomain(name, failureDomain));
     if (pool.failureDomains() < pool.replicas()) {
       session
@@ -181,13 +217,7 @@ public final class PoolCommand {
                       Count.of(pool.replicas(), failureDomain.label()),
                       pool.failureDomains()));
     }
-    session
-        .console()
-        .result(
-            output.json(),
-            PoolView.of(pool),
-            () -> "the failure domain of pool %s is the %s".formatted(name, failureDomain.label()));
-    return 0;
+    return pool;
   }
 
   @Command(
