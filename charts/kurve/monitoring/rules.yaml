@@ -113,6 +113,22 @@ groups:
           description: >-
             New volumes can take only {{ $value | humanizePercentage }} of pool {{ $labels.pool }}.
           runbook_url: docs/RUNBOOK.md#kurvepoolfullyprovisioned
+      - alert: KurveSnapshotSpaceLow
+        expr: group by (kurve_cluster) (kurve:cluster_reasons{code=~"SNAPSHOT_RESERVE_SHORT|SNAPSHOT_SPACE_LOW|SNAPSHOT_SPACE_FULL"} > 0)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Space for snapshots is running out.
+          description: Writes in cluster {{ $labels.kurve_cluster }} may have to wait if its snapshots keep growing.
+          runbook_url: docs/RUNBOOK.md#kurvesnapshotspacelow
+      - alert: KurveWritesWaitForSpace
+        expr: group by (kurve_cluster) (kurve:cluster_reasons{code="WRITES_WAIT_FOR_SPACE"} > 0)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Writes wait for space.
+          description: The status of cluster {{ $labels.kurve_cluster }} names the volumes and the snapshots that hold the space.
+          runbook_url: docs/RUNBOOK.md#kurvewriteswaitforspace
       - alert: KurveBlocksUnrepaired
         expr: kurve:cluster_reasons{code=~"BLOCKS_DAMAGED|BLOCKS_UNREPAIRED|REPLICAS_DIFFER|WAL_DAMAGED"} > 0
         for: 5m

@@ -186,6 +186,32 @@ tests:
       - {alertname: KurvePoolAlmostFull, eval_time: 25m, exp_alerts: []}
       - {alertname: KurvePoolFullyProvisioned, eval_time: 25m, exp_alerts: []}
 
+  - name: a short snapshot reserve warns before writes wait
+    interval: 1m
+    input_series:
+      - {series: 'kurve_cluster_reasons{kurve_cluster="a", code="SNAPSHOT_RESERVE_SHORT"}', values: 0 1 1 1 1 0}
+      - {series: 'kurve_cluster_reasons{kurve_cluster="a", code="WRITES_WAIT_FOR_SPACE"}', values: 0 0 0 1 1 0}
+    alert_rule_test:
+      - alertname: KurveSnapshotSpaceLow
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, kurve_cluster: a}
+            exp_annotations:
+              summary: Space for snapshots is running out.
+              description: Writes in cluster a may have to wait if its snapshots keep growing.
+              runbook_url: docs/RUNBOOK.md#kurvesnapshotspacelow
+      - {alertname: KurveWritesWaitForSpace, eval_time: 3m, exp_alerts: []}
+      - alertname: KurveWritesWaitForSpace
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {severity: critical, kurve_cluster: a}
+            exp_annotations:
+              summary: Writes wait for space.
+              description: The status of cluster a names the volumes and the snapshots that hold the space.
+              runbook_url: docs/RUNBOOK.md#kurvewriteswaitforspace
+      - {alertname: KurveSnapshotSpaceLow, eval_time: 5m, exp_alerts: []}
+      - {alertname: KurveWritesWaitForSpace, eval_time: 5m, exp_alerts: []}
+
   - name: the MDS reports damage that stays
     interval: 1m
     input_series:

@@ -37,6 +37,7 @@ final class Findings {
     String choice = inventory.all("KurveCluster").count() > 1 ? " --cluster " + cluster.name() : "";
     found.stream()
         .map(buckets::explain)
+        .map(new SnapshotCauses(inventory)::explain)
         .forEach(one ->
             add(
                 new Reason(
