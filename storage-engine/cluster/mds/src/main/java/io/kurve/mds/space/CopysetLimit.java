@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 
 /**
  * Which copysets are near their own limit for what is written after snapshots. More disks do not
- * raise this limit. An instance describes the moment of its creation.
+ * raise this limit, which only format 2 has. An instance describes the moment of its creation.
  */
 public final class CopysetLimit {
   private static final int NAMED_VOLUMES = 5;
@@ -52,7 +52,7 @@ public final class CopysetLimit {
       if (volumes.isEmpty()) {
         return "wait until the space of deleted snapshots is freed, or discard unused data with fstrim";
       }
-      return "delete snapshots of %s%s (`kurve snapshot list` shows their space); if they have or are clones, run `kurve volume flatten CLONE`"
+      return "delete snapshots of %s%s (`kurve snapshot list` shows their space); if they have or are clones, run `kurve volume flatten CLONE`; `kurve cluster upgrade` removes this limit"
           .formatted(
               volumes.stream().limit(NAMED_VOLUMES).collect(Collectors.joining(", ")),
               volumes.size() > NAMED_VOLUMES ? ", …" : "");
