@@ -48,8 +48,10 @@ class BackupIT {
   private static final int MIB = 1 << 20;
   private static final int ALWAYS = Integer.MAX_VALUE;
 
-  /** The data objects from the 16th MiB of a segment on. */
+  /** The packs from the 16th MiB of a segment on. */
   private static final String LATER_RANGES = " \\S+/0[1-3]\\p{XDigit}\\.0\\.";
+
+  private static final String LAST_PACK = " \\S+/03c\\.0\\.";
 
   private final Random random = new Random(1);
   private final byte[] content = new byte[64 * MIB];
@@ -129,7 +131,7 @@ class BackupIT {
     playground.json("snapshot", "create", "demo@tuesday");
     JsonNode second = json("backup", "create", "demo@tuesday", key, "--label", "schedule=daily");
     assertThat(full.out()).contains(second.get("parent").asText());
-    assertThat(second.get("uploaded_bytes").asInt()).isBetween(2 * MIB, 2 * MIB + 4096);
+    assertThat(second.get("uploaded_bytes").asInt()).isBetween(MIB + 4096, MIB + 8192);
 
     playground.kurve("playground", "destroy", "--yes").ok();
     assertThat(
@@ -151,27 +153,30 @@ class BackupIT {
   @Test
   @Tag("long")
   void rule51KilledCommandsAreFinishedByTheSameCommands() throws Exception {
-    write(0, 40 * MIB);
+    write(0, 64 * MIB);
     playground.json("snapshot", "create", "demo@a");
     url = proxy.endpoint() + "/data/backups";
 
-    kill("PUT" + LATER_RANGES, 16, "backup", "create", "demo@a", key);
+    kill("PUT" + LAST_PACK, "backup", "create", "demo@a", key);
+    Deadline.await("a pack is stored", () -> !keys("backups/kurve-backups/data/").isEmpty());
+    long stored = keys("backups/kurve-backups/data/").size();
     assertThat(run("backup", "list").ok().out()).contains("demo@a", "incomplete");
     assertFails(3, "has no manifest", "backup", "restore", "demo@a", "copy", key);
-    assertThat(json("backup", "create", "demo@a", key).get("uploaded_bytes").asInt())
-        .isLessThan(25 * MIB);
+    assertThat(json("backup", "create", "demo@a", key).get("uploaded_bytes").asLong())
+        .isLessThan((65 - 4 * stored) * MIB);
 
-    kill("GET" + LATER_RANGES, 16, "backup", "restore", "demo@a", "copy", key);
+    kill("GET" + LAST_PACK, "backup", "restore", "demo@a", "copy", key);
     assertThat(volumeNames())
         .doesNotContain("copy")
         .anyMatch(name -> name.startsWith("restoring-copy-"));
-    run("backup", "restore", "demo@a", "copy", key).ok();
+    assertThat(run("backup", "restore", "demo@a", "copy", key).ok().err())
+        .contains("resuming an interrupted run").doesNotContain("(0 %)");
     assertHoldsContent("copy");
     Deadline.await(
         "the interrupted restore's volume is gone",
         () -> volumeNames().stream().noneMatch(name -> name.startsWith("restoring")));
 
-    kill("DELETE" + LATER_RANGES, 1, "backup", "delete", "demo@a");
+    kill("DELETE" + LATER_RANGES, "backup", "delete", "demo@a");
     assertThat(json("backup", "list").get("backups")).isEmpty();
     run("backup", "delete", "demo@a").ok();
     assertThat(keys("")).isEmpty();
@@ -211,6 +216,46 @@ class BackupIT {
     assertRestoresContent("demo@d");
   }
 
+  @Test
+  @Tag("long")
+  void scatteredWritesUploadLittleMoreThanTheirSize() throws Exception {
+    write(0, 64 * MIB);
+    playground.json("snapshot", "create", "demo@a");
+    run("backup", "create", "demo@a").ok();
+    for (int page = 0; page < 128; page++) {
+      write(random.nextInt(8192) * 8192, 8192);
+    }
+    playground.json("snapshot", "create", "demo@b");
+
+    assertThat(json("backup", "create", "demo@b").get("uploaded_bytes").asInt())
+        .isLessThan(MIB + 8192);
+    assertRestoresContent("demo@b");
+  }
+
+  @Test
+  @Tag("long")
+  void d6AnEarlierReleaseDestroysNoNewBackup() throws Exception {
+    Path old = Release.afterTheFirst().getFirst().build();
+    write(0, 8 * MIB);
+    playground.json("snapshot", "create", "demo@old");
+    Shell.await(launch(old, "backup", "create", "demo@old")).ok();
+    assertRestoresContent("demo@old");
+    for (String snapshot : List.of("demo@a", "demo@b")) {
+      write(4096, 4096);
+      playground.json("snapshot", "create", snapshot);
+      run("backup", "create", snapshot).ok();
+    }
+    run("backup", "delete", "demo@a").ok();
+
+    assertThat(Shell.await(launch(old, "backup", "delete", "demo@b")).exit()).isEqualTo(9);
+    assertThat(Shell.await(launch(old, "backup", "delete", "demo@old")).ok().err())
+        .contains("backup format 2");
+
+    assertRestoresContent("demo@b");
+    run("backup", "delete", "demo@b").ok();
+    assertThat(keys("")).isEmpty();
+  }
+
   void assertRestoresContent(String backup) throws Exception {
     run("backup", "restore", backup, "copy").ok();
     assertHoldsContent("copy");
@@ -233,7 +278,7 @@ class BackupIT {
     assertFails(8, "but the given key is", "backup", "restore", "demo@a", "copy", wrong);
     assertFails(4, "volume demo exists already", "backup", "restore", "demo@a", "demo", key);
 
-    String object = keys("backups/kurve-backups/data/demo/00000/001.0").getFirst();
+    String object = keys("backups/kurve-backups/data/demo/00000/000.0").getFirst();
     await(bucket.put(object, ByteBuffer.allocate(100)));
     assertFails(8, object + " does not match", "backup", "restore", "demo@a", "copy", key);
     await(bucket.delete(object));
@@ -418,13 +463,13 @@ class BackupIT {
     return await(bucket.list(prefix, "", 1000));
   }
 
-  /** Kills the command once this many of its requests hang. They reach the server afterwards. */
-  private void kill(String requests, int hanging, String... arguments) throws Exception {
+  /** Kills the command once one of these requests hangs. It reaches the server afterwards. */
+  private void kill(String requests,  String... arguments) throws Exception {
     proxy.plan(requests, FaultyS3.Fault.HOLD, ALWAYS);
     Shell.Running running = launch(arguments);
     Deadline.await(
         "the command waits for S3",
-        () -> proxy.spoiled() >= hanging || !running.process().isAlive());
+        () -> proxy.spoiled() > 0 || !running.process().isAlive());
     assertThat(running.process().isAlive()).as(Files.readString(running.err())).isTrue();
     Shell.end(running);
     proxy.heal();
@@ -453,12 +498,16 @@ class BackupIT {
 
   /** With the bucket, the playground, and no AWS_* variables but the test's. */
   private Shell.Running launch(String... arguments) throws IOException {
+    return launch(Shell.ROOT, arguments);
+  }
+
+  private Shell.Running launch(Path build, String... arguments) throws IOException {
     List<String> command = new ArrayList<>(List.of("env"));
     System.getenv().keySet().stream()
         .filter(name -> name.startsWith("AWS_"))
         .forEach(name -> command.add("--unset=" + name));
     variables.forEach((name, value) -> command.add(name + "=" + value));
-    command.add(Shell.ROOT.resolve("kurve").toString());
+    command.add(build.resolve("kurve").toString());
     command.addAll(List.of(arguments));
     command.addAll(List.of("--s3", url, "--dir", playground.directory().toString()));
     return Shell.start(command.toArray(String[]::new));

@@ -31,7 +31,7 @@ public record Backup(
   }
 
   /**
-   * @param dataBytes in the ranges that are not all zeros, before compression
+   * @param dataBytes in the ranges of 1 MiB that have a stored block, before compression
    * @param uploadedBytes by the run that completed the backup, after compression
    */
   public record Totals(Instant finished, long dataBytes, long uploadedBytes) {}

@@ -40,8 +40,14 @@ public final class BackupCreator {
   private final Repository repository;
   private final Catalog catalog;
   private final ClusterAccess cluster;
+  private final Packing packing;
 
   public BackupCreator(Repository repository, ClusterAccess cluster) {
+    this(repository, cluster, Packing.STANDARD);
+  }
+
+  BackupCreator(Repository repository, ClusterAccess cluster, Packing packing) {
+    this.packing = packing;
     this.repository = repository;
     this.catalog = new Catalog(repository);
     this.cluster = cluster;
@@ -161,7 +167,16 @@ public final class BackupCreator {
         catalog.markDeleted(entry);
         return Optional.empty();
       }
-      Manifest manifest = uploadObjects(description, changes);
+      Manifest manifest;
+      try {
+        manifest = uploadObjects(description, changes);
+      } catch (KurveException failure) {
+        // Once this run is deleted, it no longer pins the parent's tables.
+        if (failure.code() == ErrorCode.BAD_STORE) {
+          requireIntact(entry);
+        }
+        throw failure;
+      }
       requireIntact(entry);
       catalog.finish(entry, manifest);
       requireIntact(entry);
@@ -211,6 +226,7 @@ public final class BackupCreator {
               .map(other -> Description.Source.of(cluster.id(), other))
               .collect(Collectors.toSet());
       return relatives.stream()
+          .filter(other -> other.description().format() == ObjectKind.VERSION)
           .filter(other -> existing.contains(other.description().source()))
           .sorted(
               Comparator.comparing((Relative other) -> other.description().source().snapshot())
@@ -223,6 +239,7 @@ public final class BackupCreator {
               .map(VolumeAdmin.VolumeUse::volume)
               .anyMatch(volume -> volume.id().equals(snapshot.volume()) && volume.shared());
       return new Description(
+          ObjectKind.VERSION,
           repository.newId(entries.stream().map(Catalog.Entry::id)),
           request.name(),
           source,
@@ -243,11 +260,11 @@ public final class BackupCreator {
             new Upload(
                 repository,
                 description,
+                packing,
                 new Payload(key),
-                reader.open(),
-                changes.ranges(),
+                new SnapshotReader(reader.open()),
                 progress);
-        RangeTable root = upload.run(changes.parent().map(Manifest::root).orElse(RangeTable.EMPTY));
+        RangeTable root = upload.run(changes);
         return Manifest.signed(description, repository.now(), upload.uploadedBytes(), root, key);
       }
     }

@@ -8,20 +8,24 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
  * Restores backups into new volumes. The data goes into a volume with a temporary name, which gets
- * the wanted name only when it is complete.
+ * the wanted name only when it is complete. An interrupted restore leaves that volume, and the next restore of the same backup continues in it.
  */
 public final class BackupRestorer {
   private static final int NAME_CHARACTERS = 40;
   private static final int HASH_DIGITS = 12;
+
+  /** Repeating the command does not help after these, so the partial volume is deleted. */
+  private static final Set<ErrorCode> PERMANENT =
+      Set.of(ErrorCode.BAD_STORE, ErrorCode.NOT_FOUND, ErrorCode.ALREADY_EXISTS, ErrorCode.UNSUPPORTED, ErrorCode.DATA_LOST);
 
   public record Restored(Backup backup, Volume volume) {}
 
@@ -56,22 +60,70 @@ public final class BackupRestorer {
 
   private Restored restore(Download download, String name, String pool) {
     Description.Shape shape = download.shape();
-    try (TemporaryVolume target =
-        new TemporaryVolume(cluster, createTemporary(name, pool, shape))) {
-      BlockVolume volume = target.open();
-      download.run((offset, range) ->
-          TemporaryVolume.awaitIo(volume, volume.write(offset, ByteBuffer.wrap(range))));
-      TemporaryVolume.awaitIo(volume, volume.flush());
-      shape
-          .formatted()
-          .ifPresent(fileSystem -> await(cluster.recordFileSystem(volume, fileSystem)));
-      return new Restored(download.backup(), target.keepAs(name));
+    VolumeAdmin.NewVolume wanted =
+        new VolumeAdmin.NewVolume(
+            temporaryName(name), shape.sizeBytes(), shape.logicalBlockBytes(), shape.shared(), pool);
+    return takeOverLeftover(name, wanted)
+        .flatMap(leftover -> fill(download, leftover, name, true))
+        .or(() -> fill(download, create(wanted), name, false))
+        .orElseThrow();
+  }
+
+  private Volume create(VolumeAdmin.NewVolume wanted) {
+    return await(cluster.volumes().create("restore-" + repository.newId(Stream.empty()), wanted));
+  }
+
+  /** Empty if the volume is a leftover that cannot be resumed. It is deleted then. */
+  private Optional<Restored> fill(Download download, Volume partial, String name, boolean isLeftover) {
+    try (TemporaryVolume target = new TemporaryVolume(cluster, partial)) {
+      target.setKept(true);
+      try {
+        BlockVolume volume = target.open();
+        if (partial.shared()) {
+          fenceOthers(volume);
+        }
+        RestoreWriter writer = new RestoreWriter(volume, download);
+        if (isLeftover && !writer.resume()) {
+          target.setKept(false);
+          return Optional.empty();
+        }
+        writer.run();
+        download
+            .shape()
+            .formatted()
+            .ifPresent(fileSystem -> await(cluster.recordFileSystem(volume, fileSystem)));
+        return Optional.of(new Restored(download.backup(), target.keepAs(name)));
+      } catch (KurveException failure) {
+        if (PERMANENT.contains(failure.code())) {
+          target.setKept(false);
+          throw failure;
+        }
+        throw resumable(failure, partial);
+      }
     }
   }
 
-  private Volume createTemporary(String name, String pool, Description.Shape shape) {
+  private static KurveException resumable(KurveException failure, Volume partial) {
+    String remedy = "repeat the restore to resume it, or delete volume " + partial.name();
+    return new KurveException(
+        failure.code(),
+        failure.text(),
+        failure.cure().isEmpty() ? remedy : failure.cure() + "; " + remedy,
+        failure);
+  }
+
+  /** A second command could write its resume point over the first block of the finished volume. */
+  private void fenceOthers(BlockVolume volume) {
+    await(cluster.volumes().list()).stream()
+        .filter(use -> use.volume().id().equals(volume.volume().id()))
+        .flatMap(use -> use.attachments().stream())
+        .filter(attachment -> !attachment.id().equals(volume.attachment()))
+        .forEach(attachment -> await(cluster.volumes().fence(attachment.id())));
+  }
+
+  /** Fences earlier attempts, and deletes their volumes unless one has the wanted size and pool. */
+  private Optional<Volume> takeOverLeftover(String name, VolumeAdmin.NewVolume wanted) {
     VolumeAdmin volumes = cluster.volumes();
-    String temporary = temporaryName(name);
     List<VolumeAdmin.VolumeUse> existing = await(volumes.list());
     if (existing.stream()
         .map(VolumeAdmin.VolumeUse::volume)
@@ -81,17 +133,21 @@ public final class BackupRestorer {
           "volume " + name + " exists already",
           "restore under another name, or delete the volume first");
     }
-    for (VolumeAdmin.VolumeUse leftover : existing) {
-      if (leftover.volume().name().equals(temporary)) {
-        leftover.attachments().forEach(attachment -> await(volumes.fence(attachment.id())));
-        await(volumes.delete(leftover.volume().id(), Optional.of(Duration.ZERO)));
+    Optional<Volume> fitting = Optional.empty();
+    for (VolumeAdmin.VolumeUse use : existing) {
+      Volume leftover = use.volume();
+      if (leftover.name().equals(wanted.name())) {
+        use.attachments().forEach(attachment -> await(volumes.fence(attachment.id())));
+        if (leftover.state() == Volume.State.ACTIVE
+            && leftover.sizeBytes() == wanted.sizeBytes()
+            && leftover.pool().equals(wanted.pool())) {
+          fitting = Optional.of(leftover);
+        } else {
+          await(volumes.delete(leftover.id(), Optional.of(Duration.ZERO)));
+        }
       }
     }
-    return await(
-        volumes.create(
-            "restore-" + repository.newId(Stream.empty()),
-            new VolumeAdmin.NewVolume(
-                temporary, shape.sizeBytes(), shape.logicalBlockBytes(), shape.shared(), pool)));
+    return fitting;
   }
 
   /** The same for every attempt, so that an attempt finds what an interrupted one has left. */

@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 final class Decoder {
   private final String key;
   private final ByteBuffer in;
+  private final int version;
 
   Decoder(String key, byte[] content, ObjectKind kind) {
     this.key = key;
@@ -23,11 +24,11 @@ final class Decoder {
     if (int32() != ObjectKind.MAGIC) {
       throw damaged(key, "is not a backup object");
     }
-    int version = Byte.toUnsignedInt(bytes(1)[0]);
+    this.version = Byte.toUnsignedInt(bytes(1)[0]);
     if (version > ObjectKind.VERSION) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
-          "object %s has backup format %d, and this release reads only format %d"
+          "object %s has backup format %d, and this release reads formats up to %d"
               .formatted(key, version, ObjectKind.VERSION),
           "use a newer release of Kurve");
     }
@@ -57,6 +58,15 @@ final class Decoder {
   /** Whether the failure is about one object's content, and not about reaching the bucket. */
   static boolean isUnreadable(KurveException failure) {
     return failure.code() == ErrorCode.BAD_STORE || failure.code() == ErrorCode.UNSUPPORTED;
+  }
+
+  int version() {
+    return version;
+  }
+
+  /** As {@link #rest}, without a copy. */
+  ByteBuffer body() {
+    return in.duplicate();
   }
 
   int int32() {

@@ -15,11 +15,13 @@ import java.util.stream.Stream;
 /**
  * What a backup is of, and what it builds on. Stored as the start record, and in the manifest.
  *
+ * @param format the version in the header of the backup's records
  * @param keyId present if the data is encrypted
  * @param parent the backup whose objects this one shares; empty for a full backup
- * @param resumed interrupted backups of the same snapshot, whose data objects this one adopts
+ * @param resumed interrupted backups of the same snapshot, whose packs this one adopts
  */
 public record Description(
+    int format,
     BackupId id,
     BackupName name,
     Source source,
@@ -74,6 +76,7 @@ public record Description(
 
   static Description read(Decoder in) {
     return new Description(
+        in.version(),
         in.id(),
         new BackupName(in.text(), in.text()),
         new Source(

@@ -17,12 +17,9 @@ final class Download implements AutoCloseable {
   private final Catalog catalog;
   private final LeaseHolder lease;
   private final Progress progress;
-  private final VolumeObjects objects;
-  private final Workers workers;
+  private final TreeReader tree;
   private final Catalog.Described found;
   private final Manifest manifest;
-  private final Payload payload;
-  private final AtomicLong doneBytes = new AtomicLong();
 
   /**
    * Finds the backup, authenticates its manifest, and takes a lease.
@@ -40,11 +37,11 @@ final class Download implements AutoCloseable {
     this.manifest = catalog.readManifest(found.entry());
     Optional<EncryptionKey> key = EncryptionKey.fitted(given, manifest.description().keyId());
     manifest.authenticate(key);
-    this.objects = new VolumeObjects(repository, selection.name().volume());
-    this.workers = repository.workers();
-    this.payload = new Payload(key);
     this.progress = progress;
     this.lease = new LeaseHolder(repository, found.entry(), holder, progress);
+    this.tree =
+        new TreeReader(
+            new VolumeObjects(repository, selection.name().volume()), repository.workers(), new Payload(key), lease);
     lease.renewIfDue();
   }
 
@@ -79,13 +76,10 @@ final class Download implements AutoCloseable {
     return manifest.description().shape();
   }
 
-  /**
-   * Passes each range that is not all zeros, with its offset, to the sink: in parallel and in any
-   * order.
-   */
-  void run(BiConsumer<Long, byte[]> sink) {
+  /** See {@link TreeReader#read}. */
+  void run(ResumePoint from, BiConsumer<Place, byte[]> sink) {
     try {
-      read(sink);
+      read(from, sink);
     } catch (KurveException failure) {
       if (failure.code() == ErrorCode.BAD_STORE && isDeleted()) {
         throw new KurveException(
@@ -102,7 +96,7 @@ final class Download implements AutoCloseable {
   /** Reads every object, and records in the catalog whether that was possible. */
   Backup verify() {
     try {
-      run((_, _) -> {});
+      run(ResumePoint.START, (_, _) -> {});
     } catch (KurveException failure) {
       // An outage or a refusal says nothing about the backup.
       if (failure.code() == ErrorCode.BAD_STORE) {
@@ -135,32 +129,17 @@ final class Download implements AutoCloseable {
         .noneMatch(entry -> entry.id().equals(backup().id()) && !entry.isEnded());
   }
 
-  private void read(BiConsumer<Long, byte[]> sink) {
+  private void read(ResumePoint from, BiConsumer<Place, byte[]> sink) {
     long totalBytes = manifest.totals().dataBytes();
-    progress.advanced(0, totalBytes);
-    descend(
-        Place.ROOT,
+    AtomicLong doneBytes = new AtomicLong(from.doneBytes());
+    progress.advanced(doneBytes.get(), totalBytes);
+    tree.read(
         manifest.root(),
-        (place, reference) -> {
-          lease.renewIfDue();
-          long done =
-              workers.withBuffer(() -> {
-                sink.accept(place.offset(), objects.readData(payload, place, reference));
-                return doneBytes.addAndGet(Place.RANGE_BYTES);
-              });
-          progress.advanced(done, totalBytes);
-        });
-  }
-
-  private void descend(Place place, RangeTable table, BiConsumer<Place, Reference> data) {
-    workers.forEach(
-        List.copyOf(table.slots().entrySet()),
-        slot -> {
-          Place child = place.child(slot.getKey());
-          if (child.isData()) {
-            data.accept(child, slot.getValue());
-          } else {
-            descend(child, objects.readTable(child, slot.getValue()), data);
+        from,
+        (place, range) -> {
+          sink.accept(place, range);
+          if (place.firstRange() >= from.nextRange()) {
+            progress.advanced(doneBytes.addAndGet(Place.RANGE_BYTES), totalBytes);
           }
         });
   }

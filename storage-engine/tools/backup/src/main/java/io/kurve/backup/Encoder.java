@@ -14,8 +14,12 @@ final class Encoder {
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
   Encoder(ObjectKind kind) {
+    this(kind, kind.version);
+  }
+
+  Encoder(ObjectKind kind, int version) {
     int32(ObjectKind.MAGIC);
-    out.write(ObjectKind.VERSION);
+    out.write(version);
     out.write(kind.code);
   }
 

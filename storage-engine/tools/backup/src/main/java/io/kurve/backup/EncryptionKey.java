@@ -23,8 +23,8 @@ public final class EncryptionKey {
   static final int ID_BYTES = 8;
   private static final int MIN_BYTES = 16;
   private static final int KEY_BYTES = 32;
-  private static final int NONCE_BYTES = 12;
-  private static final int TAG_BITS = 128;
+  static final int NONCE_BYTES = 12;
+  static final int TAG_BITS = 128;
 
   /** White space, and in UTF-8 the no-break space and the byte order mark. */
   private static final String PADDING = "(?:\\s|\\xC2\\xA0|\\xEF\\xBB\\xBF)++";
@@ -142,8 +142,12 @@ public final class EncryptionKey {
   private Cipher cipher(int mode, BackupId owner, long position) throws GeneralSecurityException {
     byte[] nonce = ByteBuffer.allocate(NONCE_BYTES).putInt(0).putLong(position).array();
     Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-    cipher.init(mode, derive("data " + owner, "AES"), new GCMParameterSpec(TAG_BITS, nonce));
+    cipher.init(mode, dataKey(owner), new GCMParameterSpec(TAG_BITS, nonce));
     return cipher;
+  }
+
+  SecretKey dataKey(BackupId owner) {
+    return derive("data " + owner, "AES");
   }
 
   private SecretKey derive(String purpose, String algorithm) {

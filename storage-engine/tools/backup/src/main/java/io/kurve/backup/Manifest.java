@@ -50,7 +50,7 @@ record Manifest(
   }
 
   private Encoder fields() {
-    Encoder out = new Encoder(ObjectKind.MANIFEST);
+    Encoder out = new Encoder(ObjectKind.MANIFEST, description.format());
     description.write(out);
     out.time(finished).int64(uploadedBytes);
     root.write(out);

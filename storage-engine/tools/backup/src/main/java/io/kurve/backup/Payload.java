@@ -1,50 +1,41 @@
 package io.kurve.backup;
 
-import com.github.luben.zstd.Zstd;
-import com.github.luben.zstd.ZstdCompressCtx;
-import com.github.luben.zstd.ZstdException;
-import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /** How data is stored: one zstd frame, encrypted if there is a key. */
 record Payload(Optional<EncryptionKey> key) {
-  private static final int LEVEL = 3;
-
+  /** In one piece, as format 1 and copies of the metadata have it. */
   byte[] pack(BackupId owner, long position, byte[] plain) {
-    try (ZstdCompressCtx zstd = new ZstdCompressCtx()) {
-      byte[] frame = zstd.setLevel(LEVEL).setChecksum(true).compress(plain);
-      return key.map(present -> present.encrypt(owner, position, frame)).orElse(frame);
-    } catch (LinkageError unloadable) {
-      throw noZstd(unloadable);
-    }
+    byte[] frame = Compression.compress(plain);
+    return key.map(present -> present.encrypt(owner, position, frame)).orElse(frame);
   }
 
   byte[] unpack(String object, BackupId owner, long position, byte[] packed, int length) {
     byte[] frame =
         key.isEmpty()
             ? packed
-            : key.get()
-                .decrypt(owner, position, packed)
-                .orElseThrow(() -> Decoder.damaged(object, "fails authentication"));
-    try {
-      byte[] plain = Zstd.decompress(frame, length);
-      if (plain.length != length) {
-        throw Decoder.damaged(object, "holds " + plain.length + " bytes instead of " + length);
-      }
-      return plain;
-    } catch (ZstdException malformed) {
-      throw Decoder.damaged(object, "cannot be decompressed: " + malformed.getMessage());
-    } catch (LinkageError unloadable) {
-      throw noZstd(unloadable);
-    }
+            : key.get().decrypt(owner, position, packed).orElseThrow(() -> forged(object));
+    return Compression.decompress(object, ByteBuffer.wrap(frame), length);
   }
 
-  private static KurveException noZstd(LinkageError cause) {
-    return new KurveException(
-        ErrorCode.UNSUPPORTED,
-        "the zstd library cannot be loaded: " + cause.toString().replace('\n', ' '),
-        "the library is unpacked into /tmp, which needs 1 MiB free and must not be mounted with noexec",
-        cause);
+  /** A complete pack or index, with its header. */
+  ByteBuffer encode(Part.Id id, byte[] plain) {
+    ByteBuffer frame = Compression.compress(plain, ObjectKind.HEADER_BYTES);
+    ByteBuffer object = key.isEmpty() ? frame : new FrameCipher(key.get(), id).encrypt(frame);
+    return object.put(0, new Encoder(id.kind()).toBytes()).position(0);
+  }
+
+  byte[] decode(String object, Part.Id id, ByteBuffer body, int length) {
+    ByteBuffer frame =
+        key.isEmpty()
+            ? body
+            : new FrameCipher(key.get(), id).decrypt(body).orElseThrow(() -> forged(object));
+    return Compression.decompress(object, frame, length);
+  }
+
+  private static KurveException forged(String object) {
+    return Decoder.damaged(object, "fails authentication");
   }
 }

@@ -1,5 +1,7 @@
 package io.kurve.backup;
 
+import io.kurve.core.unit.Geometry;
+
 /**
  * A node of a backup's tree. Unchanged subtrees are shared with the parent backup.
  *
@@ -7,7 +9,7 @@ package io.kurve.backup;
  *   level 3   the manifest's table    the volume
  *   level 2   a table                 1 TiB
  *   level 1   a table                 1 GiB, a segment
- *   level 0   a data object           1 MiB, a range
+ *   level 0   data                    1 MiB, a range; a pack has the place of its first block
  * </pre>
  *
  * @param firstRange the offset in the volume, in ranges
@@ -15,10 +17,16 @@ package io.kurve.backup;
 record Place(int level, int firstRange) {
   static final int RANGE_BYTES = 1 << 20;
   static final int SLOTS = 1024;
+  static final int RANGE_BLOCKS = RANGE_BYTES / Geometry.BLOCK_BYTES;
+  static final int SEGMENT_BLOCKS = SLOTS * RANGE_BLOCKS;
   static final Place ROOT = new Place(3, 0);
 
-  boolean isData() {
-    return level == 0;
+  boolean isSegment() {
+    return level == 1;
+  }
+
+  long firstBlock() {
+    return (long) firstRange * RANGE_BLOCKS;
   }
 
   long offset() {

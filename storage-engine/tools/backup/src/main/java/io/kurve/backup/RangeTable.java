@@ -7,7 +7,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** The children of a {@link Place}, by slot. An absent slot is all zeros. */
-record RangeTable(SortedMap<Integer, Reference> slots) {
+record RangeTable(SortedMap<Integer, Reference> slots) implements SegmentTable {
   static final RangeTable EMPTY = new RangeTable(Collections.emptySortedMap());
 
   Optional<Reference> get(int slot) {

@@ -5,6 +5,6 @@ package io.kurve.backup;
  *
  * @param owner the backup that uploaded the object
  * @param hash of the object as it is stored
- * @param ranges the number of data objects at or below the slot
+ * @param ranges the number of ranges with data at or below the slot
  */
 record Reference(BackupId owner, String hash, int ranges) {}

@@ -65,13 +65,20 @@ public final class Repository {
   }
 
   void put(String key, byte[] content) {
-    await(store.put(key, ByteBuffer.wrap(content)));
+    put(key, ByteBuffer.wrap(content));
+  }
+
+  void put(String key, ByteBuffer content) {
+    await(store.put(key, content));
   }
 
   /** A longer object is cut off, and then fails its hash. A missing one is BAD_STORE. */
   byte[] get(String key, int maxBytes) {
     try {
       ByteBuffer content = await(store.get(key, 0, maxBytes));
+      if (content.hasArray() && content.arrayOffset() == 0 && content.array().length == content.remaining()) {
+        return content.array();
+      }
       byte[] bytes = new byte[content.remaining()];
       content.get(bytes);
       return bytes;

@@ -69,10 +69,8 @@ final class ReuseCheck {
     objects.inSegment(place.segment()).forEach(stored -> listed.put(stored.key(), stored));
     List<Stored> needed = new ArrayList<>();
     objects
-        .readTable(place, table)
-        .slots()
-        .forEach((slot, reference) -> {
-          String key = objects.key(place.child(slot), reference);
+        .keysBelow(place, table)
+        .forEach(key -> {
           Stored stored = listed.get(key);
           if (stored == null) {
             throw Decoder.damaged(key, "is missing");
@@ -94,6 +92,7 @@ final class ReuseCheck {
     SortedMap<BackupId, List<Stored>> oldestFirst =
         (large.isEmpty() ? needed : large)
             .stream()
+                .filter(stored -> !stored.isIndex())
                 .collect(Collectors.groupingBy(Stored::owner, TreeMap::new, Collectors.toList()));
     oldestFirst.values().stream().limit(MAX_PROBES_PER_SEGMENT).forEach(this::probeOne);
   }

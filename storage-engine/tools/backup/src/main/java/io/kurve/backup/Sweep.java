@@ -143,7 +143,13 @@ final class Sweep {
               slot.getValue().stream()
                   .filter(stored -> stored.place().level() < child.level())
                   .toList();
-          if (!below.isEmpty()) {
+          if (below.isEmpty()) {
+            return;
+          }
+          if (child.isSegment()) {
+            workers.forEach(
+                references, reference -> objects.keysBelow(child, reference).forEach(garbage::remove));
+          } else {
             spare(
                 child,
                 workers.map(references, reference -> objects.readTable(child, reference)),

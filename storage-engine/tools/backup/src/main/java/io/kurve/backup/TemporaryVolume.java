@@ -70,6 +70,11 @@ final class TemporaryVolume implements AutoCloseable {
     return renamed;
   }
 
+  /** Whether closing leaves the volume for a later command. */
+  void setKept(boolean kept) {
+    this.kept = kept;
+  }
+
   private void detach() {
     if (opened != null) {
       await(opened.close());

@@ -1,13 +1,17 @@
 package io.kurve.backup;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -18,8 +22,11 @@ import org.jspecify.annotations.Nullable;
 final class Workers {
   static final int WIDTH = 16;
 
+  /** A pack in transit takes up to 12 MiB of a heap of 256 MiB. */
+  static final int MAX_PACKS = 6;
+
   private final Executor threads;
-  private final Semaphore buffers = new Semaphore(WIDTH);
+  private final Semaphore buffers = new Semaphore(MAX_PACKS);
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
   Workers(Executor threads) {
@@ -59,7 +66,33 @@ final class Workers {
     throwFailure();
   }
 
-  /** Bounds the memory of nested loops: at most {@link #WIDTH} of these run at once. */
+  /**
+   * Loads up to {@code width} items ahead, and uses them in order on the caller's thread. Returns or
+   * throws only when no load runs any more.
+   */
+  <T, R> void prefetch(List<T> items, int width, Function<T, R> load, BiConsumer<T, R> use) {
+    Deque<CompletableFuture<R>> loads = new ArrayDeque<>();
+    int started = 0;
+    try {
+      for (T item : items) {
+        while (started < items.size() && loads.size() < width) {
+          T next = items.get(started++);
+          loads.addLast(CompletableFuture.supplyAsync(() -> load.apply(next), threads));
+        }
+        use.accept(item, loads.removeFirst().join());
+      }
+    } catch (CompletionException wrapped) {
+      failure.compareAndSet(null, wrapped.getCause());
+      throwFailure();
+      throw wrapped;
+    } finally {
+      for (CompletableFuture<R> running : loads) {
+        var _ = running.handle((_, _) -> true).join();
+      }
+    }
+  }
+
+  /** Bounds the memory of nested loops: at most {@link #MAX_PACKS} of these run at once. */
   <R> R withBuffer(Supplier<R> work) {
     buffers.acquireUninterruptibly();
     try {

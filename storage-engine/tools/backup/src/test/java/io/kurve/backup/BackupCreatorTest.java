@@ -36,7 +36,7 @@ final class BackupCreatorTest {
     assertThat(parent(first)).isEmpty();
     assertThat(parent(second)).contains(first.id());
     assertThat(second.totals().orElseThrow().dataBytes()).isEqualTo(4 * MIB);
-    assertThat(rig.cluster.readBytes).hasValue(MIB);
+    assertThat(rig.cluster.readBytes).hasValue(4096);
     assertThat(view.requests("PUT" + DATA)).hasSize(1);
     assertThat(rig.cluster.volumeNames()).as("the reader is deleted").containsExactly("db");
     rig.assertRestores("a", "b");
@@ -246,7 +246,7 @@ final class BackupCreatorTest {
   }
 
   @Test
-  void rangesAreUploadedInParallelUpToALimit() {
+  void packsAreUploadedInParallelUpToALimit() {
     rig.threads = Thread.ofVirtual()::start;
     rig.snapshot("a", LongStream.range(0, 64).map(range -> range * 32 * MIB).toArray());
     AtomicInteger inFlight = new AtomicInteger();
@@ -256,7 +256,7 @@ final class BackupCreatorTest {
         rig.view()
             .before(request -> {
               if (request.matches("PUT" + DATA)) {
-                if (most.accumulateAndGet(inFlight.incrementAndGet(), Math::max) == Workers.WIDTH) {
+                if (most.accumulateAndGet(inFlight.incrementAndGet(), Math::max) == Workers.MAX_PACKS) {
                   full.complete(true);
                 }
                 var _ = full.join();
@@ -265,12 +265,12 @@ final class BackupCreatorTest {
             });
     AtomicLong reported = new AtomicLong();
 
-    new BackupCreator(rig.repository(view), rig.cluster)
+    new BackupCreator(rig.repository(view), rig.cluster, rig.packing)
         .create(
             new BackupCreator.Request(Rig.named("a").name(), Map.of(), rig.key, false),
             (done, total) -> reported.accumulateAndGet(100 * done / total, Math::max));
 
-    assertThat(most).hasValue(Workers.WIDTH);
+    assertThat(most).hasValue(Workers.MAX_PACKS);
     assertThat(reported).hasValue(100);
   }
 

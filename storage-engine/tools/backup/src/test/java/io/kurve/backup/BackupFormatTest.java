@@ -3,9 +3,11 @@ package io.kurve.backup;
 import static io.kurve.backup.Rig.DATA;
 import static io.kurve.backup.Rig.GIB;
 import static io.kurve.backup.Rig.MIB;
+import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Volume;
 import io.kurve.testkit.golden.GoldenFile;
 import io.kurve.testkit.volume.VolumeFixture;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -46,15 +49,15 @@ final class BackupFormatTest {
     return rig;
   }
 
-  private static GoldenFile golden(boolean encrypted) {
+  private static GoldenFile golden(boolean encrypted, int format) {
     return new GoldenFile(
-        BackupFormatTest.class, encrypted ? "bucket-encrypted-v1.hex" : "bucket-plain-v1.hex");
+        BackupFormatTest.class, "bucket-%s-v%d.hex".formatted(encrypted ? "encrypted" : "plain", format));
   }
 
   /** A release of zstd that compresses differently needs new golden files beside these. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void format1IsWritten(boolean encrypted) {
+  void format2IsWritten(boolean encrypted) {
     Rig rig = written(encrypted);
     ByteBuffer dump = ByteBuffer.allocate(1 << 16);
     for (String key : rig.keys(".*")) {
@@ -63,18 +66,15 @@ final class BackupFormatTest {
           .putInt(rig.get(key).length)
           .put(rig.get(key));
     }
-    golden(encrypted).assertWrites(Arrays.copyOf(dump.array(), dump.position()));
+    golden(encrypted, 2).assertWrites(Arrays.copyOf(dump.array(), dump.position()));
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void format1IsRead(boolean encrypted) {
+  @CsvSource({"false, 1", "true, 1", "false, 2", "true, 2"})
+  void d6EachFormatIsRead(boolean encrypted, int format) {
     Rig rig = new Rig();
     rig.key = encrypted ? Rig.KEY : Optional.empty();
-    ByteBuffer dump = ByteBuffer.wrap(golden(encrypted).read());
-    while (dump.hasRemaining()) {
-      rig.put(new String(field(dump), StandardCharsets.US_ASCII), field(dump));
-    }
+    load(rig, golden(encrypted, format));
     assertThat(rig.delete(rig.bucket, "a").warnings()).isEmpty();
 
     MemoryVolume restored = rig.restore(Rig.named("b"));
@@ -86,6 +86,53 @@ final class BackupFormatTest {
     assertThat(rig.backups().list(Optional.empty(), Map.of("k", "v"))).hasSize(1);
     MetadataCopies copies = new MetadataCopies(rig.repository(rig.bucket), rig.cluster.id());
     assertThat(copies.read(copies.find(Optional.empty()), rig.key)).isEqualTo(METADATA);
+  }
+
+  @Test
+  void d6Format1IsNoParentAndIsSweptBesideFormat2() {
+    Rig rig = written(true);
+    rig.keys(".*").forEach(key -> await(rig.bucket.delete(key)));
+    load(rig, golden(true, 1));
+    rig.keys(".*/metadata/.*").forEach(key -> await(rig.bucket.delete(key)));
+
+    assertThat(rig.create(rig.bucket, "a").description().orElseThrow().format())
+        .as("the existing backup")
+        .isEqualTo(1);
+    assertThat(rig.backUp("c", 8192).description().orElseThrow().parent()).isEmpty();
+    assertThat(rig.backUp("d", 0).description().orElseThrow().parent()).isPresent();
+    assertThat(rig.delete(rig.bucket, "a").warnings()).isEmpty();
+    assertThat(rig.delete(rig.bucket, "c").warnings()).isEmpty();
+
+    rig.assertRestores("b", "d");
+    rig.assertSoundAndCollectable();
+  }
+
+  /** A release that cannot read a volume's records deletes none of its objects. */
+  @Test
+  void d6RecordsHaveAVersionThatStopsEarlierReleases() {
+    Rig rig = written(false);
+
+    assertThat(rig.keys(".*(start|manifest)")).isNotEmpty().allMatch(key -> rig.get(key)[4] == 2);
+    assertThat(rig.keys(".*/metadata/.*")).isNotEmpty().allMatch(key -> rig.get(key)[4] == 1);
+  }
+
+  @Test
+  void theResumePointIsWrittenAndRead() {
+    GoldenFile golden = new GoldenFile(BackupFormatTest.class, "resume-point-v2.hex");
+    BackupId backup = new BackupId("ab".repeat(16));
+    ResumePoint point = new ResumePoint(1030, 9);
+
+    golden.assertWrites(Arrays.copyOf(point.encode(backup, new VolumeId(7)), 70));
+    byte[] block = Arrays.copyOf(golden.read(), 4096);
+    assertThat(ResumePoint.decode(block, backup, new VolumeId(7))).contains(point);
+    assertThat(ResumePoint.decode(block, backup, new VolumeId(8))).isEmpty();
+  }
+
+  private static void load(Rig rig, GoldenFile golden) {
+    ByteBuffer dump = ByteBuffer.wrap(golden.read());
+    while (dump.hasRemaining()) {
+      rig.put(new String(field(dump), StandardCharsets.US_ASCII), field(dump));
+    }
   }
 
   private static byte[] field(ByteBuffer dump) {

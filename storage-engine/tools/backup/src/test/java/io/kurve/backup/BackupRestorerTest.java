@@ -52,7 +52,7 @@ final class BackupRestorerTest {
     rig.key = encrypted ? Rig.KEY : Optional.empty();
     rig.backUp("a", 0, MIB, GIB);
     List<String> keys = rig.keys(".*(/data/.*|manifest)");
-    assertThat(keys).hasSize(7);
+    assertThat(keys).hasSize(9);
     for (String key : keys) {
       byte[] good = rig.get(key);
       List<byte[]> spoiled =
@@ -136,12 +136,12 @@ final class BackupRestorerTest {
   @Test
   void aNewerFormatIsListedButNeitherRestoredNorDeleted() {
     rig.backUp("a", 0);
-    rig.forge(rig.keys(".*manifest").getFirst(), content -> content[4] = 2);
+    rig.forge(rig.keys(".*manifest").getFirst(), content -> content[4] = 3);
 
     assertThat(rig.list())
         .singleElement()
         .matches(backup -> backup.state() == Backup.State.UNREADABLE);
-    assertRefused(ErrorCode.UNSUPPORTED, "format 2", "a");
+    assertRefused(ErrorCode.UNSUPPORTED, "format 3", "a");
     Rig.assertFails(ErrorCode.UNSUPPORTED, "newer release", () -> rig.delete(rig.bucket, "a"));
   }
 

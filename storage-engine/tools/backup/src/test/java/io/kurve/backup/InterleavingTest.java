@@ -76,6 +76,8 @@ final class InterleavingTest {
 
   private static void run(Random random) {
     Rig rig = new Rig();
+    // With two or three generations, some of the backups merge.
+    rig.packing = new Packing(1, 2 + random.nextInt(3));
     rig.backUp("a", 0, MIB);
     rig.backUp("b", MIB);
     rig.snapshot("c", 2 * MIB);

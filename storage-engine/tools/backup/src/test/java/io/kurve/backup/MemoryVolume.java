@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.client.BlockVolume;
 import io.kurve.client.Flight;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.unit.Geometry;
@@ -18,12 +20,19 @@ import java.util.concurrent.atomic.AtomicLong;
 /** A sparse volume whose blocks each repeat one number. An absent block is zeros. */
 final class MemoryVolume implements BlockVolume {
   private static final int BLOCK = Geometry.BLOCK_BYTES;
+  private static final long RESUME_POINT = -1;
 
   final NavigableMap<Long, Long> blocks;
   final AtomicLong readBytes = new AtomicLong();
   Volume record;
   boolean attached;
   Runnable beforeWrite = () -> {};
+
+  /** The offset of a write that fails, while later writes succeed. */
+  long failingOffset = -1;
+
+  /** The first block, while {@link #blocks} has {@link #RESUME_POINT} there. */
+  private final byte[] resumePoint = new byte[BLOCK];
 
   MemoryVolume(Volume record, Map<Long, Long> blocks) {
     this.record = record;
@@ -38,7 +47,10 @@ final class MemoryVolume implements BlockVolume {
     }
   }
 
-  private static ByteBuffer block(long number) {
+  private ByteBuffer block(long number) {
+    if (number == RESUME_POINT) {
+      return ByteBuffer.wrap(resumePoint);
+    }
     ByteBuffer block = ByteBuffer.allocate(BLOCK);
     while (block.hasRemaining()) {
       block.putLong(number);
@@ -59,6 +71,14 @@ final class MemoryVolume implements BlockVolume {
   @Override
   public CompletionStage<Void> write(long offset, ByteBuffer source, Flight flight) {
     beforeWrite.run();
+    if (offset == failingOffset) {
+      return CompletableFuture.failedStage(new KurveException(ErrorCode.FENCED, "the write is lost", ""));
+    }
+    if (offset == 0 && source.getInt(0) == ObjectKind.MAGIC) {
+      source.get(0, resumePoint);
+      set(0, RESUME_POINT);
+      return CompletableFuture.completedStage(null);
+    }
     for (int at = 0; at < source.remaining(); at += BLOCK) {
       if (source
               .slice(at, BLOCK - Long.BYTES)
@@ -94,7 +114,8 @@ final class MemoryVolume implements BlockVolume {
 
   @Override
   public CompletionStage<Void> discard(long offset, long length, Flight flight) {
-    throw new UnsupportedOperationException();
+    blocks.subMap(offset, offset + length).clear();
+    return CompletableFuture.completedStage(null);
   }
 
   @Override

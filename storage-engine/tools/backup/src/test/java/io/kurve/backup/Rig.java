@@ -34,7 +34,7 @@ final class Rig {
   static final Optional<EncryptionKey> KEY = key("0123456789abcdef0123456789abcdef");
   static final Optional<EncryptionKey> OTHER_KEY = key("another key that is long enough");
 
-  /** The end of a data object's key, and of a table's. */
+  /** The end of a pack's key, and of a table's. */
   static final String DATA = ".*/\\p{XDigit}{3}\\.0\\..*";
 
   static final String TABLE = ".*/000\\.[12]\\..*";
@@ -44,6 +44,10 @@ final class Rig {
   final MemoryVolume volume;
   Optional<EncryptionKey> key = Optional.empty();
   Executor threads = Runnable::run;
+
+  /** Packs of one block let a few blocks make many objects. */
+  Packing packing = new Packing(1, Packing.STANDARD.maxGenerations());
+
   Instant now = Instant.parse("2027-01-01T00:00:00Z");
 
   final List<String> warnings = new CopyOnWriteArrayList<>();
@@ -116,7 +120,7 @@ final class Rig {
   }
 
   Backup create(InspectableStore view, MemoryCluster from, BackupCreator.Request request) {
-    return new BackupCreator(repository(view), from).create(request, progress);
+    return new BackupCreator(repository(view), from, packing).create(request, progress);
   }
 
   Backups.Deletion delete(InspectableStore view, String snapshot) {

@@ -23,9 +23,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class SweepTest {
   private final Rig rig = new Rig();
 
-  /** Backups "a" and "b", which share objects, and snapshot "c", which shares some with each. */
+  /** Backups "a" and "b", which share objects, and snapshot "c", whose backup absorbs the generation of "b". */
   private static Rig chain() {
     Rig rig = new Rig();
+    rig.packing = new Packing(1, 2);
     rig.backUp("a", 0, MIB, GIB);
     rig.backUp("b", MIB);
     rig.snapshot("c", 2 * MIB);
@@ -155,7 +156,7 @@ final class SweepTest {
     rig.create(rig.bucket, "a");
 
     assertThat(view.requests("DELETE.*"))
-        .hasSize(10)
+        .hasSize(12)
         .allSatisfy(request -> await(rig.bucket.delete(request.substring("DELETE ".length()))));
 
     rig.assertRestores("a");

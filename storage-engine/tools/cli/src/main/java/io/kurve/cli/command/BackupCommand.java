@@ -163,7 +163,7 @@ public final class BackupCommand {
       name = "restore",
       description = {
         "Restores a backup into a new volume, on any cluster.",
-        "The volume gets its name only when it is complete. Repeat the command after an interruption."
+        "The volume gets its name only when it is complete. Repeat the command to resume an interrupted restore."
       },
       mixinStandardHelpOptions = true)
   int restore(

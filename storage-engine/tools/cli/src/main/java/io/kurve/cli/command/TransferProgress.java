@@ -28,11 +28,15 @@ final class TransferProgress implements Progress {
   @Override
   public synchronized void advanced(long doneBytes, long totalBytes) {
     long now = System.nanoTime();
+    if (printedBytes < 0 && doneBytes > 0) {
+      console.progress(activity + ": resuming an interrupted run");
+    }
     boolean due =
-        doneBytes == 0 || doneBytes == totalBytes || now - printedAtNanos >= INTERVAL_NANOS;
+        printedBytes < 0 || doneBytes == totalBytes || now - printedAtNanos >= INTERVAL_NANOS;
     if (due && doneBytes > printedBytes) {
       printedAtNanos = now;
       printedBytes = doneBytes;
+      // The operator reads the figures from the end of this line.
       console.progress(
           "%s: %s of %s (%d %%)"
               .formatted(
