@@ -56,7 +56,7 @@ final class TrainingRun {
     this.tracer = tracer;
   }
 
-  /** The highest exit code of the commands that were run. */
+  /** The highest exit code of the commands that were run, apart from the backups. */
   static int run(Path folder) throws IOException {
     return new TrainingRun(folder, Telemetry.withoutEnvironment("training").start()).run();
   }
@@ -100,8 +100,35 @@ final class TrainingRun {
     int code = bench(name, "randwrite", "4KiB", WRITE_SECONDS);
     code = Math.max(code, bench(name, "randread", "4KiB", SECONDS));
     code = Math.max(code, bench(name, "write", "512KiB", SECONDS));
+    backUpAndRestore(name);
     return Math.max(
         code, KurveCli.run(new String[] {"cluster", "status", "-o", "json", "--cluster", name}));
+  }
+
+  /**
+   * A failed command has printed its error, and only ends this part: the user's AWS settings or a
+   * /tmp that cannot hold zstd must not cost the whole cache.
+   */
+  private void backUpAndRestore(String file) throws IOException {
+    Path key = Files.writeString(folder.resolve("backup.key"), UUID.randomUUID().toString());
+    try (TrainingBucket bucket = new TrainingBucket(LOOPBACK)) {
+      for (String command :
+          List.of(
+              "volume create source --size 32MiB",
+              "bench --volume source --overwrite --op write --size 512KiB --seconds 1 --warm-up 0",
+              "snapshot create source@first",
+              "backup create source@first",
+              "backup restore source@first copy")) {
+        List<String> words = new ArrayList<>(List.of(command.split(" ")));
+        words.addAll(List.of("--cluster", file));
+        if (words.getFirst().equals("backup")) {
+          words.addAll(List.of("--s3", bucket.url(), "--encryption-key-file", key.toString()));
+        }
+        if (KurveCli.run(words.toArray(String[]::new)) != 0) {
+          return;
+        }
+      }
+    }
   }
 
   private static int bench(String file, String operation, String size, int seconds) {
