@@ -18,6 +18,7 @@ import io.kurve.operator.etcd.EtcdCertificate;
 import io.kurve.operator.failover.Failover;
 import io.kurve.operator.failover.KubeletLeases;
 import io.kurve.operator.failover.Repeater;
+import io.kurve.operator.kubernetes.KubeletLogs;
 import io.kurve.operator.kubernetes.Statuses;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
 import io.kurve.operator.metrics.ClaimAnnouncements;
@@ -110,8 +111,8 @@ public final class OperatorMain {
                   () -> probes.removeAbandoned(Instant.now()));
               // Not informers, which would keep the operator from starting without the definitions.
               Repeater.start(
-                  "schedules", BACKUP_PAUSE, new Schedules(context, clusters)::reconcile);
-              Repeater.start("restores", BACKUP_PAUSE, new Restores(context, clusters)::reconcile);
+                  "schedules", BACKUP_PAUSE, new Schedules(context, clusters, new KubeletLogs(client))::reconcile);
+              Repeater.start("restores", BACKUP_PAUSE, new Restores(context, clusters, new KubeletLogs(client))::reconcile);
               Repeater.start(
                   "correcting snapshot sizes",
                   SNAPSHOT_SIZES_PAUSE,

@@ -159,7 +159,11 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
               "The last backup; or the last snapshot, if the schedule has no backups.")
           @Nullable Success lastSuccess,
       @Nullable Failure lastFailure,
-      @Nullable Verification lastVerification) {
+      @Nullable Verification lastVerification,
+      @JsonPropertyDescription("How far the running backup or its verification is, such as '1 GiB of 4 GiB (25 %)'.")
+          @Nullable String progress,
+      @JsonPropertyDescription("The number of runs in a row whose snapshot was refused for lack of space. They count towards keepSnapshots.")
+          @Nullable Integer refusedRuns) {
 
     /** A snapshot from before the schedule had backups does not count. */
     public Optional<Instant> timeOfLastBackup() {

@@ -42,6 +42,10 @@ final class ClaimProgress {
   private @Nullable Success lastSuccess;
   private @Nullable Failure lastFailure;
   private @Nullable Verification lastVerification;
+  private int refusedRuns;
+
+  /** Of the running backup, as this pass has read it. */
+  Optional<String> transfer = Optional.empty();
 
   ClaimProgress(ClaimStatus status) {
     namespace = status.namespace();
@@ -54,6 +58,7 @@ final class ClaimProgress {
     lastSuccess = status.lastSuccess();
     lastFailure = status.lastFailure();
     lastVerification = status.lastVerification();
+    refusedRuns = Objects.requireNonNullElse(status.refusedRuns(), 0);
   }
 
   static ClaimProgress due(PersistentVolumeClaim claim, VolumeHandle handle) {
@@ -80,6 +85,8 @@ final class ClaimProgress {
             null,
             null,
             null,
+            null,
+            null,
             null));
   }
 
@@ -94,7 +101,9 @@ final class ClaimProgress {
         runningBackup,
         lastSuccess,
         lastFailure,
-        lastVerification);
+        lastVerification,
+        transfer.orElse(null),
+        refusedRuns == 0 ? null : Integer.valueOf(refusedRuns));
   }
 
   String title() {
@@ -154,6 +163,7 @@ final class ClaimProgress {
 
   void snapshotTaken(String snapshot) {
     lastSnapshot = snapshot;
+    refusedRuns = 0;
     state = ClaimState.BackupDue;
   }
 
@@ -164,7 +174,16 @@ final class ClaimProgress {
     succeed(new Success(time, Objects.requireNonNull(lastSnapshot), true));
   }
 
-  void failRun(String time, String message) {
+  int refusedRuns() {
+    return refusedRuns;
+  }
+
+  boolean lacksSpace() {
+    return is(ClaimState.Failed) && refusedRuns > 0;
+  }
+
+  void failRun(String time, String message, boolean forSpace) {
+    refusedRuns = forSpace ? refusedRuns + 1 : 0;
     state = ClaimState.Failed;
     recordFailure(time, message);
   }

@@ -10,23 +10,34 @@ import io.fabric8.kubernetes.api.model.batch.v1.JobCondition;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kurve.core.failure.ExitCode;
 import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
+import io.kurve.operator.kubernetes.PodLogs;
 import io.kurve.operator.kubernetes.Pods;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Reads how Jobs have ended. */
+/** Reads how far Jobs are, and how they have ended. */
 final class Jobs {
-  private final KubernetesClient client;
+  private static final int EXIT_BY_SIGNAL = 129;
 
-  Jobs(KubernetesClient client) {
+  /** As every release prints it. Tenants see the figures, and nothing else of the log. */
+  private static final Pattern PROGRESS =
+      Pattern.compile("(?m): ([\\d.]+ \\w+ of [\\d.]+ \\w+ \\(\\d+ %\\))$");
+
+  private final KubernetesClient client;
+  private final PodLogs logs;
+
+  Jobs(KubernetesClient client, PodLogs logs) {
     this.client = client;
+    this.logs = logs;
   }
 
   static boolean hasSucceeded(Job job) {
@@ -69,6 +80,14 @@ final class Jobs {
         : "the command ended with status %d (%s) %s"
             .formatted(end.getExitCode(), end.getReason(), line)
             .strip();
+  }
+
+  /** How often a command has failed for another reason than a signal or an outage. */
+  long refusals(Job job) {
+    return ends(job)
+        .mapToInt(ContainerStateTerminated::getExitCode)
+        .filter(code -> code != 0 && code != ExitCode.UNAVAILABLE.number() && code < EXIT_BY_SIGNAL)
+        .count();
   }
 
   /** What a query has printed. Empty if its pod is gone. */
@@ -114,6 +133,25 @@ final class Jobs {
             all -> !all.isEmpty() && ends(all.getLast()).anyMatch(end -> end.getExitCode() == 0));
   }
 
+  /** What the running command has last reported, such as "1 GiB of 4 GiB (25 %)". */
+  Optional<String> progress(Job job) {
+    return pods(job).stream()
+        .limit(1)
+        .flatMap(pod ->
+            containers(pod)
+                .filter(container -> container.getState().getRunning() != null)
+                .flatMap(container -> progress(pod, container.getName()).stream()))
+        .findFirst();
+  }
+
+  private Optional<String> progress(Pod pod, String container) {
+    return PROGRESS
+        .matcher(logs.tail(pod, container))
+        .results()
+        .map(found -> found.group(1) + (container.equals(JobManifests.CHECK) ? " verified" : ""))
+        .reduce((_, last) -> last);
+  }
+
   /** Why the Job's pod has not started, if that is so. */
   Optional<String> delay(Job job) {
     return pods(job).stream()
@@ -135,11 +173,13 @@ final class Jobs {
 
   private Stream<ContainerStateTerminated> ends(Job job) {
     return pods(job).stream()
-        .flatMap(pod ->
-            Stream.concat(
-                pod.getStatus().getInitContainerStatuses().stream(),
-                pod.getStatus().getContainerStatuses().stream()))
-        .flatMap(Jobs::ends);
+        .flatMap(Jobs::containers).flatMap(Jobs::ends);
+  }
+
+  private static Stream<ContainerStatus> containers(Pod pod) {
+    return Stream.concat(
+        pod.getStatus().getInitContainerStatuses().stream(),
+        pod.getStatus().getContainerStatuses().stream());
   }
 
   private static Stream<ContainerStateTerminated> ends(ContainerStatus container) {

@@ -32,10 +32,20 @@ import java.util.Optional;
  */
 final class RestoreStep {
   private static final int MOST_JOBS = 4;
+  private static final int MAX_REFUSALS = 3;
   private static final String BACKUP = "kurve.io/backup";
 
   /** What the status is to say. */
-  record Outcome(Phase phase, Finding finding) {
+  record Outcome(Phase phase, Finding finding, Optional<String> progress) {
+    Outcome(Phase phase, Finding finding) {
+      this(phase, finding, Optional.empty());
+    }
+
+    static Outcome advancing(String activity, String progress) {
+      return new Outcome(
+          Phase.Restoring, Finding.not(Reason.Restoring, activity + ": " + progress), Optional.of(progress));
+    }
+
     static Outcome waiting(String message) {
       return new Outcome(Phase.Waiting, Finding.not(Reason.RestoreWaits, message));
     }
@@ -57,13 +67,13 @@ final class RestoreStep {
   private final Jobs jobs;
   private Optional<FoundBackup> chosen = Optional.empty();
 
-  RestoreStep(OperatorContext context, KurveRestore restore, ClusterAccess cluster) {
+  RestoreStep(OperatorContext context, KurveRestore restore, ClusterAccess cluster, Jobs jobs) {
     this.context = context;
     this.client = context.client();
     this.restore = restore;
     this.cluster = cluster;
     this.target = RestoreTarget.of(restore);
-    this.jobs = new Jobs(client);
+    this.jobs = jobs;
   }
 
   static String sourceNamespace(KurveRestore restore) {
@@ -151,7 +161,7 @@ final class RestoreStep {
     cluster.requirePool(wanted.pool());
     ObjectNode job =
         target.mark(
-            cluster.jobs().job(commands().restore(backup, target.volume(), wanted.pool())),
+            cluster.jobs().resumable(commands().restore(backup, target.volume(), wanted.pool())),
             target.volume());
     job.withObject("/metadata/annotations")
         .put(BACKUP, client.getKubernetesSerialization().asJson(backup));
@@ -185,8 +195,11 @@ final class RestoreStep {
       return claimLost();
     }
     wanted.releaseFields(claim.get());
-    if (!Jobs.hasEnded(job)) {
-      return unfinished(job, copying(backup));
+    // The Job's further attempts are for interruptions, and not for a wrong key or damage.
+    if (!Jobs.hasEnded(job) && jobs.refusals(job) < MAX_REFUSALS) {
+      return jobs.progress(job)
+          .map(progress -> Outcome.advancing(copying(backup), progress))
+          .orElseGet(() -> unfinished(job, copying(backup)));
     }
     // Also after a failure: a pod that is lost after its success is retried, and finds the name
     // taken.

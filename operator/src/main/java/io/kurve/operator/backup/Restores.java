@@ -15,6 +15,7 @@ import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.cluster.OperatorContext;
 import io.kurve.operator.kubernetes.OptionalKinds;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodLogs;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -34,8 +35,10 @@ public final class Restores {
   private final OperatorContext context;
   private final KubernetesClient client;
   private final Clusters clusters;
+  private final Jobs jobStates;
 
-  public Restores(OperatorContext context, Clusters clusters) {
+  public Restores(OperatorContext context, Clusters clusters, PodLogs logs) {
+    this.jobStates = new Jobs(context.client(), logs);
     this.context = context;
     this.client = context.client();
     this.clusters = clusters;
@@ -97,7 +100,7 @@ public final class Restores {
             "KurveCluster " + name + " does not exist or is being deleted — check spec.cluster";
         show(restore, RestoreStep.Outcome.waiting(message), Optional.empty());
       } else {
-        RestoreStep step = new RestoreStep(context, restore, cluster);
+        RestoreStep step = new RestoreStep(context, restore, cluster, jobStates);
         RestoreStep.Outcome outcome = step.take();
         show(restore, outcome, step.chosen());
       }
@@ -125,6 +128,7 @@ public final class Restores {
                           .map(FoundBackup::taken)
                           .or(() -> before.map(KurveRestore.Status::taken))
                           .orElse(null),
+                      outcome.progress().orElse(null),
                       conditions));
     } catch (KubernetesClientException e) {
       // The Jobs must stay until the status that ends the restore is stored.
@@ -136,7 +140,7 @@ public final class Restores {
   /** Once the PersistentVolume exists, the data is the user's, and only the Jobs go. */
   private void cleanUp(RestoreTarget target, List<Job> jobs) {
     if (!target.hasPersistentVolume(client)) {
-      if (jobs.stream().map(new Jobs(client)::stop).toList().contains(false)) {
+      if (jobs.stream().map(jobStates::stop).toList().contains(false)) {
         return;
       }
       try (ClusterAccess cluster =

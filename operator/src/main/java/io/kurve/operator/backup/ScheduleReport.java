@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -127,7 +128,7 @@ final class ScheduleReport {
         .orElseGet(() ->
             schedule.getSpec().suspend()
                 ? Finding.not(Reason.Suspended, "the schedule is suspended")
-                : Finding.good(progress()));
+                : Finding.good(progress() + transfers()));
   }
 
   private static Optional<Finding> problemOf(Reason reason, Stream<ClaimProgress> claims) {
@@ -139,6 +140,12 @@ final class ScheduleReport {
     String others =
         problems.size() > 1 ? " (status.claims has " + (problems.size() - 1) + " more)" : "";
     return problems.stream().findFirst().map(first -> Finding.not(reason, first + others));
+  }
+
+  private String transfers() {
+    return claims.stream()
+        .flatMap(claim -> claim.transfer.map(done -> "; " + claim.title() + ": " + done).stream())
+        .collect(Collectors.joining());
   }
 
   private String progress() {

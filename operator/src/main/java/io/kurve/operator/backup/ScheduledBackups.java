@@ -41,6 +41,7 @@ final class ScheduledBackups {
       if (job.isEmpty() && report.objectOf(claim).isEmpty()) {
         fail(claim, "backup " + snapshot + " was not started, because the claim is deleted");
       }
+      claim.transfer = job.filter(found -> !Jobs.hasEnded(found)).flatMap(jobs::progress);
       job.filter(Jobs::hasEnded).ifPresent(ended -> recordOutcome(claim, snapshot, ended));
     }
   }

@@ -2,6 +2,7 @@ package io.kurve.operator.backup;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.id.VolumeId;
@@ -16,6 +17,8 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.cluster.ClusterAccess;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
@@ -28,6 +31,9 @@ import java.util.regex.Pattern;
 final class ScheduledSnapshots {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss").withZone(ZoneOffset.UTC);
+
+  /** The space of an expired snapshot comes back in the background, so a refused run asks again. */
+  private static final Duration MAX_WAIT_FOR_SPACE = Duration.ofMinutes(10);
 
   private final KurveSchedule schedule;
   private final ClusterAccess cluster;
@@ -48,10 +54,16 @@ final class ScheduledSnapshots {
   /** While the cluster can take no snapshots at all, they stay due. */
   void takeDue() {
     List<ClaimProgress> due =
-        report.claims.stream().filter(claim -> claim.is(ClaimState.SnapshotDue)).toList();
+        report.claims.stream().filter(this::isDue).toList();
     if (!due.isEmpty() && canTakeSnapshots()) {
       due.forEach(this::take);
     }
+  }
+
+  private boolean isDue(ClaimProgress claim) {
+    return claim.is(ClaimState.SnapshotDue)
+        || (claim.lacksSpace()
+            && Instant.parse(report.now()).isBefore(report.lastRun.orElseThrow().plus(MAX_WAIT_FOR_SPACE)));
   }
 
   private boolean canTakeSnapshots() {
@@ -81,8 +93,13 @@ final class ScheduledSnapshots {
       report.note(claim, Reason.SnapshotTaken, "snapshot " + name + " is taken");
       publish(claim, snapshot);
     } catch (KurveException e) {
+      boolean forSpace = e.code() == ErrorCode.NO_SPACE;
+      if (forSpace && claim.lacksSpace()) {
+        // This run's refusal is already reported and counted.
+        return;
+      }
       String message = "snapshot " + name + " was not taken: " + e.oneLine();
-      claim.failRun(report.now(), message);
+      claim.failRun(report.now(), message, forSpace);
       report.note(claim, Reason.SnapshotFailed, message);
     }
   }
@@ -106,7 +123,10 @@ final class ScheduledSnapshots {
     }
   }
 
-  /** Only snapshots that exist are counted, so failed runs expire nothing. */
+  /**
+   * A run that was refused for space counts like a snapshot, or else the old snapshots would keep the
+   * pool full for ever (ADR 157). Other failures expire nothing, and the newest snapshot always stays.
+   */
   void expire(ClaimProgress claim) {
     Optional<Set<String>> needed = claim.neededSnapshots();
     if (needed.isEmpty()) {
@@ -119,7 +139,7 @@ final class ScheduledSnapshots {
               .reversed()
               .stream()
               .filter(snapshot -> own.matcher(snapshot.name()).matches())
-              .skip(schedule.getSpec().keepSnapshots())
+              .skip(Math.max(1, schedule.getSpec().keepSnapshots() - claim.refusedRuns()))
               // By the snapshot's own name, because the volume may have been renamed.
               .filter(snapshot ->
                   needed.get().stream().noneMatch(name -> name.endsWith("@" + snapshot.name())))

@@ -9,6 +9,7 @@ import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.cluster.OperatorContext;
 import io.kurve.operator.kubernetes.OptionalKinds;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.PodLogs;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -30,10 +31,10 @@ public final class Schedules {
   private final Jobs jobs;
   private final SelectionChecks selections;
 
-  public Schedules(OperatorContext context, Clusters clusters) {
+  public Schedules(OperatorContext context, Clusters clusters, PodLogs logs) {
     this.context = context;
     this.clusters = clusters;
-    this.jobs = new Jobs(context.client());
+    this.jobs = new Jobs(context.client(), logs);
     this.selections = new SelectionChecks(context);
   }
 

@@ -25,6 +25,7 @@ public final class JobManifests {
   public static final String CHECK = "check";
 
   private static final String KEY_FOLDER = "/etc/kurve-encryption";
+  private static final int MAX_RESUMPTIONS = 6;
 
   /**
    * @param arguments of {@code kurve}
@@ -44,6 +45,13 @@ public final class JobManifests {
 
   public ObjectNode job(Command command) {
     return job(command, List.of(), false);
+  }
+
+  /** A command that continues where it was interrupted gets more attempts. */
+  public ObjectNode resumable(Command command) {
+    ObjectNode job = job(command);
+    job.withObject("/spec").put("backoffLimit", MAX_RESUMPTIONS);
+    return job;
   }
 
   /** The termination message of the Job's pod is what the command has printed, up to 4 KiB. */

@@ -81,7 +81,7 @@ class RestoresApiTest extends RestoreFixture {
   void theStatusDoesNotChooseTheBackupAndTheSpecCannotChange() {
     create(tenant, "source: {claim: data}");
     KurveRestore restore = restore(tenant);
-    restore.setStatus(new KurveRestore.Status(Phase.Restoring, "bank@nightly", null, List.of()));
+    restore.setStatus(new KurveRestore.Status(Phase.Restoring, "bank@nightly", null, null, List.of()));
     world.admin.resource(restore).updateStatus();
     find();
 
@@ -129,6 +129,33 @@ class RestoresApiTest extends RestoreFixture {
     assertThat(message(tenant, Phase.Failed)).isEqualTo("the backup is encrypted — name the key");
     assertThat(claim()).isEmpty();
     assertThat(jobs()).isEmpty();
+  }
+
+  @Test
+  void aRestoreShowsItsProgressAndKeepsItsVolumeBetweenPods() {
+    create(tenant, "source: {claim: data}");
+    find();
+    String partial = "restoring-" + claim().orElseThrow().getSpec().getVolumeName() + "-0123";
+    addVolume(partial);
+    Pod pod = runPod(job("restore"), "phase: Running, containerStatuses: [{name: kurve, state: {running: {startedAt: '2030-01-01T00:00:00Z'}}}]");
+    world.podLog = "restoring a@b: 0 B of 2 GiB (0 %)\nrestoring a@b: 1.5 GiB of 2 GiB (75 %)\nwarning: private\n";
+
+    world.backupPass();
+    assertThat(restore(tenant).getStatus().progress()).isEqualTo("1.5 GiB of 2 GiB (75 %)");
+    assertThat(message(tenant, Phase.Restoring)).endsWith("/data: 1.5 GiB of 2 GiB (75 %)");
+
+    world.admin.resource(pod).delete();
+    world.backupPass();
+    assertThat(message(tenant, Phase.Restoring)).endsWith("/data");
+    assertThat(world.engine.volumes).containsKey(partial);
+    assertThat(job("restore").getSpec().getBackoffLimit()).isEqualTo(6);
+
+    for (int exitCode : new int[] {137, 7, 8, 8, 8}) {
+      assertThat(restore(tenant).getStatus().phase()).isEqualTo(Phase.Restoring);
+      runPod(job("restore"), "phase: Failed, containerStatuses: " + ended(exitCode, "kurve: no"));
+      world.backupPass();
+    }
+    assertThat(message(tenant, Phase.Failed)).isEqualTo("no");
   }
 
   @Test

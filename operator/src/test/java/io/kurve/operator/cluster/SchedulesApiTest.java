@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs of a KurveSchedule: snapshots, backup Jobs, retention and the status. */
@@ -101,6 +102,69 @@ class SchedulesApiTest extends BackupFixture {
     assertThat(snapshots()).containsExactly("v7@by-hand", base());
     assertThat(readiness().holds()).isTrue();
     assertThat(entry("data").lastFailure()).isNotNull();
+  }
+
+  @Test
+  void d14ARefusedRunExpiresOneSnapshotAndSucceedsWhenTheSpaceIsBack() {
+    claim("data", handle("7"), "yes");
+    schedule("keepSnapshots: 2");
+    run();
+    run();
+    String newest = base();
+    world.engine.poolIsFull = true;
+
+    run();
+    assertThat(snapshots()).containsExactly(newest);
+    assertThat(events("data")).containsOnlyOnce("SnapshotFailed");
+
+    world.engine.poolIsFull = false;
+    world.backupPass();
+    assertThat(snapshots()).containsExactly(newest, base());
+    assertThat(entry("data").refusedRuns()).isNull();
+    assertThat(readiness().holds()).isTrue();
+  }
+
+  @Test
+  @Tag("long")
+  void d14RefusedRunsExpireNothingEarlyAndNeverTheNewestOrTheBase() {
+    claim("data", handle("7"), "yes");
+    world.engine.snapshot(new VolumeId(7), "by-hand");
+    schedule("backups: {objectStore: main}, keepSnapshots: 3");
+    run();
+    succeed(backupJob(), "");
+    for (int failures = 0; failures < 2; failures++) {
+      run();
+      fail(backupJob(), "kurve: the bucket is full");
+    }
+    world.engine.poolIsFull = true;
+
+    run();
+    assertThat(snapshots()).hasSize(4);
+    run();
+    run();
+    assertThat(snapshots()).containsExactly("v7@by-hand", base(), entry("data").lastSnapshot());
+
+    world.later = Duration.ofMinutes(11);
+    world.engine.poolIsFull = false;
+    world.backupPass();
+    assertThat(entry("data").state()).as("until the next run").isEqualTo(ClaimState.Failed);
+  }
+
+  @Test
+  void aRunningBackupShowsItsProgress() {
+    claim("data", handle("7"), "yes");
+    schedule(BACKUPS);
+    run();
+    runPod(backupJob(), "phase: Pending, initContainerStatuses: [{name: first, state: {running: {startedAt: '2030-01-01T00:00:00Z'}}}]");
+    world.podLog = "backing up v7@a: 256 MiB of 1 GiB (25 %)\n";
+
+    world.backupPass();
+    assertThat(entry("data").progress()).isEqualTo("256 MiB of 1 GiB (25 %)");
+    assertThat(readiness().message()).endsWith(tenant + "/data: 256 MiB of 1 GiB (25 %)");
+
+    succeed(backupJob(), "");
+    world.backupPass();
+    assertThat(entry("data").progress()).isNull();
   }
 
   @Test

@@ -73,6 +73,9 @@ final class World implements AutoCloseable {
   /** The operator dies after each write that it makes for the first time. */
   boolean dying;
 
+  /** The log of every running container. */
+  String podLog = "";
+
   /** The operator's requests, as "METHOD PATH", that the API server is to refuse. */
   Predicate<String> forbidden = _ -> false;
 
@@ -228,8 +231,8 @@ final class World implements AutoCloseable {
     do {
       died =
           surviving(_ -> {
-            new Schedules(context, clusters).reconcile();
-            new Restores(context, clusters).reconcile();
+            new Schedules(context, clusters, (_, _) -> podLog).reconcile();
+            new Restores(context, clusters, (_, _) -> podLog).reconcile();
             return dead;
           });
     } while (died);
