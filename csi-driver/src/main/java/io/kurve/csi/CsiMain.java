@@ -123,7 +123,10 @@ public final class CsiMain {
       observe(metrics, List.of(socket, introduction), registration::notRegistered);
       // In a thread of its own: a repair may wait for minutes.
       Thread.ofPlatform().daemon().name("report").start(() -> report(service));
-      Thread.ofPlatform().daemon().name("clusters").start(() -> watchClusters(clusters, node.get()));
+      Thread.ofPlatform()
+          .daemon()
+          .name("clusters")
+          .start(() -> watchClusters(clusters, node.get()));
       repair(service);
       while (true) {
         Thread.sleep(SWEEP_PAUSE);

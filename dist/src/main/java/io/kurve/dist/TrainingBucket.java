@@ -26,7 +26,11 @@ final class TrainingBucket implements AutoCloseable {
   }
 
   String url() {
-    return "http://" + server.getAddress().getHostString() + ":" + server.getAddress().getPort() + PATH;
+    return "http://"
+        + server.getAddress().getHostString()
+        + ":"
+        + server.getAddress().getPort()
+        + PATH;
   }
 
   private void answer(HttpExchange exchange) throws IOException {
@@ -42,7 +46,8 @@ final class TrainingBucket implements AutoCloseable {
           exchange.sendResponseHeaders(204, -1);
         }
         default -> {
-          byte[] content = parameter(exchange, "list-type").isEmpty() ? objects.get(key) : listing(exchange);
+          byte[] content =
+              parameter(exchange, "list-type").isEmpty() ? objects.get(key) : listing(exchange);
           if (content == null) {
             exchange.sendResponseHeaders(404, -1);
           } else {
@@ -59,8 +64,11 @@ final class TrainingBucket implements AutoCloseable {
     return objects.tailMap(parameter(exchange, "start-after"), false).entrySet().stream()
         .filter(object -> object.getKey().startsWith(prefix))
         .map(object ->
-            "<Contents><Key>%s</Key><Size>%s</Size></Contents>".formatted(object.getKey(), object.getValue().length))
-        .collect(Collectors.joining("", "<ListBucketResult><IsTruncated>false</IsTruncated>", "</ListBucketResult>"))
+            "<Contents><Key>%s</Key><Size>%s</Size></Contents>"
+                .formatted(object.getKey(), object.getValue().length))
+        .collect(
+            Collectors.joining(
+                "", "<ListBucketResult><IsTruncated>false</IsTruncated>", "</ListBucketResult>"))
         .getBytes(StandardCharsets.UTF_8);
   }
 

@@ -111,8 +111,13 @@ public final class OperatorMain {
                   () -> probes.removeAbandoned(Instant.now()));
               // Not informers, which would keep the operator from starting without the definitions.
               Repeater.start(
-                  "schedules", BACKUP_PAUSE, new Schedules(context, clusters, new KubeletLogs(client))::reconcile);
-              Repeater.start("restores", BACKUP_PAUSE, new Restores(context, clusters, new KubeletLogs(client))::reconcile);
+                  "schedules",
+                  BACKUP_PAUSE,
+                  new Schedules(context, clusters, new KubeletLogs(client))::reconcile);
+              Repeater.start(
+                  "restores",
+                  BACKUP_PAUSE,
+                  new Restores(context, clusters, new KubeletLogs(client))::reconcile);
               Repeater.start(
                   "correcting snapshot sizes",
                   SNAPSHOT_SIZES_PAUSE,

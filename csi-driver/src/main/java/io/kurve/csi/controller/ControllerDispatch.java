@@ -113,7 +113,8 @@ public final class ControllerDispatch extends ControllerGrpc.ControllerImplBase 
   }
 
   @Override
-  public void controllerModifyVolume(ControllerModifyVolumeRequest request, StreamObserver<ControllerModifyVolumeResponse> out) {
+  public void controllerModifyVolume(
+      ControllerModifyVolumeRequest request, StreamObserver<ControllerModifyVolumeResponse> out) {
     of(request.getHandle()).controllerModifyVolume(request, out);
   }
 

@@ -299,14 +299,20 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerModifyVolume(ControllerModifyVolumeRequest request, StreamObserver<ControllerModifyVolumeResponse> out) {
-    Calls.answer(out, () -> {
-VolumeHandle handle = Driver.handle(request.getHandle());
-RateLimits.Update limits = LimitParameters.of(Map.of(), request.getModifiableMap());
-Volume volume = inFlight.alone(handle.toString(), () -> Stages.await(clusters.of(handle).volumes().limit(handle.volume(), limits)));
-LOG.info("limits of volume {}: {}", volume.name(), volume.limits().toHuman());
-return ControllerModifyVolumeResponse.getDefaultInstance();
-});
+  public void controllerModifyVolume(
+      ControllerModifyVolumeRequest request, StreamObserver<ControllerModifyVolumeResponse> out) {
+    Calls.answer(
+        out,
+        () -> {
+          VolumeHandle handle = Driver.handle(request.getHandle());
+          RateLimits.Update limits = LimitParameters.of(Map.of(), request.getModifiableMap());
+          Volume volume =
+              inFlight.alone(
+                  handle.toString(),
+                  () -> Stages.await(clusters.of(handle).volumes().limit(handle.volume(), limits)));
+          LOG.info("limits of volume {}: {}", volume.name(), volume.limits().toHuman());
+          return ControllerModifyVolumeResponse.getDefaultInstance();
+        });
   }
 
   @Override

@@ -77,7 +77,8 @@ final class Creations {
     uses.forEach(parameters::allow);
     refuseMixedModes(uses);
     refuseWhatIsNotServed(request);
-    RateLimits.Update limits = LimitParameters.of(request.getParametersMap(), request.getModifiableMap());
+    RateLimits.Update limits =
+        LimitParameters.of(request.getParametersMap(), request.getModifiableMap());
     Cluster cluster = clusters.named(parameters.cluster());
     cluster.requireUsable(parameters.pool());
     Creations creation = new Creations(cluster, request, parameters, uses);

@@ -28,7 +28,8 @@ final class LimitParameters {
     for (String name : attributes.keySet()) {
       // Kubernetes' own parameters have a slash in their names.
       if (!NAMES.contains(name) && !name.contains("/")) {
-        throw new CsiException(Status.Code.INVALID_ARGUMENT,
+        throw new CsiException(
+            Status.Code.INVALID_ARGUMENT,
             "VolumeAttributesClass: there is no parameter " + name,
             "the parameters are " + String.join(", ", NAMES));
       }
@@ -40,11 +41,13 @@ final class LimitParameters {
         value(given, BANDWIDTH, text -> ByteSize.parse(text).bytes(), "a size such as 100Mi"));
   }
 
-  private static Optional<Long> value(Map<String, String> given, String name, Function<String, Long> parser, String form) {
+  private static Optional<Long> value(
+      Map<String, String> given, String name, Function<String, Long> parser, String form) {
     try {
       return Optional.ofNullable(given.get(name)).map(String::strip).map(parser);
     } catch (IllegalArgumentException _) {
-      throw new CsiException(Status.Code.INVALID_ARGUMENT,
+      throw new CsiException(
+          Status.Code.INVALID_ARGUMENT,
           "the parameter " + name + " is '" + given.get(name) + "'",
           "use " + form + ", or \"0\" for no limit");
     }
@@ -52,7 +55,8 @@ final class LimitParameters {
 
   static void refuseForFileSystem(String volume, Map<String, String> attributes) {
     if (!of(Map.of(), attributes).isEmpty()) {
-      throw new CsiException(Status.Code.INVALID_ARGUMENT,
+      throw new CsiException(
+          Status.Code.INVALID_ARGUMENT,
           "volume " + volume + " is a shared file system, which can't have rate limits",
           "omit volumeAttributesClassName");
     }

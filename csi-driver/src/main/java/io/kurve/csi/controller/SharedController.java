@@ -296,11 +296,14 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   }
 
   @Override
-  public void controllerModifyVolume(ControllerModifyVolumeRequest request, StreamObserver<ControllerModifyVolumeResponse> out) {
-    Calls.answer(out, () -> {
-LimitParameters.refuseForFileSystem(request.getHandle(), request.getModifiableMap());
-return ControllerModifyVolumeResponse.getDefaultInstance();
-});
+  public void controllerModifyVolume(
+      ControllerModifyVolumeRequest request, StreamObserver<ControllerModifyVolumeResponse> out) {
+    Calls.answer(
+        out,
+        () -> {
+          LimitParameters.refuseForFileSystem(request.getHandle(), request.getModifiableMap());
+          return ControllerModifyVolumeResponse.getDefaultInstance();
+        });
   }
 
   @Override

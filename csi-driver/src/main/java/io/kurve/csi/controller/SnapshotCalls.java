@@ -62,23 +62,31 @@ final class SnapshotCalls {
   /** Reads a snapshot class. Kubernetes' own parameters have a slash in their names. */
   static boolean wantsSync(Map<String, String> parameters) {
     List<String> unknown =
-        parameters.keySet().stream().filter(name -> !name.contains("/") && !name.equals(SYNC)).sorted().toList();
+        parameters.keySet().stream()
+            .filter(name -> !name.contains("/") && !name.equals(SYNC))
+            .sorted()
+            .toList();
     if (!unknown.isEmpty()) {
       throw new CsiException(
           Status.Code.INVALID_ARGUMENT,
-          "a snapshot class takes only the parameter sync, but this one has " + String.join(", ", unknown),
+          "a snapshot class takes only the parameter sync, but this one has "
+              + String.join(", ", unknown),
           "remove them from the class");
     }
     String sync = parameters.getOrDefault(SYNC, "true");
     if (!List.of("true", "false").contains(sync)) {
-      throw new CsiException(Status.Code.INVALID_ARGUMENT, "the snapshot class's parameter sync is '" + sync + "'", "use \"true\" or \"false\"");
+      throw new CsiException(
+          Status.Code.INVALID_ARGUMENT,
+          "the snapshot class's parameter sync is '" + sync + "'",
+          "use \"true\" or \"false\"");
     }
     return sync.equals("true");
   }
 
   /** CSI has no way to return a warning, so warnings are logged. */
   static void sync(Cluster cluster, String name, String requestId, List<VolumeId> volumes) {
-    VolumeSync.await(cluster.snapshots(), requestId, volumes).forEach(warning -> LOG.warn("before creating {}: {}", name, warning));
+    VolumeSync.await(cluster.snapshots(), requestId, volumes)
+        .forEach(warning -> LOG.warn("before creating {}: {}", name, warning));
   }
 
   /**

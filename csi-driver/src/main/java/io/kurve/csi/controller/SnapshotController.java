@@ -46,7 +46,8 @@ final class SnapshotController {
     Snapshot snapshot =
         inFlight.alone(
             "snapshot " + name,
-            () -> SnapshotCalls.take(cluster, name, List.of(volume), Kind.SNAPSHOT, sync).getFirst());
+            () ->
+                SnapshotCalls.take(cluster, name, List.of(volume), Kind.SNAPSHOT, sync).getFirst());
     LOG.info("{} is snapshot {}", name, snapshot.getHandle());
     return CreateSnapshotResponse.newBuilder().setSnapshot(withoutGroup(snapshot)).build();
   }

@@ -213,13 +213,21 @@ class ControllerServiceTest {
   @Test
   void attributesWinOverTheStorageClassAndCanBeChanged() {
     Consumer<CreateVolumeRequest.Builder> limited =
-        request -> request.putParameters("iops", "100").putParameters("bandwidth", "1Mi").putModifiable("iops", "200");
+        request ->
+            request
+                .putParameters("iops", "100")
+                .putParameters("bandwidth", "1Mi")
+                .putModifiable("iops", "200");
     refuse("limit", ErrorCode.UNSUPPORTED);
     assertThat(create(limited)).startsWith("UNAVAILABLE");
     assertThat(create(limited)).startsWith("OK");
     assertThat(limits).isEqualTo(new RateLimits(200, 1 << 20));
 
-    ControllerModifyVolumeRequest change = ControllerModifyVolumeRequest.newBuilder().setHandle(CLUSTER + ":1").putModifiable("iops", "0").build();
+    ControllerModifyVolumeRequest change =
+        ControllerModifyVolumeRequest.newBuilder()
+            .setHandle(CLUSTER + ":1")
+            .putModifiable("iops", "0")
+            .build();
     var _ = Answer.of(controller::controllerModifyVolume, change).ok();
 
     assertThat(limits).isEqualTo(new RateLimits(0, 1 << 20));
@@ -229,7 +237,8 @@ class ControllerServiceTest {
   @ParameterizedTest
   @CsvSource({"iops, -1", "iops, 1.5", "iops, ''", "bandwidth, fast", "bandwidth, 100"})
   void anUnusableLimitCreatesNothing(String name, String value) {
-    assertThat(create(request -> request.putParameters(name, value))).startsWith("INVALID_ARGUMENT");
+    assertThat(create(request -> request.putParameters(name, value)))
+        .startsWith("INVALID_ARGUMENT");
     assertThat(volumes).isEmpty();
   }
 
@@ -407,7 +416,8 @@ class ControllerServiceTest {
         .contains("304Mi");
     assertThat(create(request -> request.getSizeBuilder().setLeastBytes(Long.MAX_VALUE)))
         .startsWith("OUT_OF_RANGE");
-    assertThat(create(request -> request.putModifiable("iosp", "100"))).contains("no parameter iosp");
+    assertThat(create(request -> request.putModifiable("iosp", "100")))
+        .contains("no parameter iosp");
     refuse("provision", ErrorCode.NO_SPACE);
     assertThat(create()).startsWith("RESOURCE_EXHAUSTED").containsPattern("has 3(.0)? ?GiB free");
     assertThat(volumes).isEmpty();

@@ -67,10 +67,12 @@ class SnapshotControllerTest {
 
   @Test
   void theVolumeIsSyncedUnlessTheClassSaysOtherwise() {
-    CreateSnapshotRequest.Builder request = CreateSnapshotRequest.newBuilder().setName("s").setVolumeHandle(volume);
+    CreateSnapshotRequest.Builder request =
+        CreateSnapshotRequest.newBuilder().setName("s").setVolumeHandle(volume);
     mds.answerOnce("syncVolumes", ErrorCode.UNAVAILABLE);
 
-    Answer.of(controller::createSnapshot, request.putParameters("sync", "no").build()).is(Code.INVALID_ARGUMENT, "sync is 'no'");
+    Answer.of(controller::createSnapshot, request.putParameters("sync", "no").build())
+        .is(Code.INVALID_ARGUMENT, "sync is 'no'");
     Answer.of(controller::createSnapshot, request.putParameters("sync", "false").build()).ok();
     create("t", volume).is(Code.UNAVAILABLE, "the MDS's cause");
 

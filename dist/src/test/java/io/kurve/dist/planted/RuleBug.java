@@ -339,14 +339,32 @@ enum RuleBug {
       "rule34APublishThatAnUnpublishHasOvertakenIsRefused",
       "what is to be refused"),
 
-  FLUSH_OVERTAKES_WRITES(
+  FLUSH_IGNORES_A_FENCE(
       "blockdev",
-      "fuse/FlushBarrier",
-      "flush != null && unanswered == 0",
-      "flush != null",
-      "fuse/FlushBarrierTest",
-      "rule30FlushWaitsForAllEarlierAnswersAndNoLaterOnes",
-      "Expecting empty but was: [\"flush\"]"),
+      "fuse/DataRequests",
+      "pending.fail(Errno.EIO);\n      return;",
+      "pending.succeed(); return;",
+      "block/FencingTest",
+      "rule30FlushAfterAFenceIsEio",
+      "Expecting code to raise a throwable"),
+
+  FLUSH_WAITS_FOR_WRITES(
+      "blockdev",
+      "fuse/DataRequests",
+      "pending.succeed(); // rule D1",
+      "pending.follow(volume.flush());",
+      "block/FencingTest",
+      "d1AFlushAndLaterWritesPassAStalledWrite",
+      "the flush"),
+
+  RATE_LIMIT_IGNORED(
+      "client",
+      "volume/Admission",
+      "&& passesThrottle(next)",
+      "",
+      "volume/ThrottleTest",
+      "d2ADelayedWriteHasNoNumberAndAFenceEndsIt",
+      "the delayed write"),
 
   ONLINE_TAKEN_FOR_CAUGHT_UP(
       "mds",
@@ -482,6 +500,24 @@ enum RuleBug {
       "service/LeaderSnapshotsTest",
       "rule49ExtentsTakeNoReservedSlotAndADeletionFreesTheWaitingWrites",
       "expected: \"NO_SPACE\""),
+
+  SPACE_NOT_CONFIRMED_AFTER_THE_CUT(
+      "mds",
+      "space/SnapshotAdmission",
+      "require(volumes);",
+      "",
+      "SnapshotReserveTest",
+      "d12WithTheFullReserveExtentsThatWereNotReportedYetRefuseTheSnapshot",
+      "what is to be refused"),
+
+  RESERVE_WITHHELD_FROM_WRITES(
+      "mds",
+      "space/ExtentSpace",
+      ": spareSlots(disk);",
+      ": spareSlots(disk) - VolumeSpace.headroom(disk.slots());",
+      "SnapshotReserveTest",
+      "d13AnUpgradedPoolWithoutSpaceForItsReserveWarnsAndKeepsItsSpareSlots",
+      "the spare slots"),
 
   FORMAT_2_WRITTEN_UNASKED(
       "chunkserver",
@@ -782,7 +818,11 @@ enum RuleBug {
 
   /** As in its heading, such as 2 or F7. */
   String rule() {
-    return witness.method().replaceFirst("^rule0?(\\d+).*", "$1").replaceFirst("^f(\\d+).*", "F$1");
+    return witness
+        .method()
+        .replaceFirst("^rule0?(\\d+).*", "$1")
+        .replaceFirst("^f(\\d+).*", "F$1")
+        .replaceFirst("^d(\\d+).*", "D$1");
   }
 
   WrongLine line() {

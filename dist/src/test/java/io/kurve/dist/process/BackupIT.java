@@ -170,7 +170,8 @@ class BackupIT {
         .doesNotContain("copy")
         .anyMatch(name -> name.startsWith("restoring-copy-"));
     assertThat(run("backup", "restore", "demo@a", "copy", key).ok().err())
-        .contains("resuming an interrupted run").doesNotContain("(0 %)");
+        .contains("resuming an interrupted run")
+        .doesNotContain("(0 %)");
     assertHoldsContent("copy");
     Deadline.await(
         "the interrupted restore's volume is gone",
@@ -464,12 +465,11 @@ class BackupIT {
   }
 
   /** Kills the command once one of these requests hangs. It reaches the server afterwards. */
-  private void kill(String requests,  String... arguments) throws Exception {
+  private void kill(String requests, String... arguments) throws Exception {
     proxy.plan(requests, FaultyS3.Fault.HOLD, ALWAYS);
     Shell.Running running = launch(arguments);
     Deadline.await(
-        "the command waits for S3",
-        () -> proxy.spoiled() > 0 || !running.process().isAlive());
+        "the command waits for S3", () -> proxy.spoiled() > 0 || !running.process().isAlive());
     assertThat(running.process().isAlive()).as(Files.readString(running.err())).isTrue();
     Shell.end(running);
     proxy.heal();

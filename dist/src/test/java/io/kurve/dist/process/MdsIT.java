@@ -342,9 +342,7 @@ final class MdsIT {
     Deadline.await("its time", () -> Instant.now().isAfter(end));
   }
 
-  /**
-   * Over two chunks; what an earlier run wrote would pass for a write that was lost. 
-   */
+  /** Over two chunks; what an earlier run wrote would pass for a write that was lost. */
   private void writeAnew() throws Exception {
     Shell.run(Fio.wipe(playground.device(), "32m")).ok();
     Shell.run(Fio.verify(playground.device(), "32m", "--bs=16k")).ok();

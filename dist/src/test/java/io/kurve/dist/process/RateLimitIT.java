@@ -55,7 +55,9 @@ final class RateLimitIT {
         awaitThrottled(playground);
         printLatency("beside a volume limited to 5 MiB/s", quiet);
 
-        assertThat(playground.kurve("volume", "list", "--limited").ok().out()).contains("noisy").doesNotContain("demo");
+        assertThat(playground.kurve("volume", "list", "--limited").ok().out())
+            .contains("noisy")
+            .doesNotContain("demo");
       } finally {
         Shell.end(noise);
       }
@@ -63,12 +65,18 @@ final class RateLimitIT {
   }
 
   private static void awaitThrottled(TestPlayground playground) throws Exception {
-    Deadline.await("the volume is throttled", () -> playground.json("volume", "list", "--limited").at("/limits/0/throttled").asBoolean());
+    Deadline.await(
+        "the volume is throttled",
+        () -> playground.json("volume", "list", "--limited").at("/limits/0/throttled").asBoolean());
   }
 
   private static void printLatency(String situation, String device) throws Exception {
     JsonNode result = measure(device, 1, 15);
-    System.out.printf("4 KiB writes %s: %.0f IOPS, p99 %.1f ms%n", situation, result.get("iops").asDouble(), result.at("/clat_ns/percentile/99.000000").asDouble() / 1e6);
+    System.out.printf(
+        "4 KiB writes %s: %.0f IOPS, p99 %.1f ms%n",
+        situation,
+        result.get("iops").asDouble(),
+        result.at("/clat_ns/percentile/99.000000").asDouble() / 1e6);
   }
 
   private static JsonNode measure(String device, int depth, int seconds) throws Exception {
@@ -76,8 +84,21 @@ final class RateLimitIT {
     return new ObjectMapper().readTree(printed).at("/jobs/0/write");
   }
 
-  private static Shell.Running write(String device, String blockSize, int depth, int seconds) throws IOException {
-    return Shell.start("fio", "--name=limit", "--thread", "--filename=" + device, "--size=64m", "--rw=randwrite", "--direct=1", "--ioengine=libaio",
-        "--bs=" + blockSize, "--iodepth=" + depth, "--time_based", "--runtime=" + seconds, "--output-format=json");
+  private static Shell.Running write(String device, String blockSize, int depth, int seconds)
+      throws IOException {
+    return Shell.start(
+        "fio",
+        "--name=limit",
+        "--thread",
+        "--filename=" + device,
+        "--size=64m",
+        "--rw=randwrite",
+        "--direct=1",
+        "--ioengine=libaio",
+        "--bs=" + blockSize,
+        "--iodepth=" + depth,
+        "--time_based",
+        "--runtime=" + seconds,
+        "--output-format=json");
   }
 }

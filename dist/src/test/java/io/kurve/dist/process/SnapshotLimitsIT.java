@@ -126,6 +126,8 @@ final class SnapshotLimitsIT {
                     .findValuesAsText("code")
                     .contains("SNAPSHOT_SPACE_FULL"));
         assertThat(overwrite).isNotDone();
+        assertThat(playground.json("cluster", "status").toString())
+            .contains("WRITES_WAIT_FOR_SPACE", "on volume large;", "snapshot delete large@a");
         playground.assertRefused(6, "large", "snapshot", "create", "large@b");
       } finally {
         playground.json("snapshot", "delete", "large@a");

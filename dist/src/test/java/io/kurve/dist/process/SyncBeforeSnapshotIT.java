@@ -22,10 +22,17 @@ final class SyncBeforeSnapshotIT {
     try (TestPlayground playground = TestPlayground.up(folder)) {
       Path mount = formatAndMount(playground, type);
       Files.writeString(mount.resolve("first"), "one");
-      assertThat(playground.json("snapshot", "create", "demo@a").at("/snapshots/0/synced").asBoolean()).isTrue();
+      assertThat(
+              playground.json("snapshot", "create", "demo@a").at("/snapshots/0/synced").asBoolean())
+          .isTrue();
       Files.writeString(mount.resolve("second"), "two");
       playground.kurve("volume", "create", "clone", "--from", "demo").ok();
-      assertThat(playground.json("snapshot", "create", "demo@b", "--no-sync").at("/snapshots/0/synced").isNull()).isTrue();
+      assertThat(
+              playground
+                  .json("snapshot", "create", "demo@b", "--no-sync")
+                  .at("/snapshots/0/synced")
+                  .isNull())
+          .isTrue();
       playground.unmount();
 
       assertThat(read(playground, "clone", "second")).isEqualTo("two");
@@ -44,8 +51,10 @@ final class SyncBeforeSnapshotIT {
       try {
         stall(playground);
         Files.writeString(mount.resolve("file"), "y", StandardOpenOption.APPEND);
-        assertThat(playground.kurve("snapshot", "create", "demo@slow").ok().err()).contains("was not synced", "within 15 s");
-        assertThat(playground.kurve("snapshot", "info", "demo@slow").ok().out()).contains("within 15 s");
+        assertThat(playground.kurve("snapshot", "create", "demo@slow").ok().err())
+            .contains("was not synced", "within 15 s");
+        assertThat(playground.kurve("snapshot", "info", "demo@slow").ok().out())
+            .contains("within 15 s");
 
         assertThat(host.children()).as("the process that still syncs").isNotEmpty();
         TestPlayground.kill9(host);
@@ -53,7 +62,8 @@ final class SyncBeforeSnapshotIT {
         playground.kurve("volume", "limit", "demo", "--bandwidth", "0").ok();
       }
 
-      assertThat(playground.kurve("snapshot", "create", "demo@after").ok().err()).doesNotContain("not synced");
+      assertThat(playground.kurve("snapshot", "create", "demo@after").ok().err())
+          .doesNotContain("not synced");
       playground.unmount();
       playground.kurve("volume", "create", "restored", "--from", "demo@after").ok();
       assertThat(read(playground, "restored", "file")).hasSize(text.length() + 1).endsWith("xy");
@@ -64,10 +74,15 @@ final class SyncBeforeSnapshotIT {
   private static void stall(TestPlayground playground) throws Exception {
     playground.kurve("volume", "limit", "demo", "--bandwidth", "4KiB").ok();
     String input = "if=" + playground.device();
-    Deadline.await("the limit applies", () -> {
-      Shell.run("dd", input, "of=/dev/null", "bs=4k", "count=2", "iflag=direct").ok();
-      return playground.json("volume", "list", "--limited").at("/limits/0/throttled").asBoolean();
-    });
+    Deadline.await(
+        "the limit applies",
+        () -> {
+          Shell.run("dd", input, "of=/dev/null", "bs=4k", "count=2", "iflag=direct").ok();
+          return playground
+              .json("volume", "list", "--limited")
+              .at("/limits/0/throttled")
+              .asBoolean();
+        });
     Shell.run("dd", input, "of=/dev/null", "bs=256k", "count=1", "iflag=direct").ok();
   }
 

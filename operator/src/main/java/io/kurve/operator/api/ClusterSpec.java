@@ -79,8 +79,10 @@ public record ClusterSpec(
             "The pool default. With fewer than 3 replicas, I/O stalls whenever a disk is down.")
         @Default("{\"replicas\":3,\"copysets\":16,\"deviceClass\":\"Any\"}")
         @ValidationRule(
-            value = "self.replicas == oldSelf.replicas && self.copysets == oldSelf.copysets && self.deviceClass == oldSelf.deviceClass",
-            message = "the pool can't be changed after the cluster is created, except for snapshotReservePercent")
+            value =
+                "self.replicas == oldSelf.replicas && self.copysets == oldSelf.copysets && self.deviceClass == oldSelf.deviceClass",
+            message =
+                "the pool can't be changed after the cluster is created, except for snapshotReservePercent")
         Pool pool,
     @JsonPropertyDescription("More pools, each with disks of its own. They need format 2.")
         @Size(max = Pools.MOST_POOLS - 1)

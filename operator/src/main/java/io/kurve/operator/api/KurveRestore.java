@@ -103,7 +103,8 @@ public final class KurveRestore extends CustomResource<KurveRestore.Spec, KurveR
       Phase phase,
       @JsonPropertyDescription("The chosen backup, as VOLUME@NAME.") @Nullable String backup,
       @JsonPropertyDescription("When the backup's snapshot was taken.") @Nullable String taken,
-      @JsonPropertyDescription("How much is copied, such as '1 GiB of 4 GiB (25 %)', while the copy runs.")
+      @JsonPropertyDescription(
+              "How much is copied, such as '1 GiB of 4 GiB (25 %)', while the copy runs.")
           @Nullable String progress,
       List<Condition> conditions) {}
 }

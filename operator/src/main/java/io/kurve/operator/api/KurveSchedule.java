@@ -63,6 +63,9 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
       @JsonPropertyDescription("Starts no more runs. A run that has started is completed.")
           @Default("false")
           boolean suspend,
+      @JsonPropertyDescription("Takes snapshots without first syncing the volumes on their nodes.")
+          @Default("false")
+          boolean skipSync,
       @JsonPropertyDescription(
               "The labels that a claim must have. An empty map selects every bound claim.")
           @Required
@@ -160,9 +163,11 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
           @Nullable Success lastSuccess,
       @Nullable Failure lastFailure,
       @Nullable Verification lastVerification,
-      @JsonPropertyDescription("How far the running backup or its verification is, such as '1 GiB of 4 GiB (25 %)'.")
+      @JsonPropertyDescription(
+              "How far the running backup or its verification is, such as '1 GiB of 4 GiB (25 %)'.")
           @Nullable String progress,
-      @JsonPropertyDescription("The number of runs in a row whose snapshot was refused for lack of space. They count towards keepSnapshots.")
+      @JsonPropertyDescription(
+              "The number of runs in a row whose snapshot was refused for lack of space. They count towards keepSnapshots.")
           @Nullable Integer refusedRuns) {
 
     /** A snapshot from before the schedule had backups does not count. */

@@ -67,6 +67,7 @@ public enum Reason {
   SnapshotTaken(false),
   SnapshotFailed(true),
   SnapshotNotPublished(true),
+  SnapshotNotSynced(true),
   BackedUp(false),
   BackupFailed(true),
   BackupWarning(true),

@@ -172,8 +172,7 @@ final class Jobs {
   }
 
   private Stream<ContainerStateTerminated> ends(Job job) {
-    return pods(job).stream()
-        .flatMap(Jobs::containers).flatMap(Jobs::ends);
+    return pods(job).stream().flatMap(Jobs::containers).flatMap(Jobs::ends);
   }
 
   private static Stream<ContainerStatus> containers(Pod pod) {

@@ -43,7 +43,9 @@ final class RestoreStep {
 
     static Outcome advancing(String activity, String progress) {
       return new Outcome(
-          Phase.Restoring, Finding.not(Reason.Restoring, activity + ": " + progress), Optional.of(progress));
+          Phase.Restoring,
+          Finding.not(Reason.Restoring, activity + ": " + progress),
+          Optional.of(progress));
     }
 
     static Outcome waiting(String message) {

@@ -11,6 +11,7 @@ import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.SnapshotHandle;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.metadata.VolumeSync;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
 import io.kurve.operator.api.Reason;
@@ -53,8 +54,7 @@ final class ScheduledSnapshots {
 
   /** While the cluster can take no snapshots at all, they stay due. */
   void takeDue() {
-    List<ClaimProgress> due =
-        report.claims.stream().filter(this::isDue).toList();
+    List<ClaimProgress> due = report.claims.stream().filter(this::isDue).toList();
     if (!due.isEmpty() && canTakeSnapshots()) {
       due.forEach(this::take);
     }
@@ -63,7 +63,8 @@ final class ScheduledSnapshots {
   private boolean isDue(ClaimProgress claim) {
     return claim.is(ClaimState.SnapshotDue)
         || (claim.lacksSpace()
-            && Instant.parse(report.now()).isBefore(report.lastRun.orElseThrow().plus(MAX_WAIT_FOR_SPACE)));
+            && Instant.parse(report.now())
+                .isBefore(report.lastRun.orElseThrow().plus(MAX_WAIT_FOR_SPACE)));
   }
 
   private boolean canTakeSnapshots() {
@@ -87,6 +88,10 @@ final class ScheduledSnapshots {
     VolumeId volume = claim.handle.orElseThrow().volume();
     String requestId = "schedule/" + volume.value() + "/" + name;
     try {
+      if (!schedule.getSpec().skipSync()) {
+        VolumeSync.await(mds(), requestId, List.of(volume))
+            .forEach(warning -> report.note(claim, Reason.SnapshotNotSynced, warning));
+      }
       Snapshot snapshot =
           Stages.await(mds().createSnapshots(requestId, List.of(volume), name, false)).getFirst();
       claim.snapshotTaken(snapshot.fullName());
@@ -124,8 +129,9 @@ final class ScheduledSnapshots {
   }
 
   /**
-   * A run that was refused for space counts like a snapshot, or else the old snapshots would keep the
-   * pool full for ever (ADR 157). Other failures expire nothing, and the newest snapshot always stays.
+   * A run that was refused for space counts like a snapshot, or else the old snapshots would keep
+   * the pool full for ever (ADR 157). Other failures expire nothing, and the newest snapshot always
+   * stays.
    */
   void expire(ClaimProgress claim) {
     Optional<Set<String>> needed = claim.neededSnapshots();

@@ -29,7 +29,8 @@ public final class KubeletLogs implements PodLogs {
     if (!asked.add(pod.getMetadata().getUid())) {
       return "";
     }
-    return CompletableFuture.supplyAsync(() -> read(pod, container), Thread.ofVirtual().name("pod-log")::start)
+    return CompletableFuture.supplyAsync(
+            () -> read(pod, container), Thread.ofVirtual().name("pod-log")::start)
         .exceptionally(failure -> {
           LOG.debug("the log of pod {} cannot be read", Owned.name(pod), failure);
           return "";

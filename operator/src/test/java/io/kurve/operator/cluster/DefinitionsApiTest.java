@@ -52,7 +52,8 @@ class DefinitionsApiTest {
 
     assertThat(spec.etcd().members()).isEqualTo(3);
     assertThat(spec.mds().replicas()).isEqualTo(3);
-    assertThat(spec.pool()).isEqualTo(new ClusterSpec.Pool(3, 16, ClusterSpec.DeviceClass.Any));
+    assertThat(spec.pool())
+        .isEqualTo(new ClusterSpec.Pool(3, 16, ClusterSpec.DeviceClass.Any, null));
     assertThat(spec.failureDomainLabel()).isEqualTo("kubernetes.io/hostname");
     assertThat(spec.deletionPolicy()).isEqualTo(ClusterSpec.DeletionPolicy.Retain);
   }

@@ -45,6 +45,7 @@ import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.metadata.VolumeSync;
 import io.kurve.core.object.Bucket;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.lang.reflect.Proxy;
@@ -126,6 +127,7 @@ public final class FakeEngine implements Engine {
       new TreeMap<>(Map.of(Pool.DEFAULT, FailureDomain.SERVER));
 
   final Map<String, Integer> poolReplicas = new TreeMap<>();
+  final Map<String, Integer> snapshotReserves = new TreeMap<>();
 
   /** What the running chunkserver of each store was started with. */
   final Map<StoreId, DiskLabels> labels = new TreeMap<>();
@@ -299,6 +301,7 @@ public final class FakeEngine implements Engine {
                         (first, _) -> first)),
             Map.of());
       }
+      case "syncVolumes" -> VolumeSync.Progress.COMPLETE;
       case "createSnapshots" ->
           List.of(snapshot((VolumeId) ((List<?>) arguments[1]).getFirst(), (String) arguments[2]));
       case "listSnapshots" ->
@@ -347,6 +350,10 @@ public final class FakeEngine implements Engine {
       }
       return pools.remove(name) != null;
     }
+    if (call.equals("setSnapshotReserve")) {
+      snapshotReserves.put(name, (Integer) arguments[1]);
+      return pool(name);
+    }
     if (call.equals("createPool")) {
       poolReplicas.put(name, (Integer) arguments[1]);
     }
@@ -375,7 +382,8 @@ public final class FakeEngine implements Engine {
         Health.OK,
         bytes,
         0,
-        bytes);
+        bytes,
+        Optional.ofNullable(snapshotReserves.get(name)));
   }
 
   /** Of a volume whose name is {@code v} and its id. */

@@ -81,7 +81,8 @@ class RestoresApiTest extends RestoreFixture {
   void theStatusDoesNotChooseTheBackupAndTheSpecCannotChange() {
     create(tenant, "source: {claim: data}");
     KurveRestore restore = restore(tenant);
-    restore.setStatus(new KurveRestore.Status(Phase.Restoring, "bank@nightly", null, null, List.of()));
+    restore.setStatus(
+        new KurveRestore.Status(Phase.Restoring, "bank@nightly", null, null, List.of()));
     world.admin.resource(restore).updateStatus();
     find();
 
@@ -137,8 +138,12 @@ class RestoresApiTest extends RestoreFixture {
     find();
     String partial = "restoring-" + claim().orElseThrow().getSpec().getVolumeName() + "-0123";
     addVolume(partial);
-    Pod pod = runPod(job("restore"), "phase: Running, containerStatuses: [{name: kurve, state: {running: {startedAt: '2030-01-01T00:00:00Z'}}}]");
-    world.podLog = "restoring a@b: 0 B of 2 GiB (0 %)\nrestoring a@b: 1.5 GiB of 2 GiB (75 %)\nwarning: private\n";
+    Pod pod =
+        runPod(
+            job("restore"),
+            "phase: Running, containerStatuses: [{name: kurve, state: {running: {startedAt: '2030-01-01T00:00:00Z'}}}]");
+    world.podLog =
+        "restoring a@b: 0 B of 2 GiB (0 %)\nrestoring a@b: 1.5 GiB of 2 GiB (75 %)\nwarning: private\n";
 
     world.backupPass();
     assertThat(restore(tenant).getStatus().progress()).isEqualTo("1.5 GiB of 2 GiB (75 %)");

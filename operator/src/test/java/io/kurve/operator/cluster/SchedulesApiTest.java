@@ -155,7 +155,9 @@ class SchedulesApiTest extends BackupFixture {
     claim("data", handle("7"), "yes");
     schedule(BACKUPS);
     run();
-    runPod(backupJob(), "phase: Pending, initContainerStatuses: [{name: first, state: {running: {startedAt: '2030-01-01T00:00:00Z'}}}]");
+    runPod(
+        backupJob(),
+        "phase: Pending, initContainerStatuses: [{name: first, state: {running: {startedAt: '2030-01-01T00:00:00Z'}}}]");
     world.podLog = "backing up v7@a: 256 MiB of 1 GiB (25 %)\n";
 
     world.backupPass();

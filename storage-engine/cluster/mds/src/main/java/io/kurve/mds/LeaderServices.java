@@ -144,7 +144,12 @@ final class LeaderServices {
             context, purge, this::isNewestForMost, image.table(FileSystemTable.class)::binned);
     this.growth = new PoolGrowth(context, detector, this::isNewest);
     PoolSpaces spaces =
-        new PoolSpaces(image, detector, repair.grace(), image.table(RepairTable.class)::leaving);
+        new PoolSpaces(
+            ports.loop()::nanoTime,
+            image,
+            detector,
+            repair.grace(),
+            image.table(RepairTable.class)::leaving);
     Drains drains = new Drains(context);
     Volumes volumes = new Volumes(context, leases, fencing, purge, bin, behind, drains, spaces);
     Heartbeats heartbeats =

@@ -229,7 +229,8 @@ class ExtentSpaceTest {
     copyset().extentSlots = 100;
     cluster.run(HEARTBEATS);
 
-    assertThat(cluster.await(provisioning.room())).isEqualTo((440L - 100 - 14) * Geometry.CHUNK_BYTES);
+    assertThat(cluster.await(provisioning.room()))
+        .isEqualTo((440L - 100 - 14) * Geometry.CHUNK_BYTES);
   }
 
   @Test

@@ -6,9 +6,9 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.RateLimits;
+import io.kurve.core.metadata.Renewal;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Volume;
-import io.kurve.core.metadata.Renewal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class RateLimitsTest {
-  private static final RateLimits.Update IOPS = new RateLimits.Update(Optional.of(100L), Optional.empty());
+  private static final RateLimits.Update IOPS =
+      new RateLimits.Update(Optional.of(100L), Optional.empty());
 
   @Test
   void limitsSurviveARollbackAndARestartAndReachTheAttachment() {
@@ -32,9 +33,12 @@ class RateLimitsTest {
     assertThat(opened.volume().limits()).isEqualTo(new RateLimits(100, 0));
     assertThat(cluster.await(user.volumes().info("v")).throttled()).isFalse();
 
-    cluster.await(user.volumes().limit(volume.id(), new RateLimits.Update(Optional.empty(), Optional.of(8192L))));
+    cluster.await(
+        user.volumes()
+            .limit(volume.id(), new RateLimits.Update(Optional.empty(), Optional.of(8192L))));
     IoLoad load = new IoLoad(IoLoad.Flow.NONE, IoLoad.Flow.NONE, Duration.ZERO, true);
-    Renewal renewal = new Renewal("h", List.of(opened.attachment()), Map.of(opened.attachment(), load));
+    Renewal renewal =
+        new Renewal("h", List.of(opened.attachment()), Map.of(opened.attachment(), load));
     assertThat(cluster.await(cluster.mds.services().metadata().renew(renewal)).limits())
         .containsEntry(opened.attachment(), new RateLimits(100, 8192));
     assertThat(cluster.await(user.volumes().info("v")).throttled()).isTrue();

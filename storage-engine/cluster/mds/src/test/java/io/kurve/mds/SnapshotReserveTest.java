@@ -65,7 +65,8 @@ class SnapshotReserveTest {
 
     user.write("db", "new", 0, 64);
     copyset().extentSlots = 128;
-    assertThat(cluster.refusal(user.startSnapshot(db, "second")).code()).isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(cluster.refusal(user.startSnapshot(db, "second")).code())
+        .isEqualTo(ErrorCode.NO_SPACE);
 
     cluster.until(() -> user.records("snapshot") == 1);
     admin.fill(other);
@@ -104,7 +105,8 @@ class SnapshotReserveTest {
             List.of(
                 cluster.refusal(admin.startCreate("new", left + SLOT, DEFAULT)),
                 cluster.refusal(user.volumes().resize("db", 3 * GIB + left + SLOT)),
-                cluster.refusal(user.service().cloneVolume("r", SnapshotUser.cloneOf(second, "copy")))))
+                cluster.refusal(
+                    user.service().cloneVolume("r", SnapshotUser.cloneOf(second, "copy")))))
         .extracting(KurveException::code)
         .containsOnly(ErrorCode.NO_SPACE);
     cluster.await(user.volumes().delete(db.id(), Optional.of(Duration.ofHours(1))));
@@ -118,7 +120,8 @@ class SnapshotReserveTest {
     Volume two = user.volume("two", 2 * GIB, "x", 0, 64);
 
     KurveException refusal =
-        cluster.refusal(user.service().createSnapshots("r", List.of(one.id(), two.id()), "s", true));
+        cluster.refusal(
+            user.service().createSnapshots("r", List.of(one.id(), two.id()), "s", true));
 
     assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE);
     assertThat(user.snapshot(one, "s").volume()).isEqualTo(one.id());
@@ -136,7 +139,8 @@ class SnapshotReserveTest {
     assertThat(admin.codes()).containsExactly("SNAPSHOT_RESERVE_SHORT");
 
     setReserve(100);
-    assertThat(cluster.refusal(user.startSnapshot(db, "third")).code()).isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(cluster.refusal(user.startSnapshot(db, "third")).code())
+        .isEqualTo(ErrorCode.NO_SPACE);
     assertThat(spareSlots()).as("the spare slots").containsExactly(504 - 64);
   }
 
@@ -145,7 +149,10 @@ class SnapshotReserveTest {
     startInFormatTwo();
     assertThat(cluster.refusal(admin.pools().setSnapshotReserve(DEFAULT, 50)).code())
         .isEqualTo(ErrorCode.UNSUPPORTED);
-    assertThat(cluster.await(admin.pools().createPool("ssd", 3, FailureDomain.SERVER)).snapshotReservePercent())
+    assertThat(
+            cluster
+                .await(admin.pools().createPool("ssd", 3, FailureDomain.SERVER))
+                .snapshotReservePercent())
         .isEmpty();
 
     user.snapshot(user.volume("db", GIB, "x", 0), "s");
@@ -173,7 +180,8 @@ class SnapshotReserveTest {
   @Test
   void aSmallPoolTakesThreeSnapshotsBesideOtherVolumes() {
     cluster.resizeDisks(214); // A capacity of 3.3 GiB.
-    List<Volume> others = List.of(cluster.create("demo", 106 * SLOT), cluster.create("other", 512 * MIB));
+    List<Volume> others =
+        List.of(cluster.create("demo", 106 * SLOT), cluster.create("other", 512 * MIB));
     Volume db = user.volume("db", 768 * MIB, "x", 0);
 
     for (int round = 1; round <= 3; round++) {

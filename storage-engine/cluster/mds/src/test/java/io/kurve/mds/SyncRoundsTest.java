@@ -29,7 +29,9 @@ class SyncRoundsTest {
   }
 
   private Snapshot take(String request) {
-    return cluster.await(user.service().createSnapshots(request, volumes, request, false)).getFirst();
+    return cluster
+        .await(user.service().createSnapshots(request, volumes, request, false))
+        .getFirst();
   }
 
   @Test

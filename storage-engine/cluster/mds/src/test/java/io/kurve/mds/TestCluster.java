@@ -162,7 +162,8 @@ final class TestCluster {
     TestCluster cluster = new TestCluster();
     cluster.bootstrap(diskCount, copysets);
     Transaction.Write delete = new Transaction.Delete(new FormatRecord(ClusterFormat.NEWEST).key());
-    cluster.await(cluster.session.commit(new Transaction(List.of(), List.of(delete))));
+    Transaction.Write deletePool = new Transaction.Delete("kurve/pool/default");
+    cluster.await(cluster.session.commit(new Transaction(List.of(), List.of(delete, deletePool))));
     return cluster.start(diskCount, copysets);
   }
 

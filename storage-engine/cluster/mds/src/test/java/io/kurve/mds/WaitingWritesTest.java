@@ -29,7 +29,8 @@ class WaitingWritesTest {
 
   @BeforeEach
   void reportSizes() {
-    copyset.usage = () -> List.of(new VolumeUsage(db.id(), GIB, GIB, Map.of(1L, MIB, 2L, 900 * MIB)));
+    copyset.usage =
+        () -> List.of(new VolumeUsage(db.id(), GIB, GIB, Map.of(1L, MIB, 2L, 900 * MIB)));
   }
 
   private Optional<Reason> reasonWithExtents(int slots) {
@@ -48,8 +49,10 @@ class WaitingWritesTest {
     cluster.open("db", "host");
     Reason reason = reasonWithExtents(504 - 128).orElseThrow();
     assertThat(reason.object()).isEqualTo("pool default");
-    assertThat(reason.text()).containsSubsequence("on volume db;", "db@large (900 MiB)", "db@small");
-    assertThat(reason.cure()).contains("`kurve snapshot delete db@large --id " + large.id().value() + "`");
+    assertThat(reason.text())
+        .containsSubsequence("on volume db;", "db@large (900 MiB)", "db@small");
+    assertThat(reason.cure())
+        .contains("`kurve snapshot delete db@large --id " + large.id().value() + "`");
 
     assertThat(reasonWithExtents(504).orElseThrow().text())
         .as("extents have taken reserved slots")
@@ -64,9 +67,17 @@ class WaitingWritesTest {
     assertThat(reasonWithExtents(400)).isEmpty();
 
     assertThat(
-            cluster.refusal(cluster.mds.services().metadata().segment(other.id(), opened.attachment(), 0, true)).code())
+            cluster
+                .refusal(
+                    cluster
+                        .mds
+                        .services()
+                        .metadata()
+                        .segment(other.id(), opened.attachment(), 0, true))
+                .code())
         .isEqualTo(ErrorCode.UNAVAILABLE);
-    assertThat(reasonWithExtents(400).orElseThrow().text()).contains("on volume other;", "db@large");
+    assertThat(reasonWithExtents(400).orElseThrow().text())
+        .contains("on volume other;", "db@large");
 
     copyset.extentSlots = 100;
     cluster.run(Duration.ofSeconds(2));
@@ -84,6 +95,7 @@ class WaitingWritesTest {
         .doesNotContain("delete " + large.fullName());
 
     user.delete(large);
-    assertThat(reasonWithExtents(504 - 128).orElseThrow().text()).contains("a hidden snapshot of db");
+    assertThat(reasonWithExtents(504 - 128).orElseThrow().text())
+        .contains("a hidden snapshot of db");
   }
 }

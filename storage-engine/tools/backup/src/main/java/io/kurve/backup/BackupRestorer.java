@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 
 /**
  * Restores backups into new volumes. The data goes into a volume with a temporary name, which gets
- * the wanted name only when it is complete. An interrupted restore leaves that volume, and the next restore of the same backup continues in it.
+ * the wanted name only when it is complete. An interrupted restore leaves that volume, and the next
+ * restore of the same backup continues in it.
  */
 public final class BackupRestorer {
   private static final int NAME_CHARACTERS = 40;
@@ -25,7 +26,12 @@ public final class BackupRestorer {
 
   /** Repeating the command does not help after these, so the partial volume is deleted. */
   private static final Set<ErrorCode> PERMANENT =
-      Set.of(ErrorCode.BAD_STORE, ErrorCode.NOT_FOUND, ErrorCode.ALREADY_EXISTS, ErrorCode.UNSUPPORTED, ErrorCode.DATA_LOST);
+      Set.of(
+          ErrorCode.BAD_STORE,
+          ErrorCode.NOT_FOUND,
+          ErrorCode.ALREADY_EXISTS,
+          ErrorCode.UNSUPPORTED,
+          ErrorCode.DATA_LOST);
 
   public record Restored(Backup backup, Volume volume) {}
 
@@ -62,7 +68,11 @@ public final class BackupRestorer {
     Description.Shape shape = download.shape();
     VolumeAdmin.NewVolume wanted =
         new VolumeAdmin.NewVolume(
-            temporaryName(name), shape.sizeBytes(), shape.logicalBlockBytes(), shape.shared(), pool);
+            temporaryName(name),
+            shape.sizeBytes(),
+            shape.logicalBlockBytes(),
+            shape.shared(),
+            pool);
     return takeOverLeftover(name, wanted)
         .flatMap(leftover -> fill(download, leftover, name, true))
         .or(() -> fill(download, create(wanted), name, false))
@@ -74,7 +84,8 @@ public final class BackupRestorer {
   }
 
   /** Empty if the volume is a leftover that cannot be resumed. It is deleted then. */
-  private Optional<Restored> fill(Download download, Volume partial, String name, boolean isLeftover) {
+  private Optional<Restored> fill(
+      Download download, Volume partial, String name, boolean isLeftover) {
     try (TemporaryVolume target = new TemporaryVolume(cluster, partial)) {
       target.setKept(true);
       try {

@@ -42,7 +42,8 @@ record BlockSpan(int first, int end) {
   /** Identifies those of the blocks that lie in this span. */
   String digest(BitSet blocks) {
     byte[] bitmap = blocks.get(first, end).toByteArray();
-    byte[] list = ByteBuffer.allocate(Integer.BYTES + bitmap.length).putInt(first).put(bitmap).array();
+    byte[] list =
+        ByteBuffer.allocate(Integer.BYTES + bitmap.length).putInt(first).put(bitmap).array();
     return Sha256.hex(list).substring(0, 2 * Part.DIGEST_BYTES);
   }
 }

@@ -20,7 +20,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What a backup of a snapshot has to read. It is complete before the upload starts, so that either snapshot may be deleted during the upload.
+ * What a backup of a snapshot has to read. It is complete before the upload starts, so that either
+ * snapshot may be deleted during the upload.
  *
  * @param parent the backup that has all other blocks; empty: they are zeros
  * @param segments those with a change, by number
@@ -44,7 +45,8 @@ record Changes(Optional<Manifest> parent, SortedMap<Integer, SegmentChanges> seg
       return Optional.of(new Changes(Optional.of(parent), new TreeMap<>()));
     }
     try {
-      SortedMap<Integer, SegmentChanges> changed = between(snapshots, workers, snapshot, Optional.of(earlier));
+      SortedMap<Integer, SegmentChanges> changed =
+          between(snapshots, workers, snapshot, Optional.of(earlier));
       // Once a snapshot is deleted, folding hides what changed after it.
       var _ = await(snapshots.snapshotById(earlier));
       return Optional.of(new Changes(Optional.of(parent), changed));
@@ -74,7 +76,8 @@ record Changes(Optional<Manifest> parent, SortedMap<Integer, SegmentChanges> seg
           SegmentChanges changes =
               heapBytes.get() < MAX_EXACT_HEAP_BYTES
                   ? new SegmentChanges(changed, allocated)
-                  : new SegmentChanges(Bitmaps.wholeRanges(changed), Bitmaps.wholeRanges(allocated));
+                  : new SegmentChanges(
+                      Bitmaps.wholeRanges(changed), Bitmaps.wholeRanges(allocated));
           heapBytes.addAndGet(changes.heapBytes());
           found.put(segment, changes);
         });

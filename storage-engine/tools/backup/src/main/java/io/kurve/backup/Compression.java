@@ -44,7 +44,8 @@ final class Compression {
     try (ZstdDecompressCtx zstd = new ZstdDecompressCtx()) {
       byte[] plain = new byte[length];
       int found =
-          zstd.decompressByteArray(plain, 0, length, frame.array(), frame.position(), frame.remaining());
+          zstd.decompressByteArray(
+              plain, 0, length, frame.array(), frame.position(), frame.remaining());
       if (found != length) {
         throw Decoder.damaged(object, "holds " + found + " bytes instead of " + length);
       }

@@ -41,7 +41,10 @@ final class Download implements AutoCloseable {
     this.lease = new LeaseHolder(repository, found.entry(), holder, progress);
     this.tree =
         new TreeReader(
-            new VolumeObjects(repository, selection.name().volume()), repository.workers(), new Payload(key), lease);
+            new VolumeObjects(repository, selection.name().volume()),
+            repository.workers(),
+            new Payload(key),
+            lease);
     lease.renewIfDue();
   }
 

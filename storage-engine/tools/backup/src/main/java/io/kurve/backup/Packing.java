@@ -26,7 +26,8 @@ record Packing(int packBlocks, int maxGenerations) {
     }
 
     long packedBytes() {
-      return kept.stream().mapToLong(Overlay::packedBytes).sum() + Bitmaps.dataBytes(index.stored());
+      return kept.stream().mapToLong(Overlay::packedBytes).sum()
+          + Bitmaps.dataBytes(index.stored());
     }
   }
 

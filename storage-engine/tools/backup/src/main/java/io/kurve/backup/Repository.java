@@ -76,7 +76,9 @@ public final class Repository {
   byte[] get(String key, int maxBytes) {
     try {
       ByteBuffer content = await(store.get(key, 0, maxBytes));
-      if (content.hasArray() && content.arrayOffset() == 0 && content.array().length == content.remaining()) {
+      if (content.hasArray()
+          && content.arrayOffset() == 0
+          && content.array().length == content.remaining()) {
         return content.array();
       }
       byte[] bytes = new byte[content.remaining()];

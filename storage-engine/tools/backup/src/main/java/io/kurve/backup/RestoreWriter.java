@@ -32,7 +32,8 @@ final class RestoreWriter {
   boolean resume() {
     byte[] block = new byte[Geometry.BLOCK_BYTES];
     TemporaryVolume.awaitIo(volume, volume.read(0, ByteBuffer.wrap(block)));
-    Optional<ResumePoint> saved = ResumePoint.decode(block, download.backup().id(), volume.volume().id());
+    Optional<ResumePoint> saved =
+        ResumePoint.decode(block, download.backup().id(), volume.volume().id());
     reached = saved.orElse(ResumePoint.START);
     hasPoint = saved.isPresent();
     return hasPoint;
@@ -67,7 +68,9 @@ final class RestoreWriter {
       if (confirmedWrites++ % WRITES_PER_POINT == 0) {
         // Points may overtake each other, since an older one only repeats some work.
         hasPoint = true;
-        writes.add(volume.write(0, ByteBuffer.wrap(durable.encode(download.backup().id(), volume.volume().id()))));
+        writes.add(
+            volume.write(
+                0, ByteBuffer.wrap(durable.encode(download.backup().id(), volume.volume().id()))));
       }
     }
   }

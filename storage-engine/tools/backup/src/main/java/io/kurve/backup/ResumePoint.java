@@ -34,7 +34,9 @@ record ResumePoint(int nextRange, int doneRanges) {
   }
 
   ResumePoint after(Place range) {
-    return range.firstRange() < nextRange ? this : new ResumePoint(range.firstRange() + 1, doneRanges + 1);
+    return range.firstRange() < nextRange
+        ? this
+        : new ResumePoint(range.firstRange() + 1, doneRanges + 1);
   }
 
   long doneBytes() {

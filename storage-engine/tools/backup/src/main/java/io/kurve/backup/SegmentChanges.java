@@ -17,7 +17,8 @@ final class SegmentChanges {
   }
 
   Blocks blocks() {
-    byte[] pair = Compression.decompress("in memory", ByteBuffer.wrap(compressed), 2 * Bitmaps.BYTES);
+    byte[] pair =
+        Compression.decompress("in memory", ByteBuffer.wrap(compressed), 2 * Bitmaps.BYTES);
     return new Blocks(Bitmaps.decode(pair, 0), Bitmaps.decode(pair, 1));
   }
 

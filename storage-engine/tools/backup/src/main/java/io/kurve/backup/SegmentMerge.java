@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Assembles a segment's ranges from its packs, in ascending order. Packs arrive in the order of their
- * first live block, so at most one pack of each generation is open.
+ * Assembles a segment's ranges from its packs, in ascending order. Packs arrive in the order of
+ * their first live block, so at most one pack of each generation is open.
  */
 final class SegmentMerge {
   /**

@@ -148,7 +148,8 @@ final class Sweep {
           }
           if (child.isSegment()) {
             workers.forEach(
-                references, reference -> objects.keysBelow(child, reference).forEach(garbage::remove));
+                references,
+                reference -> objects.keysBelow(child, reference).forEach(garbage::remove));
           } else {
             spare(
                 child,

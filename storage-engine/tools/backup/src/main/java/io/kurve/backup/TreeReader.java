@@ -47,15 +47,18 @@ final class TreeReader {
       case GenerationTable table -> {
         SegmentMerge merge =
             new SegmentMerge(
-                Overlay.below(from.doneBlocks(place), Overlay.read(objects, payload, workers, table)),
+                Overlay.below(
+                    from.doneBlocks(place), Overlay.read(objects, payload, workers, table)),
                 (slot, range) -> sink.accept(place.child(slot), range));
-        yield () -> workers.prefetch(merge.sources(), Workers.MAX_PACKS, this::readPack, merge::add);
+        yield () ->
+            workers.prefetch(merge.sources(), Workers.MAX_PACKS, this::readPack, merge::add);
       }
     };
   }
 
   private void readRanges(List<Child> ranges, BiConsumer<Place, byte[]> sink) {
-    workers.prefetch(ranges, Workers.WIDTH, this::readRange, (range, data) -> sink.accept(range.place(), data));
+    workers.prefetch(
+        ranges, Workers.WIDTH, this::readRange, (range, data) -> sink.accept(range.place(), data));
   }
 
   private byte[] readRange(Child range) {

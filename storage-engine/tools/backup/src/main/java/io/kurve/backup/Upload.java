@@ -53,7 +53,8 @@ final class Upload {
     RangeTable before = changes.parent().map(Manifest::root).orElse(RangeTable.EMPTY);
     SortedMap<Integer, Reference> slots = new TreeMap<>(before.slots());
     // One TiB after the other, which bounds the indexes in memory.
-    for (int slot : changed.keySet().stream().map(number -> number / Place.SLOTS).distinct().toList()) {
+    for (int slot :
+        changed.keySet().stream().map(number -> number / Place.SLOTS).distinct().toList()) {
       Place place = Place.ROOT.child(slot);
       table(place, before.get(slot), changed.subMap(place.segment(), place.segment() + Place.SLOTS))
           .ifPresentOrElse(after -> slots.put(slot, after), () -> slots.remove(slot));
@@ -84,7 +85,8 @@ final class Upload {
   }
 
   /** Empty if the segment is all zeros. */
-  private Optional<Reference> segment(Place place, Optional<Reference> parent, SegmentChanges changes) {
+  private Optional<Reference> segment(
+      Place place, Optional<Reference> parent, SegmentChanges changes) {
     Packing.Plan plan = plan(place, parent, changes.blocks());
     BlockIndex index = plan.index();
     totalBytes.addAndGet(Bitmaps.dataBytes(index.stored()) - changes.dataBytes());
@@ -93,16 +95,19 @@ final class Upload {
       return Optional.empty();
     }
     Part.Id id = Part.Id.ofIndex(place, description.id());
-    Generation added = new Generation(plan.merges(), putPart(id, payload.encode(id, index.encode())), packs);
+    Generation added =
+        new Generation(plan.merges(), putPart(id, payload.encode(id, index.encode())), packs);
     List<Overlay> overlays = new ArrayList<>(plan.kept());
     overlays.add(new Overlay(added, index, index.covered()));
     BitSet live = overlays.stream().map(Overlay::live).reduce(new BitSet(), Bitmaps::union);
     int ranges = Bitmaps.wholeRanges(live).cardinality() / Place.RANGE_BLOCKS;
-    GenerationTable table = new GenerationTable(overlays.stream().map(Overlay::generation).toList());
+    GenerationTable table =
+        new GenerationTable(overlays.stream().map(Overlay::generation).toList());
     return Optional.of(putTable(place, ranges, table.encode()));
   }
 
-  private Packing.Plan plan(Place segment, Optional<Reference> parent, SegmentChanges.Blocks blocks) {
+  private Packing.Plan plan(
+      Place segment, Optional<Reference> parent, SegmentChanges.Blocks blocks) {
     Optional<List<Overlay>> before =
         parent.isEmpty() ? Optional.of(List.of()) : overlays(segment, parent.get());
     return before
@@ -137,7 +142,8 @@ final class Upload {
           String digest = span.digest(blocks);
           Part.Id id = Part.Id.ofPack(segment, span, description.id(), digest);
           Optional.ofNullable(adoptable.get(digest))
-              .map(found -> new Part(Part.Id.ofPack(segment, span, found.owner(), digest), found.hash()))
+              .map(found ->
+                  new Part(Part.Id.ofPack(segment, span, found.owner(), digest), found.hash()))
               .or(() -> copy(id, () -> reader.read(segment, span, blocks)))
               .ifPresent(part -> packs.put(span.first(), new Generation.Pack(span, part)));
           progress.advanced(doneBytes.addAndGet(span.bytes(blocks)), totalBytes.get());

@@ -13,12 +13,13 @@ import java.util.regex.Pattern;
 
 /**
  * The tables, indexes and data of one volume name: {@code
- * data/VOLUME/SEGMENT/RANGE.LEVEL.OWNER[.DIGEST].HASH}. A key contains the object's hash, so a late PUT
- * changes nothing, and its owner, so a late DELETE hits nothing that was written later.
+ * data/VOLUME/SEGMENT/RANGE.LEVEL.OWNER[.DIGEST].HASH}. A key contains the object's hash, so a late
+ * PUT changes nothing, and its owner, so a late DELETE hits nothing that was written later.
  */
 final class VolumeObjects {
   private static final String DATA = "data/";
-  private static final int MAX_OBJECT_BYTES = Packing.STANDARD.packBlocks() * Geometry.BLOCK_BYTES + (64 << 10);
+  private static final int MAX_OBJECT_BYTES =
+      Packing.STANDARD.packBlocks() * Geometry.BLOCK_BYTES + (64 << 10);
   private static final String INDEX_LEVEL = "i";
   private static final Pattern VOLUME = Pattern.compile("(" + BackupName.PART + ")/.*");
   private static final Pattern KEY =
@@ -32,7 +33,14 @@ final class VolumeObjects {
    * @param digest present for a pack
    */
   record Stored(
-      String key, Place place, boolean isIndex, BackupId owner, Optional<String> digest, String hash, long sizeBytes, boolean archived) {}
+      String key,
+      Place place,
+      boolean isIndex,
+      BackupId owner,
+      Optional<String> digest,
+      String hash,
+      long sizeBytes,
+      boolean archived) {}
 
   private final Repository repository;
   private final String folder;

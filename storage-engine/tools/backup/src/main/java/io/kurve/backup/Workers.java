@@ -67,8 +67,8 @@ final class Workers {
   }
 
   /**
-   * Loads up to {@code width} items ahead, and uses them in order on the caller's thread. Returns or
-   * throws only when no load runs any more.
+   * Loads up to {@code width} items ahead, and uses them in order on the caller's thread. Returns
+   * or throws only when no load runs any more.
    */
   <T, R> void prefetch(List<T> items, int width, Function<T, R> load, BiConsumer<T, R> use) {
     Deque<CompletableFuture<R>> loads = new ArrayDeque<>();

@@ -256,7 +256,8 @@ final class BackupCreatorTest {
         rig.view()
             .before(request -> {
               if (request.matches("PUT" + DATA)) {
-                if (most.accumulateAndGet(inFlight.incrementAndGet(), Math::max) == Workers.MAX_PACKS) {
+                if (most.accumulateAndGet(inFlight.incrementAndGet(), Math::max)
+                    == Workers.MAX_PACKS) {
                   full.complete(true);
                 }
                 var _ = full.join();

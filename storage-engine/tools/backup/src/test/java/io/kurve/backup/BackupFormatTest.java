@@ -51,7 +51,8 @@ final class BackupFormatTest {
 
   private static GoldenFile golden(boolean encrypted, int format) {
     return new GoldenFile(
-        BackupFormatTest.class, "bucket-%s-v%d.hex".formatted(encrypted ? "encrypted" : "plain", format));
+        BackupFormatTest.class,
+        "bucket-%s-v%d.hex".formatted(encrypted ? "encrypted" : "plain", format));
   }
 
   /** A release of zstd that compresses differently needs new golden files beside these. */

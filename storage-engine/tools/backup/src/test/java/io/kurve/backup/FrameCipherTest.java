@@ -51,7 +51,8 @@ final class FrameCipherTest {
   void d5APackIsBoundToItsBlockListAndLength() {
     ByteBuffer encrypted = twoFramesOfZeros(pack);
 
-    assertThat(cipher(ObjectKind.PACK, 0, "22".repeat(Part.DIGEST_BYTES)).decrypt(encrypted)).isEmpty();
+    assertThat(cipher(ObjectKind.PACK, 0, "22".repeat(Part.DIGEST_BYTES)).decrypt(encrypted))
+        .isEmpty();
     for (int length : new int[] {0, FRAME, FRAME + 1, 2 * FRAME - 1}) {
       assertThat(pack.decrypt(encrypted.duplicate().limit(length))).isEmpty();
     }

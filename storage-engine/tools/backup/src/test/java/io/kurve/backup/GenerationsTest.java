@@ -79,7 +79,9 @@ final class GenerationsTest {
     long written = 0;
     for (int number = 0; number < 40; number++) {
       long count = Map.of(14, 200, 15, 100).getOrDefault(number, 1);
-      rig.backUp("n" + number, LongStream.range(written, written + count).map(block -> block * BLOCK).toArray());
+      rig.backUp(
+          "n" + number,
+          LongStream.range(written, written + count).map(block -> block * BLOCK).toArray());
       written += count;
     }
 
@@ -115,7 +117,8 @@ final class GenerationsTest {
       rig.assertRestores(kept.getFirst(), name);
       assertWithinBounds();
       assertThat(backup.totals().orElseThrow().dataBytes())
-          .isEqualTo(MIB * rig.volume.blocks.keySet().stream().map(at -> at / MIB).distinct().count());
+          .isEqualTo(
+              MIB * rig.volume.blocks.keySet().stream().map(at -> at / MIB).distinct().count());
     }
     rig.assertSoundAndCollectable();
   }
@@ -130,17 +133,25 @@ final class GenerationsTest {
     Catalog catalog = new Catalog(repository);
     VolumeObjects objects = new VolumeObjects(repository, "db");
     Place upper = Place.ROOT.child(0);
-    Reference newest = catalog.readManifest(catalog.entries().getLast()).root().get(0).orElseThrow();
-    objects.readTable(upper, newest).slots().forEach((slot, reference) -> {
-      Place segment = upper.child(slot);
-      GenerationTable table = (GenerationTable) objects.readSegment(segment, reference);
-      List<Overlay> overlays = Overlay.read(objects, new Payload(rig.key), repository.workers(), table);
-      long dataBytes = BLOCK * rig.volume.blocks.subMap(segment.offset(), segment.offset() + GIB).size();
+    Reference newest =
+        catalog.readManifest(catalog.entries().getLast()).root().get(0).orElseThrow();
+    objects
+        .readTable(upper, newest)
+        .slots()
+        .forEach((slot, reference) -> {
+          Place segment = upper.child(slot);
+          GenerationTable table = (GenerationTable) objects.readSegment(segment, reference);
+          List<Overlay> overlays =
+              Overlay.read(objects, new Payload(rig.key), repository.workers(), table);
+          long dataBytes =
+              BLOCK * rig.volume.blocks.subMap(segment.offset(), segment.offset() + GIB).size();
 
-      assertThat(table.generations()).hasSizeLessThanOrEqualTo(rig.packing.maxGenerations());
-      assertThat(overlays.stream().map(Overlay::generation).toList()).isEqualTo(table.generations());
-      assertThat(overlays.stream().mapToLong(Overlay::packedBytes).sum()).isLessThanOrEqualTo(2 * dataBytes);
-    });
+          assertThat(table.generations()).hasSizeLessThanOrEqualTo(rig.packing.maxGenerations());
+          assertThat(overlays.stream().map(Overlay::generation).toList())
+              .isEqualTo(table.generations());
+          assertThat(overlays.stream().mapToLong(Overlay::packedBytes).sum())
+              .isLessThanOrEqualTo(2 * dataBytes);
+        });
   }
 
   @Test
@@ -217,7 +228,8 @@ final class GenerationsTest {
     rig.backUp("a", 0, GIB);
     rig.snapshot("b", BLOCK, GIB + BLOCK);
 
-    rig.create(rig.view().at("PUT" + DATA, () -> List.of("a", "b").forEach(rig.cluster::drop)), "b");
+    rig.create(
+        rig.view().at("PUT" + DATA, () -> List.of("a", "b").forEach(rig.cluster::drop)), "b");
 
     rig.assertRestores("b");
   }

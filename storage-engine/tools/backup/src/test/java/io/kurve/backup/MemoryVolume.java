@@ -72,7 +72,8 @@ final class MemoryVolume implements BlockVolume {
   public CompletionStage<Void> write(long offset, ByteBuffer source, Flight flight) {
     beforeWrite.run();
     if (offset == failingOffset) {
-      return CompletableFuture.failedStage(new KurveException(ErrorCode.FENCED, "the write is lost", ""));
+      return CompletableFuture.failedStage(
+          new KurveException(ErrorCode.FENCED, "the write is lost", ""));
     }
     if (offset == 0 && source.getInt(0) == ObjectKind.MAGIC) {
       source.get(0, resumePoint);

@@ -26,7 +26,8 @@ final class ResumedRestoreTest {
   }
 
   private void interruptAtTheLastRange() {
-    FaultyBucket down = rig.view().failing("GET " + rig.keys(DATA).getLast(), ErrorCode.UNAVAILABLE);
+    FaultyBucket down =
+        rig.view().failing("GET " + rig.keys(DATA).getLast(), ErrorCode.UNAVAILABLE);
     Rig.assertFails(
         ErrorCode.UNAVAILABLE,
         "resume it, or delete volume restoring-new-",
@@ -54,7 +55,8 @@ final class ResumedRestoreTest {
             .restore(Rig.named("a"), "new", rig.key, (done, _) -> reported.add(done));
 
     int downloads = readOnly.requests("GET" + DATA).size();
-    assertThat(downloads).isLessThanOrEqualTo(RestoreWriter.MAX_WRITES + RestoreWriter.WRITES_PER_POINT);
+    assertThat(downloads)
+        .isLessThanOrEqualTo(RestoreWriter.MAX_WRITES + RestoreWriter.WRITES_PER_POINT);
     assertThat(reported.getFirst()).isEqualTo((RANGES - downloads) * MIB);
     assertThat(reported.getLast()).isEqualTo(RANGES * MIB);
     assertRestored(target, "a");

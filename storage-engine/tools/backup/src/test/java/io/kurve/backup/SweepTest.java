@@ -23,7 +23,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class SweepTest {
   private final Rig rig = new Rig();
 
-  /** Backups "a" and "b", which share objects, and snapshot "c", whose backup absorbs the generation of "b". */
+  /**
+   * Backups "a" and "b", which share objects, and snapshot "c", whose backup absorbs the generation
+   * of "b".
+   */
   private static Rig chain() {
     Rig rig = new Rig();
     rig.packing = new Packing(1, 2);

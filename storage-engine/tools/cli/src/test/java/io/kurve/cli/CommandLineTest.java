@@ -87,7 +87,7 @@ class CommandLineTest extends CommandLineFixture {
       assertThat(run("metadata", "import", copy, other, empty)).isEqualTo(8);
       assertThat(run("metadata", "import", copy + "3", id, empty)).isEqualTo(3);
       assertThat(run("metadata", "import", copy, id, empty, "-o", "json")).isZero();
-      assertThat(json().get("records").asInt()).isEqualTo(5);
+      assertThat(json().get("records").asInt()).isEqualTo(6);
       assertThat(run("metadata", "import", copy, id, empty)).isEqualTo(8);
       assertThat(run("metadata", "export", copy + "2", id, empty)).isZero();
     }

@@ -46,7 +46,19 @@ public final class FakePools implements Pools {
   public CompletionStage<Pool> setSnapshotReserve(String name, int percent) {
     Pool old = Objects.requireNonNull(pools.get(name));
     Pool pool =
-        new Pool(name, old.replicas(), old.failureDomain(), 0, 0, 0, 0, old.health(), 0, 0, 0, Optional.of(percent));
+        new Pool(
+            name,
+            old.replicas(),
+            old.failureDomain(),
+            0,
+            0,
+            0,
+            0,
+            old.health(),
+            0,
+            0,
+            0,
+            Optional.of(percent));
     pools.put(name, pool);
     return CompletableFuture.completedStage(pool);
   }

@@ -75,7 +75,8 @@ final class FakeSnapshots implements Snapshots, SpaceUsage, FormatUpgrade {
   }
 
   @Override
-  public CompletionStage<VolumeSync.Progress> syncVolumes(String requestId, List<VolumeId> volumes) {
+  public CompletionStage<VolumeSync.Progress> syncVolumes(
+      String requestId, List<VolumeId> volumes) {
     return CompletableFuture.completedStage(VolumeSync.Progress.COMPLETE);
   }
 

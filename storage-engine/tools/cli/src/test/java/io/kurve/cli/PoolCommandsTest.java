@@ -13,7 +13,8 @@ class PoolCommandsTest extends CommandLineFixture {
 
     assertThat(cluster("pool", "set", "ssd")).isEqualTo(2);
     assertThat(cluster("pool", "set", "ssd", "--snapshot-reserve=101")).isEqualTo(2);
-    assertThat(cluster("pool", "set", "ssd", "--snapshot-reserve=-1", "--failure-domain=zone")).isEqualTo(2);
+    assertThat(cluster("pool", "set", "ssd", "--snapshot-reserve=-1", "--failure-domain=zone"))
+        .isEqualTo(2);
 
     assertThat(cluster("pool", "list")).isZero();
     assertThat(printed()).containsPattern("ssd .* server .* 100 %");

@@ -16,5 +16,17 @@ public record ClusterFormat(int version, int supported) {
   /** Also adds pools and zones. */
   public static final int WITH_POOLS = 2;
 
-  public static final int NEWEST = WITH_SNAPSHOTS;
+  /** What is written after a snapshot takes only the space of its blocks. */
+  public static final int WITH_DENSE_EXTENTS = 3;
+
+  /** Adds the rate limits of volumes. */
+  public static final int WITH_RATE_LIMITS = 3;
+
+  /** Also records whether a volume was synced before its snapshot. */
+  public static final int WITH_SYNC_OUTCOMES = 3;
+
+  /** Also adds a pool's snapshot reserve. */
+  public static final int WITH_SNAPSHOT_RESERVE = 3;
+
+  public static final int NEWEST = WITH_DENSE_EXTENTS;
 }

@@ -71,8 +71,11 @@ public interface MetadataService {
   CompletionStage<Volume> volume(VolumeId volume);
 
   /** Reports the host's finished syncs by ticket, and ends with those that are still wanted. */
-  default CompletionStage<List<VolumeSync.Task>> exchangeSyncs(String host, Map<Long, VolumeSync.Result> finished) {
-    return CompletableFuture.failedStage(new KurveException(ErrorCode.UNSUPPORTED, "this MDS does not sync volumes", "upgrade the MDS"));
+  default CompletionStage<List<VolumeSync.Task>> exchangeSyncs(
+      String host, Map<Long, VolumeSync.Result> finished) {
+    return CompletableFuture.failedStage(
+        new KurveException(
+            ErrorCode.UNSUPPORTED, "this MDS does not sync volumes", "upgrade the MDS"));
   }
 
   enum AccessMode {

@@ -40,9 +40,31 @@ public record Pool(
   private static final int LONGEST_SHOWN = 80;
 
   /** A pool without a snapshot reserve. */
-  public Pool(String name, int replicas, FailureDomain failureDomain, int failureDomains, int disks, int copysets, int volumes,
-      ClusterInspection.Health health, long capacityBytes, long usedBytes, long availableBytes) {
-    this(name, replicas, failureDomain, failureDomains, disks, copysets, volumes, health, capacityBytes, usedBytes, availableBytes, Optional.empty());
+  public Pool(
+      String name,
+      int replicas,
+      FailureDomain failureDomain,
+      int failureDomains,
+      int disks,
+      int copysets,
+      int volumes,
+      ClusterInspection.Health health,
+      long capacityBytes,
+      long usedBytes,
+      long availableBytes) {
+    this(
+        name,
+        replicas,
+        failureDomain,
+        failureDomains,
+        disks,
+        copysets,
+        volumes,
+        health,
+        capacityBytes,
+        usedBytes,
+        availableBytes,
+        Optional.empty());
   }
 
   /**

@@ -35,13 +35,15 @@ public record RateLimits(long iops, long bytesPerSecond) {
   public record Update(Optional<Long> iops, Optional<Long> bytesPerSecond) {
     public Update {
       if (iops.orElse(0L) < 0) {
-        throw new KurveException(ErrorCode.INVALID_ARGUMENT,
+        throw new KurveException(
+            ErrorCode.INVALID_ARGUMENT,
             "a limit of " + iops.orElseThrow() + " IOPS is negative",
             "use a positive number, or 0 for no limit");
       }
       long bytes = bytesPerSecond.orElse(0L);
       if (bytes != 0 && bytes < MIN_BYTES_PER_SECOND) {
-        throw new KurveException(ErrorCode.INVALID_ARGUMENT,
+        throw new KurveException(
+            ErrorCode.INVALID_ARGUMENT,
             "a bandwidth of " + bytes + " bytes a second is below the minimum of 4KiB",
             "add a unit, as in 100MiB, or use 0 for no limit");
       }
@@ -52,7 +54,8 @@ public record RateLimits(long iops, long bytesPerSecond) {
     }
 
     public RateLimits applyTo(RateLimits before) {
-      return new RateLimits(iops.orElse(before.iops()), bytesPerSecond.orElse(before.bytesPerSecond()));
+      return new RateLimits(
+          iops.orElse(before.iops()), bytesPerSecond.orElse(before.bytesPerSecond()));
     }
   }
 }

@@ -27,9 +27,29 @@ public record Snapshot(
     Optional<Group> group,
     Optional<VolumeSync.Result> sync) {
 
-  public Snapshot(SnapshotId id, VolumeId volume, String volumeName, String name, long sizeBytes, int logicalBlockBytes, Optional<Volume.Formatted> formatted, Instant created, Optional<Group> group) {
-    this(id, volume, volumeName, name, sizeBytes, logicalBlockBytes, formatted, created, group, Optional.empty());
+  public Snapshot(
+      SnapshotId id,
+      VolumeId volume,
+      String volumeName,
+      String name,
+      long sizeBytes,
+      int logicalBlockBytes,
+      Optional<Volume.Formatted> formatted,
+      Instant created,
+      Optional<Group> group) {
+    this(
+        id,
+        volume,
+        volumeName,
+        name,
+        sizeBytes,
+        logicalBlockBytes,
+        formatted,
+        created,
+        group,
+        Optional.empty());
   }
+
   /** The form that people type and read: {@code VOLUME@NAME}. */
   public String fullName() {
     return volumeName + "@" + name;

@@ -35,8 +35,11 @@ public interface Snapshots {
       String requestId, List<VolumeId> volumes, String name, boolean group);
 
   /** Starts a {@link VolumeSync}, or tells the progress of the one with this request id. */
-  default CompletionStage<VolumeSync.Progress> syncVolumes(String requestId, List<VolumeId> volumes) {
-    return CompletableFuture.failedStage(new KurveException(ErrorCode.UNSUPPORTED, "this MDS does not sync volumes", "upgrade the MDS"));
+  default CompletionStage<VolumeSync.Progress> syncVolumes(
+      String requestId, List<VolumeId> volumes) {
+    return CompletableFuture.failedStage(
+        new KurveException(
+            ErrorCode.UNSUPPORTED, "this MDS does not sync volumes", "upgrade the MDS"));
   }
 
   /**

@@ -26,8 +26,31 @@ public record Volume(
     RateLimits limits) {
 
   /** Without rate limits. */
-  public Volume(VolumeId id, String name, long sizeBytes, int logicalBlockBytes, boolean shared, long sequence, State state, Instant created, Optional<Formatted> formatted, long mappedBytes, String pool) {
-    this(id, name, sizeBytes, logicalBlockBytes, shared, sequence, state, created, formatted, mappedBytes, pool, RateLimits.NONE);
+  public Volume(
+      VolumeId id,
+      String name,
+      long sizeBytes,
+      int logicalBlockBytes,
+      boolean shared,
+      long sequence,
+      State state,
+      Instant created,
+      Optional<Formatted> formatted,
+      long mappedBytes,
+      String pool) {
+    this(
+        id,
+        name,
+        sizeBytes,
+        logicalBlockBytes,
+        shared,
+        sequence,
+        state,
+        created,
+        formatted,
+        mappedBytes,
+        pool,
+        RateLimits.NONE);
   }
 
   /** In the default pool. */

@@ -32,7 +32,9 @@ public interface VolumeAdmin {
 
   /** Attachments apply the limits after their next renewal. UNSUPPORTED before format 3. */
   default CompletionStage<Volume> limit(VolumeId volume, RateLimits.Update update) {
-    return CompletableFuture.failedStage(new KurveException(ErrorCode.UNSUPPORTED, "this MDS has no rate limits", "upgrade the MDS"));
+    return CompletableFuture.failedStage(
+        new KurveException(
+            ErrorCode.UNSUPPORTED, "this MDS has no rate limits", "upgrade the MDS"));
   }
 
   /**
@@ -105,7 +107,11 @@ public interface VolumeAdmin {
       Optional<String> purgeProgress,
       Optional<InBin> bin,
       boolean throttled) {
-    public VolumeUse(Volume volume, List<Attachment> attachments, Optional<String> purgeProgress, Optional<InBin> bin) {
+    public VolumeUse(
+        Volume volume,
+        List<Attachment> attachments,
+        Optional<String> purgeProgress,
+        Optional<InBin> bin) {
       this(volume, attachments, purgeProgress, bin, false);
     }
   }

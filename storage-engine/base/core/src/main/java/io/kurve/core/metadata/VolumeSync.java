@@ -56,7 +56,9 @@ public final class VolumeSync {
     try {
       while (true) {
         Progress progress = Stages.await(mds.syncVolumes(requestId, volumes));
-        if (progress.done() || Thread.currentThread().isInterrupted() || System.nanoTime() - start > MAX_CALLER_WAIT.toNanos()) {
+        if (progress.done()
+            || Thread.currentThread().isInterrupted()
+            || System.nanoTime() - start > MAX_CALLER_WAIT.toNanos()) {
           return progress.warnings();
         }
         LockSupport.parkNanos(POLL.toNanos());

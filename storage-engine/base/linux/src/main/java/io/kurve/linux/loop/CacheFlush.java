@@ -53,7 +53,11 @@ final class CacheFlush {
     int status = process.waitFor();
     try (InputStream output = process.getInputStream()) {
       if (status != 0) {
-        throw new IOException("exit status " + status + ": " + new String(output.readAllBytes(), StandardCharsets.UTF_8).strip());
+        throw new IOException(
+            "exit status "
+                + status
+                + ": "
+                + new String(output.readAllBytes(), StandardCharsets.UTF_8).strip());
       }
     }
   }

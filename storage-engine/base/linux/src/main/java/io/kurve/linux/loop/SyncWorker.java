@@ -21,7 +21,10 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A node's part of a {@link VolumeSync}: fetches tasks from the MDS, and runs one sync at a time for each device. */
+/**
+ * A node's part of a {@link VolumeSync}: fetches tasks from the MDS, and runs one sync at a time
+ * for each device.
+ */
 public final class SyncWorker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SyncWorker.class);
   private static final Duration POLL = Duration.ofMillis(500);
@@ -42,7 +45,8 @@ public final class SyncWorker implements AutoCloseable {
   /**
    * @param result empty if the sync must be tried again
    */
-  private record Job(List<VolumeSync.Task> tasks, CompletableFuture<Optional<VolumeSync.Result>> result) {}
+  private record Job(
+      List<VolumeSync.Task> tasks, CompletableFuture<Optional<VolumeSync.Result>> result) {}
 
   private SyncWorker(String hostName, MetadataService mds, VolumeHostService host) {
     this.hostName = hostName;
@@ -83,7 +87,9 @@ public final class SyncWorker implements AutoCloseable {
     List<Job> ended = jobs.values().stream().filter(job -> job.result().isDone()).toList();
     Map<Long, VolumeSync.Result> finished = new TreeMap<>();
     for (Job job : ended) {
-      job.result().join().ifPresent(result -> job.tasks().forEach(task -> finished.put(task.ticket(), result)));
+      job.result()
+          .join()
+          .ifPresent(result -> job.tasks().forEach(task -> finished.put(task.ticket(), result)));
     }
     List<VolumeSync.Task> wanted = Stages.await(mds.exchangeSyncs(hostName, finished));
     jobs.values().removeAll(ended);
@@ -96,8 +102,11 @@ public final class SyncWorker implements AutoCloseable {
   }
 
   private Job launch(List<VolumeSync.Task> tasks) {
-    return new Job(tasks,
-        CompletableFuture.supplyAsync(() -> sync(tasks.getFirst()), work -> Thread.ofPlatform().daemon().name("sync").start(work))
+    return new Job(
+        tasks,
+        CompletableFuture.supplyAsync(
+                () -> sync(tasks.getFirst()),
+                work -> Thread.ofPlatform().daemon().name("sync").start(work))
             .exceptionally(failure -> failed(Stages.cause(failure).toString())));
   }
 

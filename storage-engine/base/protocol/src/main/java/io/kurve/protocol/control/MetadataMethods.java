@@ -61,12 +61,13 @@ record MetadataMethods(Caller mds) implements MetadataService {
       Rpc.of(
           MetadataGrpc.getRenewMethod(),
           (service, request) ->
-              service.renew(new Renewal(
-                  request.getHost(),
-                  request.getAttachmentIdsList().stream().map(Ids::attachment).toList(),
-                  ActivityMessages.loads(request))),
- RateLimitMessages::renewed,
- RateLimitMessages::renewed);
+              service.renew(
+                  new Renewal(
+                      request.getHost(),
+                      request.getAttachmentIdsList().stream().map(Ids::attachment).toList(),
+                      ActivityMessages.loads(request))),
+          RateLimitMessages::renewed,
+          RateLimitMessages::renewed);
 
   @Override
   public CompletionStage<List<AttachmentId>> renew(String host, List<AttachmentId> attachments) {
@@ -81,7 +82,8 @@ record MetadataMethods(Caller mds) implements MetadataService {
 
   @Override
   public CompletionStage<Renewal.Reply> renew(Renewal renewal) {
-    return RENEW.call(mds, ActivityMessages.renew(renewal.host(), renewal.attachments(), renewal.loads()));
+    return RENEW.call(
+        mds, ActivityMessages.renew(renewal.host(), renewal.attachments(), renewal.loads()));
   }
 
   private static final Rpc<MetadataService, CloseRequest, Void> CLOSE =
@@ -151,12 +153,16 @@ record MetadataMethods(Caller mds) implements MetadataService {
   }
 
   private static final Rpc<MetadataService, FinishedSyncs, List<VolumeSync.Task>> EXCHANGE_SYNCS =
-      Rpc.of(MetadataGrpc.getExchangeSyncsMethod(),
-          (service, request) -> service.exchangeSyncs(request.getHost(), SyncMessages.finished(request)),
-          SyncMessages::wanted, SyncMessages::wanted);
+      Rpc.of(
+          MetadataGrpc.getExchangeSyncsMethod(),
+          (service, request) ->
+              service.exchangeSyncs(request.getHost(), SyncMessages.finished(request)),
+          SyncMessages::wanted,
+          SyncMessages::wanted);
 
   @Override
-  public CompletionStage<List<VolumeSync.Task>> exchangeSyncs(String host, Map<Long, VolumeSync.Result> finished) {
+  public CompletionStage<List<VolumeSync.Task>> exchangeSyncs(
+      String host, Map<Long, VolumeSync.Result> finished) {
     return EXCHANGE_SYNCS.call(mds, SyncMessages.finished(host, finished));
   }
 
@@ -168,7 +174,7 @@ record MetadataMethods(Caller mds) implements MetadataService {
           List.of(
               OPEN.requires(Precondition.READY),
               RENEW.requires(Precondition.READY),
- EXCHANGE_SYNCS.requires(Precondition.READY),
+              EXCHANGE_SYNCS.requires(Precondition.READY),
               CLOSE.requires(Precondition.READY),
               SEGMENT.requires(Precondition.READY),
               PLACEMENTS.requires(Precondition.CURRENT_METADATA),

@@ -206,14 +206,28 @@ record SnapshotMethods(Caller mds) implements Snapshots {
   }
 
   private static final Rpc<Snapshots, SyncVolumesRequest, VolumeSync.Progress> SYNC_VOLUMES =
-      Rpc.of(SnapshotsGrpc.getSyncVolumesMethod(),
-          (service, request) -> service.syncVolumes(request.getRequestId(), request.getVolumeIdsList().stream().map(Ids::volume).toList()),
-          progress -> SyncVolumesReply.newBuilder().setDone(progress.done()).addAllWarnings(progress.warnings()).build(),
+      Rpc.of(
+          SnapshotsGrpc.getSyncVolumesMethod(),
+          (service, request) ->
+              service.syncVolumes(
+                  request.getRequestId(),
+                  request.getVolumeIdsList().stream().map(Ids::volume).toList()),
+          progress ->
+              SyncVolumesReply.newBuilder()
+                  .setDone(progress.done())
+                  .addAllWarnings(progress.warnings())
+                  .build(),
           reply -> new VolumeSync.Progress(reply.getDone(), List.copyOf(reply.getWarningsList())));
 
   @Override
-  public CompletionStage<VolumeSync.Progress> syncVolumes(String requestId, List<VolumeId> volumes) {
-    return SYNC_VOLUMES.call(mds, SyncVolumesRequest.newBuilder().setRequestId(requestId).addAllVolumeIds(volumes.stream().map(VolumeId::value).toList()).build());
+  public CompletionStage<VolumeSync.Progress> syncVolumes(
+      String requestId, List<VolumeId> volumes) {
+    return SYNC_VOLUMES.call(
+        mds,
+        SyncVolumesRequest.newBuilder()
+            .setRequestId(requestId)
+            .addAllVolumeIds(volumes.stream().map(VolumeId::value).toList())
+            .build());
   }
 
   static final MdsMethods.Service<Snapshots> TABLE =
@@ -223,7 +237,7 @@ record SnapshotMethods(Caller mds) implements Snapshots {
           MdsServices::snapshots,
           List.of(
               SYNC_VOLUMES.requires(Precondition.READY),
- CREATE_SNAPSHOTS.requires(Precondition.READY),
+              CREATE_SNAPSHOTS.requires(Precondition.READY),
               LIST_SNAPSHOTS.requires(Precondition.READY),
               SNAPSHOT_BY_ID.requires(Precondition.READY),
               SNAPSHOT_BY_NAME.requires(Precondition.READY),

@@ -87,7 +87,8 @@ record VolumeMethods(Caller mds) implements VolumeAdmin {
   private static final Rpc<VolumeAdmin, LimitVolumeRequest, Volume> LIMIT =
       Rpc.of(
           VolumeAdminGrpc.getLimitMethod(),
-          (service, request) -> service.limit(Ids.volume(request.getId()), RateLimitMessages.update(request)),
+          (service, request) ->
+              service.limit(Ids.volume(request.getId()), RateLimitMessages.update(request)),
           VolumeMessages::volume,
           VolumeMessages::volume);
 
@@ -195,7 +196,7 @@ record VolumeMethods(Caller mds) implements VolumeAdmin {
               LIST.requires(Precondition.READY),
               INFO.requires(Precondition.READY),
               RESIZE.requires(Precondition.READY),
- LIMIT.requires(Precondition.READY),
+              LIMIT.requires(Precondition.READY),
               DELETE.requires(Precondition.READY),
               UNDELETE.requires(Precondition.READY),
               PURGE.requires(Precondition.READY),

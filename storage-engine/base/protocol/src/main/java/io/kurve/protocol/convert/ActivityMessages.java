@@ -56,7 +56,7 @@ public final class ActivityMessages {
         .setReads(flow(load.reads()))
         .setWrites(flow(load.writes()))
         .setThrottled(load.throttled())
-.setLongestWaitMillis(load.longestWait().toMillis())
+        .setLongestWaitMillis(load.longestWait().toMillis())
         .build();
   }
 
@@ -69,7 +69,7 @@ public final class ActivityMessages {
               flow(record.getReads()),
               flow(record.getWrites()),
               Duration.ofMillis(record.getLongestWaitMillis()),
- record.getThrottled()));
+              record.getThrottled()));
     }
     return loads;
   }

@@ -14,8 +14,7 @@ public final class PoolMessages {
   public static PoolInfo pool(Pool pool) {
     PoolInfo.Builder info = PoolInfo.newBuilder();
     pool.snapshotReservePercent().ifPresent(info::setSnapshotReservePercent);
-    return info
-        .setName(pool.name())
+    return info.setName(pool.name())
         .setReplicas(pool.replicas())
         .setFailureDomain(failureDomain(pool.failureDomain()))
         .setFailureDomains(pool.failureDomains())
@@ -42,7 +41,9 @@ public final class PoolMessages {
         info.getCapacityBytes(),
         info.getUsedBytes(),
         info.getAvailableBytes(),
-        info.hasSnapshotReservePercent() ? Optional.of(info.getSnapshotReservePercent()) : Optional.empty());
+        info.hasSnapshotReservePercent()
+            ? Optional.of(info.getSnapshotReservePercent())
+            : Optional.empty());
   }
 
   public static FailureDomainKind failureDomain(FailureDomain domain) {

@@ -16,7 +16,10 @@ public final class RateLimitMessages {
   private RateLimitMessages() {}
 
   static RateLimitsRecord limits(RateLimits limits) {
-    return RateLimitsRecord.newBuilder().setIops(limits.iops()).setBytesPerSecond(limits.bytesPerSecond()).build();
+    return RateLimitsRecord.newBuilder()
+        .setIops(limits.iops())
+        .setBytesPerSecond(limits.bytesPerSecond())
+        .build();
   }
 
   static RateLimits limits(RateLimitsRecord record) {

@@ -49,7 +49,7 @@ public final class SnapshotMessages {
             ifSet(message.hasFormatted(), message.getFormatted()).map(VolumeMessages::formatted),
             PlaceMessages.moment(message.getCreated()),
             ifSet(message.hasGroup(), message.getGroup()).map(SnapshotMessages::group),
- ifSet(message.hasSyncProblem(), message.getSyncProblem()).map(VolumeSync.Result::new)));
+            ifSet(message.hasSyncProblem(), message.getSyncProblem()).map(VolumeSync.Result::new)));
   }
 
   private static SnapshotInfo.Group group(Snapshot.Group group) {

@@ -19,21 +19,29 @@ public final class SyncMessages {
 
   public static Map<Long, VolumeSync.Result> finished(FinishedSyncs message) {
     Map<Long, VolumeSync.Result> results = new TreeMap<>();
-    message.getProblemsMap().forEach((ticket, problem) -> results.put(ticket, new VolumeSync.Result(problem)));
+    message
+        .getProblemsMap()
+        .forEach((ticket, problem) -> results.put(ticket, new VolumeSync.Result(problem)));
     return results;
   }
 
   public static WantedSyncs wanted(List<VolumeSync.Task> tasks) {
     WantedSyncs.Builder message = WantedSyncs.newBuilder();
     for (VolumeSync.Task task : tasks) {
-      message.addTasks(WantedSyncs.Task.newBuilder().setTicket(task.ticket()).setVolumeName(task.volumeName()).setAttachmentId(task.attachment().value()));
+      message.addTasks(
+          WantedSyncs.Task.newBuilder()
+              .setTicket(task.ticket())
+              .setVolumeName(task.volumeName())
+              .setAttachmentId(task.attachment().value()));
     }
     return message.build();
   }
 
   public static List<VolumeSync.Task> wanted(WantedSyncs message) {
     return message.getTasksList().stream()
-        .map(task -> new VolumeSync.Task(task.getTicket(), task.getVolumeName(), Ids.attachment(task.getAttachmentId())))
+        .map(task ->
+            new VolumeSync.Task(
+                task.getTicket(), task.getVolumeName(), Ids.attachment(task.getAttachmentId())))
         .toList();
   }
 }

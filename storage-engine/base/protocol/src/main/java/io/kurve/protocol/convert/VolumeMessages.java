@@ -88,7 +88,7 @@ public final class VolumeMessages {
                 : Optional.empty(),
             record.getMappedBytes(),
             PoolMessages.poolOf(record.getPool()),
- RateLimitMessages.limits(record.getLimits())));
+            RateLimitMessages.limits(record.getLimits())));
   }
 
   static FormattedRecord formatted(Volume.Formatted formatted) {
@@ -143,7 +143,7 @@ public final class VolumeMessages {
             .setVolume(volume(use.volume()))
             .addAllAttachments(use.attachments().stream().map(VolumeMessages::attachment).toList())
             .setThrottled(use.throttled())
-.setPurgeProgress(use.purgeProgress().orElse(""));
+            .setPurgeProgress(use.purgeProgress().orElse(""));
     use.bin().ifPresent(bin -> record.setBin(bin(bin)));
     return record.build();
   }
@@ -154,7 +154,7 @@ public final class VolumeMessages {
         record.getAttachmentsList().stream().map(VolumeMessages::attachment).toList(),
         Optional.of(record.getPurgeProgress()).filter(text -> !text.isEmpty()),
         record.hasBin() ? Optional.of(bin(record.getBin())) : Optional.empty(),
- record.getThrottled());
+        record.getThrottled());
   }
 
   static RecycleBinRecord bin(InBin bin) {

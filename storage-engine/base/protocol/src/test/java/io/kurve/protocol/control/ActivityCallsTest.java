@@ -74,13 +74,22 @@ class ActivityCallsTest {
     RateLimits limits = new RateLimits(500, 1 << 20);
     Renewal.Reply reply = new Renewal.Reply(List.of(), Map.of(Samples.ATTACHMENT_ID, limits));
     RateLimits.Update update = new RateLimits.Update(Optional.of(0L), Optional.empty());
-    VolumeUse use = new VolumeUse(VolumeFixture.builder().limits(limits).build(), List.of(), Optional.empty(), Optional.empty(), true);
-    Map<AttachmentId, IoLoad> loads = Map.of(Samples.ATTACHMENT_ID, new IoLoad(Flow.NONE, Flow.NONE, Duration.ZERO, true));
+    VolumeUse use =
+        new VolumeUse(
+            VolumeFixture.builder().limits(limits).build(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            true);
+    Map<AttachmentId, IoLoad> loads =
+        Map.of(Samples.ATTACHMENT_ID, new IoLoad(Flow.NONE, Flow.NONE, Duration.ZERO, true));
 
     assertThat(RateLimitMessages.renewed(RateLimitMessages.renewed(reply))).isEqualTo(reply);
-    assertThat(RateLimitMessages.update(RateLimitMessages.update(Samples.VOLUME_ID, update))).isEqualTo(update);
+    assertThat(RateLimitMessages.update(RateLimitMessages.update(Samples.VOLUME_ID, update)))
+        .isEqualTo(update);
     assertThat(VolumeMessages.use(VolumeMessages.use(use))).isEqualTo(use);
-    assertThat(ActivityMessages.loads(ActivityMessages.renew("h", List.of(), loads))).isEqualTo(loads);
+    assertThat(ActivityMessages.loads(ActivityMessages.renew("h", List.of(), loads)))
+        .isEqualTo(loads);
   }
 
   @Test

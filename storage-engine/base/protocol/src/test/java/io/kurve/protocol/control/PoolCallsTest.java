@@ -75,7 +75,8 @@ class PoolCallsTest extends ControlFixture {
 
   @Test
   void aSnapshotReserveOfZeroDiffersFromNone() throws Exception {
-    Pool reserving = PoolMessages.pool(PoolMessages.pool(POOL).toBuilder().setSnapshotReservePercent(0).build());
+    Pool reserving =
+        PoolMessages.pool(PoolMessages.pool(POOL).toBuilder().setSnapshotReservePercent(0).build());
     fake.snapshots.answer = reserving;
 
     Pool answer = get(client(identity(Role.CLI), mds()).pools().setSnapshotReserve("ssd", 35));

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 
 /**
  * The requests of one volume, in the order in which they came: those that wait, because too many
- * numbers or bytes are in flight or a rate limit is reached, and those in flight. Starts them and ends them.
+ * numbers or bytes are in flight or a rate limit is reached, and those in flight. Starts them and
+ * ends them.
  */
 final class Admission {
   private static final Duration LOOK_AGAIN = Duration.ofMillis(1);
@@ -199,7 +200,8 @@ final class Admission {
 
   /** Takes the request's tokens, or arranges another attempt (rule D2). */
   private boolean passesThrottle(Request request) {
-    long waitNanos = throttle.isLimited() ? throttle.tryTake(weight(request), ports.loop().nanoTime()) : 0;
+    long waitNanos =
+        throttle.isLimited() ? throttle.tryTake(weight(request), ports.loop().nanoTime()) : 0;
     if (waitNanos > 0 && !awaitingTokens) {
       awaitingTokens = true;
       meter.throttled();

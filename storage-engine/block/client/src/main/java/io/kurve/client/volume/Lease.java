@@ -56,8 +56,8 @@ final class Lease {
   void confirm(Runnable answered) {
     metadata.askOnce(
         () -> send(Map.of()),
- reply -> {
- renewed(reply);
+        reply -> {
+          renewed(reply);
           answered.run();
         },
         failure -> {
@@ -75,14 +75,13 @@ final class Lease {
       return;
     }
     Map<AttachmentId, IoLoad> loads = Map.of(session.attachment(), admission.takeLoad());
-    metadata.askOnce(
-        () -> send(loads),
-        this::renewed,
-        this::notRenewed);
+    metadata.askOnce(() -> send(loads), this::renewed, this::notRenewed);
   }
 
   private CompletionStage<Renewal.Reply> send(Map<AttachmentId, IoLoad> loads) {
-    return ports.metadata().renew(new Renewal(session.host(), List.of(session.attachment()), loads));
+    return ports
+        .metadata()
+        .renew(new Renewal(session.host(), List.of(session.attachment()), loads));
   }
 
   private void renewed(Renewal.Reply reply) {

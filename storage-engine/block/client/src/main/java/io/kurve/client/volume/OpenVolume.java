@@ -70,8 +70,7 @@ public final class OpenVolume implements BlockVolume {
     this.admission =
         new Admission(new Engine(limits, session, window, segments, copysets, calls, turn), ports);
     this.lease =
-        new Lease(
-            ports, session, metadata, turn, identity.opened().leaseDuration(), admission);
+        new Lease(ports, session, metadata, turn, identity.opened().leaseDuration(), admission);
     session.onFenced(() -> {
       ended.complete(null);
       ports.metrics().fenced();

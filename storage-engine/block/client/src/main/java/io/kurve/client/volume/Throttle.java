@@ -20,7 +20,8 @@ final class Throttle {
 
   /** Takes a request's tokens and returns 0, or takes none and returns the nanoseconds to wait. */
   long tryTake(long requestBytes, long nowNanos) {
-    long waitNanos = Math.max(requests.nanosUntil(1, nowNanos), bytes.nanosUntil(requestBytes, nowNanos));
+    long waitNanos =
+        Math.max(requests.nanosUntil(1, nowNanos), bytes.nanosUntil(requestBytes, nowNanos));
     if (waitNanos == 0) {
       requests.tokens -= 1;
       bytes.tokens -= (double) requestBytes;

@@ -10,13 +10,13 @@ import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.RateLimits;
+import io.kurve.core.metadata.Renewal;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.unit.Geometry;
-import io.kurve.core.metadata.Renewal;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -154,7 +154,12 @@ public final class FakeMds implements MetadataService {
   }
 
   private Volume record() {
-    return VolumeFixture.builder().id(VOLUME).name("demo").sizeBytes(sizeBytes).limits(limits).build();
+    return VolumeFixture.builder()
+        .id(VOLUME)
+        .name("demo")
+        .sizeBytes(sizeBytes)
+        .limits(limits)
+        .build();
   }
 
   private static SegmentMap newSegment(long index) {

@@ -26,14 +26,23 @@ class ThrottleTest {
   }
 
   private void keepReading(OpenVolume volume, int bytes) {
-    var _ = volume.read(0, ByteBuffer.allocate(bytes)).thenRun(() -> {
-      completed++;
-      keepReading(volume, bytes);
-    });
+    var _ =
+        volume
+            .read(0, ByteBuffer.allocate(bytes))
+            .thenRun(() -> {
+              completed++;
+              keepReading(volume, bytes);
+            });
   }
 
   @ParameterizedTest
-  @CsvSource({"50, 0, 4096, 1500", "0, 81920, 8192, 300", "5, 81920, 4096, 150", "50, 40960, 4096, 300", "0, 4096, 6144, 20"})
+  @CsvSource({
+    "50, 0, 4096, 1500",
+    "0, 81920, 8192, 300",
+    "5, 81920, 4096, 150",
+    "50, 40960, 4096, 300",
+    "0, 4096, 6144, 20"
+  })
   void theLowerLimitHoldsWithinFivePercent(long iops, long bandwidth, int bytes, int expected) {
     OpenVolume volume = open(iops, bandwidth);
     test.loop.advance(Duration.ofMinutes(1));

@@ -96,7 +96,9 @@ public final class Inspection implements ClusterInspection {
 
   /** Only the copysets know the sizes of snapshots, and are asked only while writes wait. */
   private CompletionStage<ClusterStatus> withSnapshotSizes(ClusterStatus status) {
-    if (status.reasons().stream().map(Reason::code).noneMatch(ReasonCode.WRITES_WAIT_FOR_SPACE.name()::equals)) {
+    if (status.reasons().stream()
+        .map(Reason::code)
+        .noneMatch(ReasonCode.WRITES_WAIT_FOR_SPACE.name()::equals)) {
       return CompletableFuture.completedStage(status);
     }
     return survey.usage().thenCompose(usage -> context.gate().read(() -> statusNow(usage)));
@@ -175,7 +177,8 @@ public final class Inspection implements ClusterInspection {
   }
 
   private Stream<Reason> waitingWrites(List<VolumeSpace> pools, SpaceUsage.Report usage) {
-    WaitingWrites writes = new WaitingWrites(context.image(), detector.slotUse(), spaces.awaitingSegments());
+    WaitingWrites writes =
+        new WaitingWrites(context.image(), detector.slotUse(), spaces.awaitingSegments());
     return pools.stream()
         .flatMap(pool -> writes.find(pool, usage).stream())
         .map(shortage ->

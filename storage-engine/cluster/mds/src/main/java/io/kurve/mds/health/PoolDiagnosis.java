@@ -202,7 +202,8 @@ public final class PoolDiagnosis {
             : "snapshots may soon make writes wait, because ";
     space
         .reserveShortage(List.of())
-        .ifPresent(shortage -> add(ReasonCode.SNAPSHOT_RESERVE_SHORT, effect + shortage, space.reserveRemedy()));
+        .ifPresent(shortage ->
+            add(ReasonCode.SNAPSHOT_RESERVE_SHORT, effect + shortage, space.reserveRemedy()));
   }
 
   private void add(ReasonCode code, String text, String remedy) {

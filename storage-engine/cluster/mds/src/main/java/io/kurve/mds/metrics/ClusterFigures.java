@@ -32,5 +32,9 @@ public record ClusterFigures(ClusterStatus status, Optional<Details> details) {
    * @param copysetsByMissing the index is the number of missing replicas
    */
   record PoolUse(
-      String pool, long reservedBytes, long snapshotBytes, long snapshotReserveBytes, List<Integer> copysetsByMissing) {}
+      String pool,
+      long reservedBytes,
+      long snapshotBytes,
+      long snapshotReserveBytes,
+      List<Integer> copysetsByMissing) {}
 }

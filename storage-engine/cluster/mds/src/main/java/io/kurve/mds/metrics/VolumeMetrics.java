@@ -46,13 +46,24 @@ final class VolumeMetrics {
   }
 
   private static void addLimits(Gauges gauges, List<VolumeUse> volumes) {
-    List<VolumeUse> limited = volumes.stream()
-        .filter(use -> use.volume().state() == Volume.State.ACTIVE)
-        .filter(use -> use.volume().limits().isLimited()).toList();
+    List<VolumeUse> limited =
+        volumes.stream()
+            .filter(use -> use.volume().state() == Volume.State.ACTIVE)
+            .filter(use -> use.volume().limits().isLimited())
+            .toList();
     Gauges.Rows<VolumeUse> rows = gauges.rows(limited, LABELS, use -> labels(use.volume()));
-    rows.add("kurve_volume_limit_iops", "The volume's limit on requests; 0: none", use -> (double) use.volume().limits().iops());
-    rows.add("kurve_volume_limit_bytes_per_second", "The volume's limit on bandwidth; 0: none", use -> (double) use.volume().limits().bytesPerSecond());
-    rows.add("kurve_volume_throttled", "1 while a limit delays the volume's requests", use -> use.throttled() ? 1 : 0);
+    rows.add(
+        "kurve_volume_limit_iops",
+        "The volume's limit on requests; 0: none",
+        use -> (double) use.volume().limits().iops());
+    rows.add(
+        "kurve_volume_limit_bytes_per_second",
+        "The volume's limit on bandwidth; 0: none",
+        use -> (double) use.volume().limits().bytesPerSecond());
+    rows.add(
+        "kurve_volume_throttled",
+        "1 while a limit delays the volume's requests",
+        use -> use.throttled() ? 1 : 0);
   }
 
   private static List<String> labels(Volume volume) {

@@ -98,7 +98,8 @@ public final class PoolService implements Pools {
     Map<String, PoolLayout> pools = PoolLayout.all(context.image());
     PoolLayout existing = pools.get(wanted.name());
     if (existing != null) {
-      if (existing.replicas() != wanted.replicas() || existing.settings().failureDomain() != wanted.failureDomain()) {
+      if (existing.replicas() != wanted.replicas()
+          || existing.settings().failureDomain() != wanted.failureDomain()) {
         throw new KurveException(
             ErrorCode.ALREADY_EXISTS,
             "pool %s exists already, with %s and the failure domain %s"
@@ -131,7 +132,9 @@ public final class PoolService implements Pools {
 
   private Decision<Pool> decideSnapshotReserve(String name, int percent) {
     PoolRecord pool = PoolLayout.of(context.image(), name).settings();
-    requireFormat(ClusterFormat.WITH_SNAPSHOT_RESERVE, "the snapshot reserve of pool " + name + " can't be set");
+    requireFormat(
+        ClusterFormat.WITH_SNAPSHOT_RESERVE,
+        "the snapshot reserve of pool " + name + " can't be set");
     return put(pool.withSnapshotReserve(percent));
   }
 
@@ -145,7 +148,9 @@ public final class PoolService implements Pools {
     if (pool.settings().failureDomain() == failureDomain) {
       return Decision.reply(describe(space));
     }
-    requireFormat(ClusterFormat.WITH_POOLS, "the failure domain of pool " + pool.name() + " can't be changed");
+    requireFormat(
+        ClusterFormat.WITH_POOLS,
+        "the failure domain of pool " + pool.name() + " can't be changed");
     if (failureDomain == FailureDomain.ZONE) {
       requireFitInZones(space);
     }
@@ -184,7 +189,8 @@ public final class PoolService implements Pools {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
           refused + ": the cluster has format " + format,
-          "upgrade all servers, then run `kurve cluster upgrade`; on Kubernetes, set `spec.formatVersion` to " + needed);
+          "upgrade all servers, then run `kurve cluster upgrade`; on Kubernetes, set `spec.formatVersion` to "
+              + needed);
     }
   }
 

@@ -140,12 +140,8 @@ final class Catalog {
     return volume;
   }
 
-  /** The volume that the snapshot is listed under, or what is left of that volume. */
   VolumeRecord owner(SnapshotRecord snapshot) {
-    return volumeTable
-        .volume(snapshotTable.currentId(snapshot.volume()))
-        .or(() -> volumeTable.volume(snapshot.volume()))
-        .orElseThrow();
+    return snapshotTable.owner(snapshot, volumeTable);
   }
 
   /** Only the volume's name for a hidden snapshot. */

@@ -13,9 +13,8 @@ import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
-import io.kurve.mds.space.ExtentSpace;
+import io.kurve.mds.space.SnapshotAdmission;
 import io.kurve.mds.state.Change;
-import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.volume.AttachmentTable;
 import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.SnapshotRecord.State;
@@ -42,7 +41,7 @@ import org.slf4j.LoggerFactory;
  *   (1) one transaction: the snapshots are TAKING and the epochs rise; no segment is mapped now
  *   (2) Cut in every copyset of the volumes: writes are held
  *   (3) when all have cut, Release in every copyset: did the hold last?
- *   (4) all did: one transaction makes the snapshots READY
+ *   (4) all did, and the space is confirmed: one transaction makes the snapshots READY
  *       otherwise they are dropped, and taken again in the next epoch
  * </pre>
  */
@@ -60,7 +59,7 @@ final class Cuts {
   private final CopysetCalls calls;
   private final Turns turns;
   private final Drops drops;
-  private final FailureDetector detector;
+  private final SnapshotAdmission admission;
 
   Cuts(
       LeaderContext context,
@@ -68,7 +67,7 @@ final class Cuts {
       CopysetCalls calls,
       Turns turns,
       Drops drops,
-      FailureDetector detector) {
+      SnapshotAdmission admission) {
     this.context = context;
     this.attachmentTable = context.table(AttachmentTable.class);
     this.snapshotTable = context.table(SnapshotTable.class);
@@ -77,7 +76,7 @@ final class Cuts {
     this.calls = calls;
     this.turns = turns;
     this.drops = drops;
-    this.detector = detector;
+    this.admission = admission;
   }
 
   /**
@@ -139,7 +138,10 @@ final class Cuts {
             holdAndRelease(taking)
                 .thenCompose(failure ->
                     failure.isEmpty()
-                        ? context.gate().write(() -> decideFinish(order, taking))
+                        ? admission
+                            .confirm(taking)
+                            .thenCompose(
+                                _ -> context.gate().write(() -> decideFinish(order, taking)))
                         : retake(order, number, failure.get())));
   }
 
@@ -192,7 +194,7 @@ final class Cuts {
           "a volume is named twice in the group " + names(order), "name each volume once");
     }
     volumes.forEach(volume -> check(volume, order));
-    volumes.forEach(new ExtentSpace(context.image(), detector.slotUse())::requireSpaceForSnapshot);
+    admission.require(volumes);
 
     Ids.Taken ids = context.ids().take(IdKind.GENERAL, volumes.size());
     SnapshotRecord.Request request =

@@ -122,7 +122,7 @@ final class Rollbacks {
       return List.of(
           new Change.Put(old.named(old.name(), "").deleting()),
           new Change.Remove(provision),
-          new Change.Put(volume.named(old.name(), old.requestId())),
+          new Change.Put(volume.named(old.name(), old.requestId()).withLimits(old.limits())),
           new Change.Put(
               new ProvisionRecord(
                   volume.id(),

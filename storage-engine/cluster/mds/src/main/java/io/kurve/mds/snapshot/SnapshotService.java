@@ -9,6 +9,7 @@ import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeSync;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.space.SnapshotAdmission;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.volume.CloneRecord;
@@ -51,7 +52,8 @@ public final class SnapshotService implements Snapshots {
   private boolean started;
 
   /** The services for volumes that snapshots build on. */
-  public record VolumeServices(Volumes volumes, Grants grants, Purge purge, PoolSpaces spaces, SyncRounds syncs) {}
+  public record VolumeServices(
+      Volumes volumes, Grants grants, Purge purge, PoolSpaces spaces, SyncRounds syncs) {}
 
   /**
    * @param metadataIsCurrent false while the metadata store may be an outdated copy, which does not
@@ -70,7 +72,14 @@ public final class SnapshotService implements Snapshots {
     this.turns = new Turns(context);
     CopysetCalls calls = new CopysetCalls(context, detector, services.grants());
     this.drops = new Drops(context, calls, purge, metadataIsCurrent);
-    this.cuts = new Cuts(context, catalog, calls, turns, drops, detector);
+    this.cuts =
+        new Cuts(
+            context,
+            catalog,
+            calls,
+            turns,
+            drops,
+            new SnapshotAdmission(context, detector, services.spaces()));
     CloneBuilder builder =
         new CloneBuilder(context, catalog, calls, services.grants(), services.spaces());
     this.clones = new Clones(context, catalog, turns, cuts, builder, services.volumes());
@@ -97,7 +106,8 @@ public final class SnapshotService implements Snapshots {
   }
 
   @Override
-  public CompletionStage<VolumeSync.Progress> syncVolumes(String requestId, List<VolumeId> volumes) {
+  public CompletionStage<VolumeSync.Progress> syncVolumes(
+      String requestId, List<VolumeId> volumes) {
     return syncedCuts.sync(requestId, volumes);
   }
 

@@ -28,25 +28,32 @@ record SyncedCuts(LeaderContext context, Catalog catalog, Cuts cuts, SyncRounds 
 
   /** None for a retry whose snapshots exist: a sync now says nothing about those. */
   private List<VolumeRecord> toSync(String requestId, List<VolumeId> volumes) {
-    boolean taken = volumes.stream().flatMap(volume -> catalog.listed(volume)).anyMatch(snapshot -> snapshot.request().id().equals(requestId));
+    boolean taken =
+        volumes.stream()
+            .flatMap(volume -> catalog.listed(volume))
+            .anyMatch(snapshot -> snapshot.request().id().equals(requestId));
     return taken ? List.of() : volumes.stream().map(catalog::userVolume).toList();
   }
 
   /** The caller must have the turn of the volumes. */
   CompletionStage<List<SnapshotRecord>> take(Cuts.Order order) {
     Map<VolumeId, VolumeSync.Result> results = rounds.finish(order.requestId());
-    if (results.isEmpty() || context.table(ClusterTable.class).format() < ClusterFormat.WITH_SYNC_OUTCOMES) {
+    if (results.isEmpty()
+        || context.table(ClusterTable.class).format() < ClusterFormat.WITH_SYNC_OUTCOMES) {
       return cuts.take(order);
     }
-    return cuts.take(order).thenCompose(taken -> context.gate().write(() -> decideRecord(taken, results)));
+    return cuts.take(order)
+        .thenCompose(taken -> context.gate().write(() -> decideRecord(taken, results)));
   }
 
-  private Decision<List<SnapshotRecord>> decideRecord(List<SnapshotRecord> taken, Map<VolumeId, VolumeSync.Result> results) {
+  private Decision<List<SnapshotRecord>> decideRecord(
+      List<SnapshotRecord> taken, Map<VolumeId, VolumeSync.Result> results) {
     List<SnapshotRecord> recorded = new ArrayList<>();
     List<Change> changes = new ArrayList<>();
     for (SnapshotRecord snapshot : taken) {
       // The snapshot may have been deleted meanwhile.
-      Optional<SnapshotRecord> stored = context.table(SnapshotTable.class).snapshot(snapshot.id()).filter(Catalog::isListed);
+      Optional<SnapshotRecord> stored =
+          context.table(SnapshotTable.class).snapshot(snapshot.id()).filter(Catalog::isListed);
       VolumeSync.Result result = results.get(snapshot.volume());
       if (result != null && stored.isPresent() && stored.get().sync().isEmpty()) {
         recorded.add(stored.get().withSync(result));

@@ -96,8 +96,8 @@ public final class SnapshotAdmission {
     return context
         .after(POLL_INTERVAL)
         .thenCompose(_ -> context.gate().read(() -> isConfirmed(volumes, polls)))
-        .thenCompose(
-            done -> done ? CompletableFuture.completedStage(null) : awaitReports(volumes, polls + 1));
+        .thenCompose(done ->
+            done ? CompletableFuture.completedStage(null) : awaitReports(volumes, polls + 1));
   }
 
   private boolean isConfirmed(List<VolumeRecord> volumes, int polls) {

@@ -49,7 +49,9 @@ final class SnapshotHolders {
     return Optional.of(
         "space is held by "
             + ranked.stream().limit(MAX_NAMED).map(this::describe).collect(Collectors.joining(", "))
-            + (ranked.size() > MAX_NAMED ? " and " + Count.of(ranked.size() - MAX_NAMED, "more snapshot") : ""));
+            + (ranked.size() > MAX_NAMED
+                ? " and " + Count.of(ranked.size() - MAX_NAMED, "more snapshot")
+                : ""));
   }
 
   /** Never suggests deleting a snapshot that a clone or a running backup would keep. */
@@ -59,7 +61,8 @@ final class SnapshotHolders {
       remedies.add("wait until the space of deleted snapshots is freed");
     }
     ranked.stream()
-        .filter(one -> one.state() == SnapshotRecord.State.READY && !snapshotTable.hasDependants(one))
+        .filter(
+            one -> one.state() == SnapshotRecord.State.READY && !snapshotTable.hasDependants(one))
         .findFirst()
         .ifPresent(first ->
             remedies.add(
@@ -82,7 +85,9 @@ final class SnapshotHolders {
             .map(clone ->
                 "flatten the clones of %s, for example with `kurve volume flatten %s`"
                     .formatted(name(kept), clone.name()))
-            .orElse("let the backups of %s finish, and purge its deleted clones and their snapshots".formatted(name(kept)));
+            .orElse(
+                "let the backups of %s finish, and purge its deleted clones and their snapshots"
+                    .formatted(name(kept)));
     return kept.state() == SnapshotRecord.State.READY ? step + ", then delete that snapshot" : step;
   }
 

@@ -76,7 +76,10 @@ public final class WaitingWrites {
             .formatted(
                 layout.title(),
                 Count.form(waiting.size(), "volume", "volumes"),
-                waiting.stream().limit(MAX_NAMED).map(VolumeRecord::name).collect(Collectors.joining(", ")),
+                waiting.stream()
+                    .limit(MAX_NAMED)
+                    .map(VolumeRecord::name)
+                    .collect(Collectors.joining(", ")),
                 waiting.size() > MAX_NAMED ? " and " + (waiting.size() - MAX_NAMED) + " more" : "",
                 holders.text().map(held -> "; " + held).orElse(""));
     List<String> remedies = new ArrayList<>(holders.remedies());
@@ -86,6 +89,11 @@ public final class WaitingWrites {
   }
 
   private boolean isAttached(VolumeRecord volume) {
-    return !image.table(AttachmentTable.class).attachments(volume.id()).record().holdings().isEmpty();
+    return !image
+        .table(AttachmentTable.class)
+        .attachments(volume.id())
+        .record()
+        .holdings()
+        .isEmpty();
   }
 }

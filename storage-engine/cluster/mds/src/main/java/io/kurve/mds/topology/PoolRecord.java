@@ -12,7 +12,11 @@ import java.util.Optional;
  * A pool's settings. In a cluster from before format 3, the default pool has a record only once a
  * setting has been changed; until then the cluster's record describes it.
  */
-public record PoolRecord(String name, int replicas, FailureDomain failureDomain, Optional<Integer> snapshotReservePercent)
+public record PoolRecord(
+    String name,
+    int replicas,
+    FailureDomain failureDomain,
+    Optional<Integer> snapshotReservePercent)
     implements StoredRecord {
   static final RecordKind<PoolRecord> KIND =
       RecordKind.protobuf(
@@ -50,16 +54,16 @@ public record PoolRecord(String name, int replicas, FailureDomain failureDomain,
   private StoredPool write() {
     StoredPool.Builder out = StoredPool.newBuilder();
     snapshotReservePercent.ifPresent(out::setSnapshotReservePercent);
-    return out
-        .setName(name)
-        .setReplicas(replicas)
-        .setFailureDomain(failureDomain.label())
-        .build();
+    return out.setName(name).setReplicas(replicas).setFailureDomain(failureDomain.label()).build();
   }
 
   private static PoolRecord read(StoredPool in) {
     return new PoolRecord(
-        in.getName(), in.getReplicas(), FailureDomain.parse(in.getFailureDomain()),
-        in.hasSnapshotReservePercent() ? Optional.of(in.getSnapshotReservePercent()) : Optional.empty());
+        in.getName(),
+        in.getReplicas(),
+        FailureDomain.parse(in.getFailureDomain()),
+        in.hasSnapshotReservePercent()
+            ? Optional.of(in.getSnapshotReservePercent())
+            : Optional.empty());
   }
 }

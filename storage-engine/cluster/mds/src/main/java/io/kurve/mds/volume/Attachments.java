@@ -109,7 +109,7 @@ public final class Attachments implements MetadataService {
   @Override
   public CompletionStage<List<AttachmentId>> renew(
       String host, List<AttachmentId> attachments, Map<AttachmentId, IoLoad> loads) {
-return renew(new Renewal(host, attachments, loads)).thenApply(Renewal.Reply::fenced);
+    return renew(new Renewal(host, attachments, loads)).thenApply(Renewal.Reply::fenced);
   }
 
   @Override
@@ -120,7 +120,7 @@ return renew(new Renewal(host, attachments, loads)).thenApply(Renewal.Reply::fen
         .read(() -> {
           List<AttachmentId> fenced = new ArrayList<>();
           Map<AttachmentId, RateLimits> limits = new TreeMap<>();
- for (AttachmentId id : renewal.attachments()) {
+          for (AttachmentId id : renewal.attachments()) {
             behind.check(id);
             Optional<Holding> holding = holding(id);
             if (holding.isEmpty() || holding.get().fencing()) {
@@ -132,7 +132,12 @@ return renew(new Renewal(host, attachments, loads)).thenApply(Renewal.Reply::fen
             } else {
               leases.renew(id);
               leases.report(id, Optional.ofNullable(renewal.loads().get(id)));
- attachmentTable.volumeOf(id).flatMap(volumeTable::volume).map(VolumeRecord::limits).filter(RateLimits::isLimited).ifPresent(found -> limits.put(id, found));
+              attachmentTable
+                  .volumeOf(id)
+                  .flatMap(volumeTable::volume)
+                  .map(VolumeRecord::limits)
+                  .filter(RateLimits::isLimited)
+                  .ifPresent(found -> limits.put(id, found));
             }
           }
           return new Renewal.Reply(List.copyOf(fenced), limits);
@@ -140,7 +145,8 @@ return renew(new Renewal(host, attachments, loads)).thenApply(Renewal.Reply::fen
   }
 
   @Override
-  public CompletionStage<List<VolumeSync.Task>> exchangeSyncs(String host, Map<Long, VolumeSync.Result> finished) {
+  public CompletionStage<List<VolumeSync.Task>> exchangeSyncs(
+      String host, Map<Long, VolumeSync.Result> finished) {
     return context.gate().read(() -> syncs.exchange(host, finished));
   }
 
@@ -256,8 +262,8 @@ return renew(new Renewal(host, attachments, loads)).thenApply(Renewal.Reply::fen
     SegmentAllocator.Allocation allocation =
         ground
             .spaces()
-            .allocator(volume.pool())
             .allocate(
+                volume,
                 "segment " + index + " of volume " + volume.name(),
                 (int) Math.min(Geometry.CHUNKS_PER_SEGMENT, chunksLeft),
                 volumeId.value() + index,

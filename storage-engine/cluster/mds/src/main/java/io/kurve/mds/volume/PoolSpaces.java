@@ -76,7 +76,12 @@ public final class PoolSpaces {
       VolumeRecord volume, String what, int chunksInUse, long salt, Supplier<CopysetId> newIds) {
     lastWaitNanos.remove(volume.id());
     return allocator(volume.pool())
-        .allocate(what, chunksInUse, salt, newIds, () -> lastWaitNanos.put(volume.id(), nanoTime.getAsLong()));
+        .allocate(
+            what,
+            chunksInUse,
+            salt,
+            newIds,
+            () -> lastWaitNanos.put(volume.id(), nanoTime.getAsLong()));
   }
 
   /** The volumes whose last request for a segment has found no space. */

@@ -137,7 +137,8 @@ public final class SegmentAllocator {
    * @param onWait runs if the segment has to wait for space
    * @throws KurveException UNAVAILABLE, or NO_SPACE in a pool that is overcommitted on purpose
    */
-  Allocation allocate(String what, int chunksInUse, long salt, Supplier<CopysetId> newIds, Runnable onWait) {
+  Allocation allocate(
+      String what, int chunksInUse, long salt, Supplier<CopysetId> newIds, Runnable onWait) {
     emptiestOfAlike().forEach(copyset -> candidates.add(candidate(copyset)));
     if (candidates.isEmpty()) {
       throw new KurveException(

@@ -51,7 +51,14 @@ public record SnapshotRecord(
           SnapshotRecord::read);
 
   /** Without a sync on record. */
-  public SnapshotRecord(SnapshotId id, VolumeId volume, long epoch, Request request, Content content, State state, Optional<String> damage) {
+  public SnapshotRecord(
+      SnapshotId id,
+      VolumeId volume,
+      long epoch,
+      Request request,
+      Content content,
+      State state,
+      Optional<String> damage) {
     this(id, volume, epoch, request, content, state, damage, Optional.empty());
   }
 
@@ -139,7 +146,8 @@ public record SnapshotRecord(
   }
 
   public SnapshotRecord withSync(VolumeSync.Result result) {
-    return new SnapshotRecord(id, volume, epoch, request, content, state, damage, Optional.of(result));
+    return new SnapshotRecord(
+        id, volume, epoch, request, content, state, damage, Optional.of(result));
   }
 
   /**
@@ -227,6 +235,8 @@ public record SnapshotRecord(
               throw new IllegalArgumentException("its state is unknown");
         },
         in.hasDamage() ? Optional.of(in.getDamage()) : Optional.empty(),
- in.hasSyncProblem() ? Optional.of(new VolumeSync.Result(in.getSyncProblem())) : Optional.empty());
+        in.hasSyncProblem()
+            ? Optional.of(new VolumeSync.Result(in.getSyncProblem()))
+            : Optional.empty());
   }
 }

@@ -15,7 +15,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
-/** The state of each {@link VolumeSync}, in memory only: callers repeat their request to a new leader. */
+/**
+ * The state of each {@link VolumeSync}, in memory only: callers repeat their request to a new
+ * leader.
+ */
 public final class SyncRounds {
   private static final int MAX_ROUNDS = 4096;
   private static final int MAX_PROBLEM_CHARS = 300;
@@ -40,7 +43,11 @@ public final class SyncRounds {
   /**
    * @param results by ticket
    */
-  private record Round(long startNanos, List<VolumeRecord> volumes, List<Target> targets, Map<Long, VolumeSync.Result> results) {
+  private record Round(
+      long startNanos,
+      List<VolumeRecord> volumes,
+      List<Target> targets,
+      Map<Long, VolumeSync.Result> results) {
     List<Target> pending() {
       return targets.stream().filter(one -> !results.containsKey(one.task().ticket())).toList();
     }
@@ -48,7 +55,9 @@ public final class SyncRounds {
     VolumeSync.Result resultOf(VolumeId volume) {
       for (Target target : targets) {
         if (target.volume().equals(volume)) {
-          VolumeSync.Result result = results.getOrDefault(target.task().ticket(), new VolumeSync.Result("the sync had not finished"));
+          VolumeSync.Result result =
+              results.getOrDefault(
+                  target.task().ticket(), new VolumeSync.Result("the sync had not finished"));
           if (!result.isSynced()) {
             return new VolumeSync.Result("host " + target.host() + ": " + result.problem());
           }
@@ -71,13 +80,17 @@ public final class SyncRounds {
     expire();
     Round round = rounds.computeIfAbsent(requestId, _ -> start(volumes.get()));
     for (Target target : round.pending()) {
-      reasonToStopWaiting(round, target).ifPresent(why -> round.results().put(target.task().ticket(), new VolumeSync.Result(why)));
+      reasonToStopWaiting(round, target)
+          .ifPresent(
+              why -> round.results().put(target.task().ticket(), new VolumeSync.Result(why)));
     }
     List<String> warnings = new ArrayList<>();
     for (VolumeRecord volume : round.volumes()) {
       VolumeSync.Result result = round.resultOf(volume.id());
       if (!result.isSynced()) {
-        warnings.add("volume %s was not synced, so recently written files may be missing (%s)".formatted(volume.name(), result.problem()));
+        warnings.add(
+            "volume %s was not synced, so recently written files may be missing (%s)"
+                .formatted(volume.name(), result.problem()));
       }
     }
     return new VolumeSync.Progress(round.pending().isEmpty(), warnings);
@@ -104,7 +117,11 @@ public final class SyncRounds {
         VolumeSync.Result result = finished.get(target.task().ticket());
         if (result != null) {
           int length = Math.min(result.problem().length(), MAX_PROBLEM_CHARS);
-          round.results().put(target.task().ticket(), new VolumeSync.Result(result.problem().substring(0, length)));
+          round
+              .results()
+              .put(
+                  target.task().ticket(),
+                  new VolumeSync.Result(result.problem().substring(0, length)));
         } else if (target.host().equals(host)) {
           wanted.add(target.task());
         }
@@ -116,11 +133,16 @@ public final class SyncRounds {
   private Round start(List<VolumeRecord> volumes) {
     List<Target> targets = new ArrayList<>();
     for (VolumeRecord volume : volumes) {
-      for (Holding holding : context.table(AttachmentTable.class).attachments(volume.id()).record().holdings()) {
+      for (Holding holding :
+          context.table(AttachmentTable.class).attachments(volume.id()).record().holdings()) {
         if (!holding.fencing()) {
           // Random, so that an answer that was meant for an earlier leader matches nothing.
           long ticket = context.random().nextLong();
-          targets.add(new Target(volume.id(), holding.host(), new VolumeSync.Task(ticket, volume.name(), holding.id())));
+          targets.add(
+              new Target(
+                  volume.id(),
+                  holding.host(),
+                  new VolumeSync.Task(ticket, volume.name(), holding.id())));
         }
       }
     }
@@ -131,7 +153,9 @@ public final class SyncRounds {
     if (leases.expired(target.task().attachment())) {
       return Optional.of("its lease has ended");
     }
-    if (!pollingHosts.contains(target.host()) && hasPassed(MAX_FIRST_CONTACT, round.startNanos()) && hasPassed(LEADER_SEARCH, electedNanos)) {
+    if (!pollingHosts.contains(target.host())
+        && hasPassed(MAX_FIRST_CONTACT, round.startNanos())
+        && hasPassed(LEADER_SEARCH, electedNanos)) {
       return Optional.of("no answer; it may be an embedded client or of an older release");
     }
     return hasPassed(VolumeSync.MAX_WAIT, round.startNanos())
@@ -141,7 +165,8 @@ public final class SyncRounds {
 
   private void expire() {
     Iterator<Round> oldestFirst = rounds.values().iterator();
-    while (oldestFirst.hasNext() && (hasPassed(MAX_AGE, oldestFirst.next().startNanos()) || rounds.size() > MAX_ROUNDS)) {
+    while (oldestFirst.hasNext()
+        && (hasPassed(MAX_AGE, oldestFirst.next().startNanos()) || rounds.size() > MAX_ROUNDS)) {
       oldestFirst.remove();
     }
   }

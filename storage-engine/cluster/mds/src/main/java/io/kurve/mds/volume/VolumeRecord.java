@@ -62,8 +62,8 @@ public record VolumeRecord(
         Optional.empty(),
         requestId,
         Optional.empty(),
- wanted.pool(),
- RateLimits.NONE);
+        wanted.pool(),
+        RateLimits.NONE);
   }
 
   /** A clone until it has all segments of its origin. No request id is blank, so none matches. */
@@ -132,7 +132,9 @@ public record VolumeRecord(
         state,
         created,
         formatted,
-        mappedBytes, pool, limits);
+        mappedBytes,
+        pool,
+        limits);
   }
 
   public VolumeRecord withSize(long newSizeBytes) {
@@ -151,11 +153,26 @@ public record VolumeRecord(
         created,
         Optional.of(fileSystem),
         requestId,
-        binned, pool, limits);
+        binned,
+        pool,
+        limits);
   }
 
   public VolumeRecord withLimits(RateLimits newLimits) {
-    return new VolumeRecord(id, name, sizeBytes, logicalBlockBytes, shared, sequence, state, created, formatted, requestId, binned, pool, newLimits);
+    return new VolumeRecord(
+        id,
+        name,
+        sizeBytes,
+        logicalBlockBytes,
+        shared,
+        sequence,
+        state,
+        created,
+        formatted,
+        requestId,
+        binned,
+        pool,
+        newLimits);
   }
 
   public VolumeRecord withSequence(long epoch) {
@@ -170,7 +187,9 @@ public record VolumeRecord(
         created,
         formatted,
         requestId,
-        binned, pool, limits);
+        binned,
+        pool,
+        limits);
   }
 
   public VolumeRecord named(String newName, String newRequestId) {
@@ -185,7 +204,9 @@ public record VolumeRecord(
         created,
         formatted,
         newRequestId,
-        binned, pool, limits);
+        binned,
+        pool,
+        limits);
   }
 
   public VolumeRecord deleted(Binned since) {
@@ -213,7 +234,9 @@ public record VolumeRecord(
         created,
         formatted,
         requestId,
-        newBinned, pool, limits);
+        newBinned,
+        pool,
+        limits);
   }
 
   @Override
@@ -276,6 +299,6 @@ public record VolumeRecord(
             ? in.optional(r -> new Binned(r.instant(), r.i64(), r.duration()))
             : Optional.empty(),
         version >= 3 ? in.text() : Pool.DEFAULT,
- version >= 4 ? new RateLimits(in.i64(), in.i64()) : RateLimits.NONE);
+        version >= 4 ? new RateLimits(in.i64(), in.i64()) : RateLimits.NONE);
   }
 }

@@ -256,8 +256,8 @@ public final class VolumeTable implements Table {
   }
 
   /**
-   * The slots that writes after the volume's newest snapshot can take: a share of its mapped chunks,
-   * and one partly used slot in each of its copysets.
+   * The slots that writes after the volume's newest snapshot can take: a share of its mapped
+   * chunks, and one partly used slot in each of its copysets.
    */
   long snapshotReserveSlots(VolumeId volume, int percent) {
     VolumeSegments mapped = segments.get(volume);

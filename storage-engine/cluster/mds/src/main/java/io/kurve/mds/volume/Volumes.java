@@ -126,7 +126,8 @@ public final class Volumes implements VolumeAdmin {
     if (clusterTable.format() < ClusterFormat.WITH_RATE_LIMITS) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
-          "volume %s can't be limited: rate limits need format 3, and this cluster has format %d".formatted(volume.name(), clusterTable.format()),
+          "volume %s can't be limited: rate limits need format 3, and this cluster has format %d"
+              .formatted(volume.name(), clusterTable.format()),
           "run `kurve cluster upgrade`; on Kubernetes, set `spec.formatVersion` to 3");
     }
     return new Decision<>(List.of(new Change.Put(limited)), () -> volumeTable.describe(limited));
@@ -459,7 +460,8 @@ public final class Volumes implements VolumeAdmin {
         holdings.stream().map(holding -> leases.describe(volume, holding)).toList(),
         progress,
         volume.binned().map(bin::describe),
- volume.limits().isLimited() && holdings.stream().map(Holding::id).anyMatch(leases::isThrottled));
+        volume.limits().isLimited()
+            && holdings.stream().map(Holding::id).anyMatch(leases::isThrottled));
   }
 
   /** For error texts: who, since when, and how it is with it now. */

@@ -253,8 +253,14 @@ public class RecordCodecTest {
         Arguments.of(
             "chunkserver-v3.hex",
             chunkserver(replica, new DiskLabels("ssd", Optional.of("rack-1")))),
-        Arguments.of("volume-v4.hex",
-            VolumeRecord.create(new VolumeId(20), "request-1", new VolumeAdmin.NewVolume("demo", 4L << 30, 512, false, "ssd"), WHEN).withLimits(new RateLimits(500, 1 << 20))),
+        Arguments.of(
+            "volume-v4.hex",
+            VolumeRecord.create(
+                    new VolumeId(20),
+                    "request-1",
+                    new VolumeAdmin.NewVolume("demo", 4L << 30, 512, false, "ssd"),
+                    WHEN)
+                .withLimits(new RateLimits(500, 1 << 20))),
         Arguments.of(
             "volume-v3.hex",
             VolumeRecord.create(
@@ -262,6 +268,9 @@ public class RecordCodecTest {
                 "request-1",
                 new VolumeAdmin.NewVolume("demo", 4L << 30, 512, false, "ssd"),
                 WHEN)),
+        Arguments.of(
+            "pool-with-reserve-v1.hex",
+            new PoolRecord("ssd", 2, FailureDomain.ZONE).withSnapshotReserve(20)),
         Arguments.of("pool-v1.hex", new PoolRecord("ssd", 2, FailureDomain.ZONE)),
         Arguments.of(
             "durable-v2.hex",

@@ -132,7 +132,10 @@ final class DataRequests {
     return true;
   }
 
-  /** A flush covers only completed writes, which are durable already. Never ENOSYS: the kernel would take that for "no sync needed", for ever. */
+  /**
+   * A flush covers only completed writes, which are durable already. Never ENOSYS: the kernel would
+   * take that for "no sync needed", for ever.
+   */
   void sync(RequestBuffer buffer) {
     Pending pending = new Pending(flushes, buffer, FuseWire.unique(buffer.request()), 0);
     if (refusal.isFinal()) {

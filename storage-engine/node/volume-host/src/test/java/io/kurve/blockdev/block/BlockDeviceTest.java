@@ -107,7 +107,7 @@ class BlockDeviceTest {
       assertThat(readBack(direct, 0, SIZE)).isEqualTo(model);
     }
     assertThat(volume.content()).isEqualTo(model);
-    }
+  }
 
   @Test
   void rule27DiscardAndZeroLeaveZerosExactly() throws Exception {

@@ -84,12 +84,12 @@ class FencingTest {
     try (FileChannel channel = open(device)) {
       write(channel, 0);
       channel.force(false);
-      
+
       volume.fenceAndTell();
 
       assertThatThrownBy(() -> channel.force(false)).hasMessageContaining("Input/output error");
       assertThatThrownBy(() -> channel.force(false)).hasMessageContaining("Input/output error");
-      }
+    }
   }
 
   @Test
@@ -102,7 +102,9 @@ class FencingTest {
       try {
         volume.awaitWaiting(1);
 
-        assertThat(inBackground(() -> channel.force(false))).as("the flush").succeedsWithin(Duration.ofSeconds(20));
+        assertThat(inBackground(() -> channel.force(false)))
+            .as("the flush")
+            .succeedsWithin(Duration.ofSeconds(20));
         volume.serveNewRequests();
         write(channel, 8192);
 

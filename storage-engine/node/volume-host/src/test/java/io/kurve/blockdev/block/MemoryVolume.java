@@ -36,7 +36,6 @@ public final class MemoryVolume implements BlockVolume {
   private boolean closed;
   private @Nullable String fenced;
   private @Nullable KurveException nextFailure;
-  
 
   public MemoryVolume(String name, long attachment, int sizeBytes, int logicalBlockBytes) {
     this(name, attachment, sizeBytes, logicalBlockBytes, true);

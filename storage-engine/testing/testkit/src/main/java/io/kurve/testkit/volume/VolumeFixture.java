@@ -42,7 +42,8 @@ public final class VolumeFixture {
         .created(volume.created())
         .formatted(volume.formatted())
         .mappedBytes(volume.mappedBytes())
-        .pool(volume.pool()).limits(volume.limits());
+        .pool(volume.pool())
+        .limits(volume.limits());
   }
 
   /** The volume that the request creates. */

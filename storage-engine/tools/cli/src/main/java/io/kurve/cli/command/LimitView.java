@@ -20,16 +20,28 @@ record LimitView(String name, long iopsLimit, long bandwidthLimitBytes, boolean 
 
   /** The options of {@code kurve volume limit}. */
   static final class Options {
-    @Option(names = "--iops", paramLabel = "N", description = "requests a second; 0 removes the limit")
+    @Option(
+        names = "--iops",
+        paramLabel = "N",
+        description = "requests a second; 0 removes the limit")
     private @Nullable Long iops;
 
-    @Option(names = "--bandwidth", paramLabel = "SIZE", description = "bytes a second, such as 100MiB; 0 removes the limit", converter = SizeConverter.class)
+    @Option(
+        names = "--bandwidth",
+        paramLabel = "SIZE",
+        description = "bytes a second, such as 100MiB; 0 removes the limit",
+        converter = SizeConverter.class)
     private @Nullable ByteSize bandwidth;
 
     RateLimits.Update toUpdate(String volume) {
-      RateLimits.Update update = new RateLimits.Update(Optional.ofNullable(iops), Optional.ofNullable(bandwidth).map(ByteSize::bytes));
+      RateLimits.Update update =
+          new RateLimits.Update(
+              Optional.ofNullable(iops), Optional.ofNullable(bandwidth).map(ByteSize::bytes));
       if (update.isEmpty()) {
-        throw new KurveException(ErrorCode.INVALID_ARGUMENT, "no limit is given for volume " + volume, "give --iops, --bandwidth or both");
+        throw new KurveException(
+            ErrorCode.INVALID_ARGUMENT,
+            "no limit is given for volume " + volume,
+            "give --iops, --bandwidth or both");
       }
       return update;
     }
@@ -41,7 +53,9 @@ record LimitView(String name, long iopsLimit, long bandwidthLimitBytes, boolean 
     for (VolumeUse use : volumes) {
       RateLimits limits = use.volume().limits();
       if (limits.isLimited() && use.volume().state() == Volume.State.ACTIVE) {
-        views.add(new LimitView(use.volume().name(), limits.iops(), limits.bytesPerSecond(), use.throttled()));
+        views.add(
+            new LimitView(
+                use.volume().name(), limits.iops(), limits.bytesPerSecond(), use.throttled()));
         table.row(use.volume().name(), limits.toHuman(), use.throttled() ? "yes" : "no");
       }
     }

@@ -66,10 +66,7 @@ public final class SnapshotCommand {
     String requestId = UUID.randomUUID().toString();
     sync.run(servers.snapshots(), requestId, volumes, session.console());
     List<Snapshot> taken =
-        call(
-            servers
-                .snapshots()
-                .createSnapshots(requestId, volumes, name, volumes.size() > 1));
+        call(servers.snapshots().createSnapshots(requestId, volumes, name, volumes.size() > 1));
     session
         .console()
         .result(

@@ -24,8 +24,8 @@ record SnapshotView(
     Optional<Long> usedBytes,
     Instant created,
     Optional<Long> group,
- Optional<Boolean> synced,
- Optional<String> syncProblem) {
+    Optional<Boolean> synced,
+    Optional<String> syncProblem) {
 
   static SnapshotView of(Snapshot snapshot, boolean volumeDeleted, Optional<Long> usedBytes) {
     return new SnapshotView(
@@ -38,8 +38,8 @@ record SnapshotView(
         usedBytes,
         snapshot.created(),
         snapshot.group().map(group -> group.id().value()),
- snapshot.sync().map(VolumeSync.Result::isSynced),
- snapshot.sync().filter(sync -> !sync.isSynced()).map(VolumeSync.Result::problem));
+        snapshot.sync().map(VolumeSync.Result::isSynced),
+        snapshot.sync().filter(sync -> !sync.isSynced()).map(VolumeSync.Result::problem));
   }
 
   static String table(List<SnapshotView> snapshots) {
@@ -64,7 +64,9 @@ record SnapshotView(
         .row("used", Details.sizeText(usedBytes))
         .row("created", Moment.toHuman(created))
         .row("group", groupText())
-.row("synced", syncProblem.map(why -> "no (" + why + ")").orElse(synced.isPresent() ? "yes" : "-"))
+        .row(
+            "synced",
+            syncProblem.map(why -> "no (" + why + ")").orElse(synced.isPresent() ? "yes" : "-"))
         .row("volume", volumeState())
         .toString();
   }

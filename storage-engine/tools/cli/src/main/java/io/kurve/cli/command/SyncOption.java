@@ -9,7 +9,9 @@ import picocli.CommandLine.Option;
 
 /** The sync before a volume is snapshotted or cloned. */
 final class SyncOption {
-  @Option(names = "--no-sync", description = "do not ask the source volume's host to write out its cached files first")
+  @Option(
+      names = "--no-sync",
+      description = "do not ask the source volume's host to write out its cached files first")
   private boolean skip;
 
   void run(Snapshots mds, String requestId, List<VolumeId> volumes, Console console) {

@@ -100,11 +100,17 @@ public final class VolumeCommand {
   int list(
       @Option(names = "--deleted", description = "show the deleted volumes that can be restored")
           boolean deleted,
- @Option(names = "--limited", description = "show the rate limits, and which volumes they delay now") boolean limited,
+      @Option(
+              names = "--limited",
+              description = "show the rate limits, and which volumes they delay now")
+          boolean limited,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     if (deleted && limited) {
-      throw new KurveException(ErrorCode.INVALID_ARGUMENT, "--deleted and --limited select different lists", "give one of them");
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "--deleted and --limited select different lists",
+          "give one of them");
     }
     if (limited) {
       LimitView.show(call(volumes(cluster).list()), session.console(), output);
@@ -232,8 +238,12 @@ public final class VolumeCommand {
     RateLimits.Update update = options.toUpdate(name);
     VolumeUse before = call(volumes(cluster).info(name));
     Volume volume = call(volumes(cluster).limit(before.volume().id(), update));
-    session.console().result(output.json(), details(cluster).view(volume, before.attachments()),
-        () -> "limits of volume " + name + ": " + volume.limits().toHuman());
+    session
+        .console()
+        .result(
+            output.json(),
+            details(cluster).view(volume, before.attachments()),
+            () -> "limits of volume " + name + ": " + volume.limits().toHuman());
     return 0;
   }
 

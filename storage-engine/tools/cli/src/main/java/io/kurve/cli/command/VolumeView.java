@@ -44,8 +44,8 @@ record VolumeView(
     Optional<Long> usedBytes,
     Optional<Long> allocatedBytes,
     String pool,
- long iopsLimit,
- long bandwidthLimitBytes) {
+    long iopsLimit,
+    long bandwidthLimitBytes) {
 
   /** The arguments of {@code kurve volume create}. */
   static final class CreateOptions {
@@ -165,8 +165,8 @@ record VolumeView(
         usage.map(SpaceUsage.OfVolume::heldBytes),
         usage.map(SpaceUsage.OfVolume::allocatedBytes),
         volume.pool(),
- volume.limits().iops(),
- volume.limits().bytesPerSecond());
+        volume.limits().iops(),
+        volume.limits().bytesPerSecond());
   }
 
   /** A deleted snapshot has only its volume's name, which after a rollback is this volume's. */
@@ -187,7 +187,7 @@ record VolumeView(
         .row("allocated", Details.sizeText(allocatedBytes))
         .row("origin", originText())
         .row("pool", pool)
-.row("limits", volume.limits().toHuman() + (use.throttled() ? " (throttled now)" : ""))
+        .row("limits", volume.limits().toHuman() + (use.throttled() ? " (throttled now)" : ""))
         .row("block size", volume.logicalBlockBytes())
         .row("shared", volume.shared() ? "yes" : "no")
         .row("state", lower(volume.state()))

@@ -161,7 +161,10 @@ final class ClusterCauses {
     if (reason.code().matches("FILE_SYSTEM_.*|OBJECT_STORE_.*|MOUNT_UNRESPONSIVE")) {
       return scope.hasFileSystem(reason.object());
     }
-    if (reason.code().matches("CAPACITY_.*|POOL_OVERCOMMITTED|POOL_NEEDS_DISKS|SNAPSHOT_RESERVE_SHORT|WRITES_WAIT_FOR_SPACE")) {
+    if (reason
+        .code()
+        .matches(
+            "CAPACITY_.*|POOL_OVERCOMMITTED|POOL_NEEDS_DISKS|SNAPSHOT_RESERVE_SHORT|WRITES_WAIT_FOR_SPACE")) {
       // An older MDS has one pool, and does not name it.
       return scope.hasPool(
           reason.object().equals("pool")

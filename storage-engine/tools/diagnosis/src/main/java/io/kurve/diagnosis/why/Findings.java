@@ -60,6 +60,9 @@ final class Findings {
         "disks",
         scope instanceof Scope.Claim claim ? "pool " + claim.pool() : "of " + cluster.name(),
         disks.map(known -> countByState(known, scope)).orElse("unknown"));
+    inventory
+        .answersOf(cluster)
+        .ifPresent(answers -> RateLimitCauses.add(this, cluster, answers, scope));
     List<Reason> causes = new ClusterCauses(inventory, cluster, scope).problems();
     add(cluster, causes.isEmpty() && disks.isEmpty() ? List.of(incomplete(cluster)) : causes);
   }

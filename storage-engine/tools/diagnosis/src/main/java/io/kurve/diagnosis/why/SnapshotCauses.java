@@ -29,7 +29,9 @@ record SnapshotCauses(Inventory inventory) {
                     snapshot(command.group(1))
                         .map(found ->
                             "%s (if its deletionPolicy is Retain, also with %s)"
-                                .formatted(found.kubectl("delete volumesnapshot " + found.name()), command.group()))
+                                .formatted(
+                                    found.kubectl("delete volumesnapshot " + found.name()),
+                                    command.group()))
                         .orElse(command.group())));
     return new Reason(reason.code(), reason.object(), text, remedy);
   }
@@ -43,7 +45,8 @@ record SnapshotCauses(Inventory inventory) {
                 name.group()
                     + lookup
                         .apply(name.group(1))
-                        .map(found -> " [%s %s/%s]".formatted(found.kind(), found.namespace(), found.name()))
+                        .map(found ->
+                            " [%s %s/%s]".formatted(found.kind(), found.namespace(), found.name()))
                         .orElse("")));
   }
 

@@ -29,7 +29,8 @@ class WhySpaceTest extends KubernetesFixture {
 
     assertThat(problem.text())
         .contains("pvc-1 [PersistentVolumeClaim shop/data]", "a-1 [VolumeSnapshot bank/monday]");
-    assertThat(problem.cure()).startsWith("`kubectl --namespace bank delete volumesnapshot monday`");
+    assertThat(problem.cure())
+        .startsWith("`kubectl --namespace bank delete volumesnapshot monday`");
   }
 
   @Test
