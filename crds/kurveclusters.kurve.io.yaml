@@ -294,7 +294,7 @@ spec:
                   \ the spec. Older images can't be used afterwards. If unset, an\
                   \ existing cluster keeps its format. A new cluster always starts\
                   \ with the newest."
-                maximum: 2.0
+                maximum: 3.0
                 minimum: 1.0
                 type: "integer"
                 x-kubernetes-validations:
@@ -467,10 +467,19 @@ spec:
                     maximum: 7.0
                     minimum: 1.0
                     type: "integer"
+                  snapshotReservePercent:
+                    description: "How much of a volume's mapped size is kept free\
+                      \ for writes after its snapshots. It needs format 3. If unset,\
+                      \ the pool keeps its value, which is 20 for a new pool."
+                    maximum: 100.0
+                    minimum: 0.0
+                    type: "integer"
                 type: "object"
                 x-kubernetes-validations:
-                - message: "the pool can't be changed after the cluster is created"
-                  rule: "self == oldSelf"
+                - message: "the pool can't be changed after the cluster is created,\
+                    \ except for snapshotReservePercent"
+                  rule: "self.replicas == oldSelf.replicas && self.copysets == oldSelf.copysets\
+                    \ && self.deviceClass == oldSelf.deviceClass"
               pools:
                 description: "More pools, each with disks of its own. They need format\
                   \ 2."
@@ -550,6 +559,13 @@ spec:
                       default: 3
                       maximum: 7.0
                       minimum: 1.0
+                      type: "integer"
+                    snapshotReservePercent:
+                      description: "How much of a volume's mapped size is kept free\
+                        \ for writes after its snapshots. It needs format 3. If unset,\
+                        \ the pool keeps its value, which is 20 for a new pool."
+                      maximum: 100.0
+                      minimum: 0.0
                       type: "integer"
                     volumeClaims:
                       description: "Claims of another StorageClass to use as the pool's\
@@ -1330,6 +1346,7 @@ spec:
                       - "SecretLost"
                       - "SnapshotFailed"
                       - "SnapshotNotPublished"
+                      - "SnapshotNotSynced"
                       - "SnapshotTaken"
                       - "Stalled"
                       - "Stopping"

@@ -191,6 +191,7 @@ spec:
                       - "SecretLost"
                       - "SnapshotFailed"
                       - "SnapshotNotPublished"
+                      - "SnapshotNotSynced"
                       - "SnapshotTaken"
                       - "Stalled"
                       - "Stopping"

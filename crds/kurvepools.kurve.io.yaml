@@ -167,6 +167,7 @@ spec:
                       - "SecretLost"
                       - "SnapshotFailed"
                       - "SnapshotNotPublished"
+                      - "SnapshotNotSynced"
                       - "SnapshotTaken"
                       - "Stalled"
                       - "Stopping"

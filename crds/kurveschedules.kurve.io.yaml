@@ -110,6 +110,11 @@ spec:
                 description: "When to run, in the syntax of a CronJob, such as '0\
                   \ 2 * * *'."
                 type: "string"
+              skipSync:
+                default: false
+                description: "Takes snapshots without first syncing the volumes on\
+                  \ their nodes."
+                type: "boolean"
               suspend:
                 default: false
                 description: "Starts no more runs. A run that has started is completed."
@@ -169,6 +174,14 @@ spec:
                     problem:
                       description: "What is wrong. The next success clears it."
                       type: "string"
+                    progress:
+                      description: "How far the running backup or its verification\
+                        \ is, such as '1 GiB of 4 GiB (25 %)'."
+                      type: "string"
+                    refusedRuns:
+                      description: "The number of runs in a row whose snapshot was\
+                        \ refused for lack of space. They count towards keepSnapshots."
+                      type: "integer"
                     runningBackup:
                       description: "The snapshot that is being backed up."
                       type: "string"
@@ -253,6 +266,7 @@ spec:
                       - "SecretLost"
                       - "SnapshotFailed"
                       - "SnapshotNotPublished"
+                      - "SnapshotNotSynced"
                       - "SnapshotTaken"
                       - "Stalled"
                       - "Stopping"

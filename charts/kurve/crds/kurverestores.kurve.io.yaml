@@ -178,6 +178,7 @@ spec:
                       - "SecretLost"
                       - "SnapshotFailed"
                       - "SnapshotNotPublished"
+                      - "SnapshotNotSynced"
                       - "SnapshotTaken"
                       - "Stalled"
                       - "Stopping"
@@ -215,6 +216,10 @@ spec:
                 - "Failed"
                 - "Restoring"
                 - "Waiting"
+                type: "string"
+              progress:
+                description: "How much is copied, such as '1 GiB of 4 GiB (25 %)',\
+                  \ while the copy runs."
                 type: "string"
               taken:
                 description: "When the backup's snapshot was taken."

@@ -162,6 +162,7 @@ spec:
                       - "SecretLost"
                       - "SnapshotFailed"
                       - "SnapshotNotPublished"
+                      - "SnapshotNotSynced"
                       - "SnapshotTaken"
                       - "Stalled"
                       - "Stopping"
