@@ -225,8 +225,8 @@ final class CompatibilityIT {
       playground.json("snapshot", "create", "data@upgraded");
       // A store learns the format from a heartbeat. Until then it opens, and the MDS refuses it.
       Deadline.await(
-          "the store has format 2",
-          () -> playground.log("chunkserver-3").contains("the store now has format 2"));
+          "the store has format 3",
+          () -> playground.log("chunkserver-3").contains("the store now has format 3"));
 
       assertOldServerRefuses(playground, old, "chunkserver-3");
       assertOldServerRefuses(playground, old, "mds-1");

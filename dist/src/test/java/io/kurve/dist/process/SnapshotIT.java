@@ -99,10 +99,10 @@ final class SnapshotIT {
         .isEqualTo("[{\"offset\":%d,\"length\":%d}]", 15 * MIB, 2 * MIB);
     assertThat(playground.json("snapshot", "diff", "source@a", "source@b").get("ranges").toString())
         .isEqualTo("[{\"offset\":%d,\"length\":%d}]", 16 * MIB - BLOCK, 2 * BLOCK);
-    Deadline.await("two pieces are added", () -> volumes.usedBytes("source") == 2 * MIB + MIB / 2);
+    Deadline.await("two blocks are added", () -> volumes.usedBytes("source") == 2 * MIB + 2 * BLOCK);
 
     playground.json("snapshot", "delete", "source@a");
-    Deadline.await("both pieces are freed", () -> volumes.usedBytes("source") == 2 * MIB);
+    Deadline.await("both blocks are freed", () -> volumes.usedBytes("source") == 2 * MIB);
     image.assertIsOn(device);
   }
 
@@ -121,8 +121,8 @@ final class SnapshotIT {
 
   @Test
   void aNewClusterHasTheNewestFormat() throws Exception {
-    assertThat(playground.json("cluster", "status").get("format").asInt()).isEqualTo(2);
-    assertThat(playground.json("cluster", "upgrade").get("previous_format").asInt()).isEqualTo(2);
+    assertThat(playground.json("cluster", "status").get("format").asInt()).isEqualTo(3);
+    assertThat(playground.json("cluster", "upgrade").get("previous_format").asInt()).isEqualTo(3);
   }
 
   private JsonNode origin(String volume) throws Exception {

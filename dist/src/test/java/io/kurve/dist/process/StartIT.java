@@ -67,7 +67,7 @@ final class StartIT {
     Path newer = copy(folder.resolve("newer"), disk(1));
     raiseVersion(newer, 0);
     raiseVersion(newer, Files.size(newer) / PAGE_BYTES * PAGE_BYTES - PAGE_BYTES);
-    assertThat(refusal(newer, ownCluster())).contains("format version 3").contains("up to 2");
+    assertThat(refusal(newer, ownCluster())).contains("format version 4").contains("up to 3");
 
     Path foreign = folder.resolve("foreign");
     try (RandomAccessFile file = new RandomAccessFile(foreign.toFile(), "rw")) {

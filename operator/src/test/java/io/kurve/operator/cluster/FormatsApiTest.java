@@ -23,7 +23,7 @@ class FormatsApiTest extends WorldFixture {
         .as("a field that the previous operator can't read")
         .isNull();
 
-    world.change("{'image':'kurve:2','formatVersion':2}");
+    world.change("{'image':'kurve:2','formatVersion':3}");
     for (int pass = 0; pass < 3; pass++) {
       world.reconciliation();
       world.kubernetesActs();
@@ -32,8 +32,8 @@ class FormatsApiTest extends WorldFixture {
     assertThat(world.condition(Formats.CONDITION).message()).contains("rollout is not complete");
 
     world.settle();
-    assertThat(world.engine.format).isEqualTo(2);
-    assertThat(world.cluster().getStatus().formatVersion()).isEqualTo(2);
+    assertThat(world.engine.format).isEqualTo(3);
+    assertThat(world.cluster().getStatus().formatVersion()).isEqualTo(3);
     assertThat(world.condition(Formats.CONDITION).holds()).isTrue();
   }
 
@@ -41,12 +41,12 @@ class FormatsApiTest extends WorldFixture {
   void theStatusSaysWhyAnUpgradeWaits() {
     world.engine.format = 1;
     ready();
-    world.change("{'formatVersion':2}");
+    world.change("{'formatVersion':3}");
 
     world.engine.outdatedDisk = Optional.of("cs-3");
     assertThat(world.reconciliation()).isFalse();
     assertThat(world.cluster().getStatus().phase()).isEqualTo(Phase.Updating);
-    assertThat(world.cluster().getStatus().message()).contains("format 1 to 2", "cs-3 is outdated");
+    assertThat(world.cluster().getStatus().message()).contains("format 1 to 3", "cs-3 is outdated");
 
     world.engine.mdsIsOld = () -> true;
     world.reconciliation();
@@ -60,7 +60,7 @@ class FormatsApiTest extends WorldFixture {
 
   @Test
   void theFormatCannotBeLowered() {
-    world.apply("formatVersion: 2,");
+    world.apply("formatVersion: 3,");
     world.settle();
     assertThatThrownBy(() -> world.change("{'formatVersion':1}"))
         .hasMessageContaining("can't be lowered");
@@ -68,7 +68,7 @@ class FormatsApiTest extends WorldFixture {
     world.change("{'formatVersion':null}");
     world.change("{'formatVersion':1}");
     world.reconciliation();
-    assertThat(world.engine.format).isEqualTo(2);
+    assertThat(world.engine.format).isEqualTo(3);
     assertThat(world.cluster().getStatus().message()).contains("can't be lowered to 1");
   }
 }

@@ -38,7 +38,7 @@ final class EarlyFence {
                 last.membership(),
                 false,
                 control.slots(),
-                control.state()));
+                control.state(), control.layers()));
       }
     };
   }

@@ -353,7 +353,7 @@ final class SimChunkserver {
 
     private void beat(Reporter reporter, Copysets opened) {
       var durable = memory.save();
-      opened.extents().foldSome();
+      opened.extents().runOnce();
       var _ =
           registry
               .heartbeat(reporter.report(durable))

@@ -81,6 +81,7 @@ public record ChunkserverReport(
    * @param extentSlots how many of the used slots hold what was written after snapshots; no segment
    *     reserves these slots
    * @param extentSlotsLeft how many more such slots the disk's control area can describe
+   * @param layerBytesLeft how many more {@link CopysetReport#layerBytes} the disk can hold
    */
   public record Capacity(
       int slots,
@@ -89,7 +90,13 @@ public record ChunkserverReport(
       long logBytesUsed,
       int format,
       int extentSlots,
-      int extentSlotsLeft) {
+      int extentSlotsLeft,
+      long layerBytesLeft) {
+    /** As software without dense extents reports it. */
+    public Capacity(int slots, int slotsUsed, long logBytes, long logBytesUsed, int format, int extentSlots, int extentSlotsLeft) {
+      this(slots, slotsUsed, logBytes, logBytesUsed, format, extentSlots, extentSlotsLeft, 0);
+    }
+
     /** As software without snapshots reports it. */
     public Capacity(int slots, int slotsUsed, long logBytes, long logBytesUsed) {
       this(slots, slotsUsed, logBytes, logBytesUsed, ClusterFormat.FIRST, 0, 0);
@@ -105,6 +112,7 @@ public record ChunkserverReport(
    * @param extentSlots this replica's share of {@link Capacity#extentSlots}
    * @param layerPercent how near the copyset is to its limit for what is written after snapshots;
    *     at 100, such writes wait
+   * @param layerBytes the most that its dense extents take of a heap or a control area
    */
   public record CopysetReport(
       CopysetKey copyset,
@@ -119,7 +127,14 @@ public record ChunkserverReport(
       List<ReplicaId> caughtUp,
       LogPosition end,
       int extentSlots,
-      int layerPercent) {
+      int layerPercent,
+      long layerBytes) {
+    /** Of a replica without dense extents. */
+    public CopysetReport(CopysetKey copyset, boolean leading, long term, long durableIndex, long appliedIndex, Membership membership,
+        List<ReplicaId> lagging, long damagedBlocks, boolean installing, List<ReplicaId> caughtUp, LogPosition end, int extentSlots, int layerPercent) {
+      this(copyset, leading, term, durableIndex, appliedIndex, membership, lagging, damagedBlocks, installing, caughtUp, end, extentSlots, layerPercent, 0);
+    }
+
     /** Of a replica without extents. */
     public CopysetReport(
         CopysetKey copyset,

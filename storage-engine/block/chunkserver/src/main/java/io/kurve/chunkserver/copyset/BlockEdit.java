@@ -2,6 +2,7 @@ package io.kurve.chunkserver.copyset;
 
 import io.kurve.chunkserver.layer.Demand;
 import io.kurve.chunkserver.layer.Layers;
+import io.kurve.chunkserver.layer.Repacks;
 import io.kurve.chunkserver.layer.SlotEdit;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.core.checksum.BlockChecksum;
@@ -91,6 +92,7 @@ sealed interface BlockEdit {
     public Demand demand(Layers layers) {
       return switch (copy) {
         case Command.Fold _ -> Demand.of(List.of());
+        case Command.Repack repack -> Repacks.demand(layers, repack.target(), repack.mayAddSlot());
         case Command.Fill _ -> layers.demandOfFill(address(), copy.piece());
       };
     }
@@ -99,6 +101,7 @@ sealed interface BlockEdit {
     public List<SlotEdit> applyTo(Layers layers, long logIndex) {
       return switch (copy) {
         case Command.Fold fold -> layers.fold(fold.target(), logIndex);
+        case Command.Repack repack -> Repacks.apply(layers, repack.target(), repack.mayAddSlot());
         case Command.Fill fill -> layers.fill(address(), fill.piece(), fill.mask(), logIndex);
       };
     }

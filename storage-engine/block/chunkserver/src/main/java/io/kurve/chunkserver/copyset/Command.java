@@ -73,7 +73,7 @@ public sealed interface Command {
   record EndHold(VolumeId volume, long snapshot) implements Command {}
 
   /**
-   * Blocks that the leader has read from one layer, for a lower one. The command carries the blocks
+   * Blocks that the leader has read from one layer, for another place. The command carries the blocks
    * because applying an entry never reads a block (rule 36).
    */
   sealed interface Copy extends Command {
@@ -98,6 +98,26 @@ public sealed interface Command {
       return target.piece();
     }
   }
+
+  /**
+   * Moves the blocks that a piece has in one layer to adjacent places.
+   *
+   * @param mayAddSlot whether the leader has reserved a slot, in case no free range fits
+   */
+  record Repack(FoldTarget target, boolean mayAddSlot, ByteBuffer blocks, int[] checksums) implements Copy {
+    @Override
+    public ChunkAddress address() {
+      return target.chunk();
+    }
+
+    @Override
+    public int piece() {
+      return target.piece();
+    }
+  }
+
+  /** Later entries place their extents as format 3 does (rule D26). A second one changes nothing. */
+  record UseDenseExtents() implements Command {}
 
   /**
    * Copies blocks of the origin into a clone.

@@ -38,11 +38,11 @@ import java.util.zip.CRC32C;
  *       MDS term i64, sent at revision i64, volume i64, revision i64, shared u8, count i32,
  *       attachment i64 ...; version 1 is without the second; version 3 ends with a lineage
  *     PurgeVolume: MDS term i64, volume i64, deleting transaction i64
- *     Barrier: nothing
+ *     Barrier, UseDenseExtents: nothing
  *     Compare: id i64
- *     ChangeSnapshots, EndHold, Fold, Fill: see {@link SnapshotCommandCodec}
+ *     ChangeSnapshots, EndHold, Fold, Fill, Repack: see {@link SnapshotCommandCodec}
  *   header bytes - 4: CRC32C of all before it
- *   header bytes:     payload (Write, Fold, Fill): whole 4 KiB blocks, vouched for by their own CRC32Cs
+ *   header bytes:     payload (Write, Fold, Fill, Repack): whole 4 KiB blocks, vouched for by their own CRC32Cs
  * </pre>
  */
 public final class CommandCodec {
@@ -68,6 +68,8 @@ public final class CommandCodec {
   private static final byte FOLD = 9;
   private static final byte FILL = 10;
   private static final byte COMPARE = 11;
+  private static final byte USE_DENSE_EXTENTS = 12;
+  private static final byte REPACK = 13;
 
   private CommandCodec() {}
 
@@ -132,6 +134,8 @@ public final class CommandCodec {
           frame(END_HOLD, SnapshotCommandCodec.body(end), ByteBuffer.allocate(0));
       case Command.Fold fold -> frame(FOLD, SnapshotCommandCodec.body(fold), fold.blocks());
       case Command.Fill fill -> frame(FILL, SnapshotCommandCodec.body(fill), fill.blocks());
+      case Command.Repack repack -> frame(REPACK, SnapshotCommandCodec.body(repack), repack.blocks());
+      case Command.UseDenseExtents _ -> seal(begin(USE_DENSE_EXTENTS, 0, 0)).flip();
     };
   }
 
@@ -154,7 +158,7 @@ public final class CommandCodec {
     ByteBuffer payload = in.slice(headerBytes, in.capacity() - headerBytes);
     in.limit(headerBytes - CHECKSUM_BYTES);
     byte type = in.get(5);
-    if (type != WRITE && type != FOLD && type != FILL && payload.hasRemaining()) {
+    if (type != WRITE && type != FOLD && type != FILL && type != REPACK && payload.hasRemaining()) {
       throw new BadCommand("type " + type + " with " + payload.remaining() + " bytes of payload");
     }
     try {
@@ -171,6 +175,8 @@ public final class CommandCodec {
             case END_HOLD -> SnapshotCommandCodec.endHold(in);
             case FOLD -> SnapshotCommandCodec.fold(in, payload);
             case FILL -> SnapshotCommandCodec.fill(in, payload);
+            case REPACK -> SnapshotCommandCodec.repack(in, payload);
+            case USE_DENSE_EXTENTS -> new Command.UseDenseExtents();
             default -> throw new BadCommand("type " + type + " is unknown");
           };
       if (in.hasRemaining()) {

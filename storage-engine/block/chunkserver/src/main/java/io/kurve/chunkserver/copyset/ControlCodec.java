@@ -2,6 +2,7 @@ package io.kurve.chunkserver.copyset;
 
 import io.kurve.chunkserver.layer.LayerCodec;
 import io.kurve.chunkserver.layer.Layers;
+import io.kurve.chunkserver.store.StoredLayers;
 import io.kurve.core.checksum.BlockChecksum;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.ErrorCode;
@@ -15,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
@@ -31,18 +33,19 @@ import java.util.function.UnaryOperator;
  *      admitted: count i32, each: attachment i64, answered below i64, known: count i32, key i64 ...
  *    deleted: count i32, each: volume i64, transaction i64
  *    forgotten up to i64
- *    version 3 only: the layers, see {@link LayerCodec}
+ *    from version 3: the layers, see {@link LayerCodec}
  *      last changes: count i32 (0 or that of the chunks), a log index i64 in order of chunk id
  *    CRC32C of all before it
  * </pre>
  *
- * Version 3 is written only once the store has format 2 or the copyset has layers, so that older
+ * Version 4 says that the copyset uses dense extents. Version 3 is written only once the store has format 2 or the copyset has layers, so that older
  * software can read the state of a cluster of format 1. Version 1 had a list of fenced attachments
  * before the admitted ones (count i32, attachment i64 ...), and did not have the last number.
  */
 final class ControlCodec {
   private static final int MAGIC = 0x4b43544c;
-  private static final byte VERSION = 3;
+  private static final byte VERSION = 4;
+  private static final byte WITH_SPARSE_EXTENTS = 3;
   private static final byte WITHOUT_LAYERS = 2;
   private static final byte WITH_FENCED_LISTS = 1;
   private static final int FIXED_BYTES = 16 + 4 + 16 + 4 + 4 + 8 + 4;
@@ -82,6 +85,7 @@ final class ControlCodec {
   static Bytes encode(ControlState control, ChunkListSeal chunks, long[] lastChanges) {
     Layers layers = control.layers();
     boolean inFormat1 = layers.isUnused() && lastChanges.length == 0;
+    byte withLayers = layers.isDense() ? VERSION : WITH_SPARSE_EXTENTS;
     long mostBytes =
         sizeOf(control)
             + LayerCodec.mostBytes(layers)
@@ -90,7 +94,7 @@ final class ControlCodec {
     ByteBuffer out =
         ByteBuffer.allocate(Math.toIntExact(mostBytes))
             .putInt(MAGIC)
-            .putInt((inFormat1 ? WITHOUT_LAYERS : VERSION) << 24)
+            .putInt((inFormat1 ? WITHOUT_LAYERS : withLayers) << 24)
             .putLong(control.term().value())
             .putInt(chunks.count())
             .putLong(chunks.digest().high())
@@ -113,7 +117,7 @@ final class ControlCodec {
    * @param shared returns an equal address that is in memory anyway, or its argument
    * @throws KurveException BAD_STORE when the bytes are damaged or of a newer version
    */
-  static Decoded decode(Bytes bytes, UnaryOperator<ChunkAddress> shared) {
+  static Decoded decode(Bytes bytes, List<StoredLayers> stored, UnaryOperator<ChunkAddress> shared) {
     ByteBuffer in = bytes.view();
     if (bytes.size() < LEAST_BYTES || in.getInt() != MAGIC) {
       throw bad(bytes.size() + " bytes without a control state header", "");
@@ -142,8 +146,8 @@ final class ControlCodec {
         deleted.put(new VolumeId(in.getLong()), in.getLong());
       }
       long forgottenUpTo = version == WITH_FENCED_LISTS ? 0 : in.getLong();
-      Layers layers = version < VERSION ? new Layers() : LayerCodec.readLayers(in, shared);
-      long[] lastChanges = version < VERSION ? new long[0] : getLongs(in);
+      Layers layers = version <= WITHOUT_LAYERS ? new Layers() : LayerCodec.readLayers(in, version == VERSION, stored, shared);
+      long[] lastChanges = version <= WITHOUT_LAYERS ? new long[0] : getLongs(in);
       if (lastChanges.length != 0 && lastChanges.length != chunks.count()) {
         throw new IllegalArgumentException(
             lastChanges.length + " last changes for " + chunks.count() + " chunks");

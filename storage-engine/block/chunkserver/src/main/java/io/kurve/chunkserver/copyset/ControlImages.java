@@ -1,8 +1,10 @@
 package io.kurve.chunkserver.copyset;
 
 import io.kurve.chunkserver.copyset.ControlCodec.ChunkListSeal;
+import io.kurve.chunkserver.layer.LayerCodec;
 import io.kurve.chunkserver.store.SlotStore.CopysetControl;
 import io.kurve.chunkserver.store.SlotStore.Slot;
+import io.kurve.chunkserver.store.StoredLayers;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -50,7 +52,7 @@ final class ControlImages {
       sealed = slots;
     }
     return new CopysetControl(
-        copyset, at, membership, false, slots, ControlCodec.encode(control, seal, lastChanges));
+        copyset, at, membership, false, slots, ControlCodec.encode(control, seal, lastChanges), LayerCodec.stored(control.layers()));
   }
 
   static Checkpoint checkpoint(CopysetControl image) {
@@ -58,17 +60,17 @@ final class ControlImages {
   }
 
   static ControlCodec.Decoded checked(CopysetControl image) {
-    return checked(image.copyset(), image.at(), image.state(), ChunkList.addresses(image.slots()));
+    return checked(image.copyset(), image.at(), image.state(), image.layers(), ChunkList.addresses(image.slots()));
   }
 
   /**
    * @throws KurveException BAD_STORE when the list of chunks is not the one that the state sealed
    */
   static ControlCodec.Decoded checked(
-      CopysetKey copyset, LogPosition at, Bytes state, List<ChunkAddress> chunks) {
+      CopysetKey copyset, LogPosition at, Bytes state, List<StoredLayers> layers, List<ChunkAddress> chunks) {
     ControlCodec.Decoded decoded =
         ControlCodec.decode(
-            state,
+            state, layers,
             address -> {
               int position = ChunkList.positionAmong(chunks, address);
               return position < 0 ? address : chunks.get(position);

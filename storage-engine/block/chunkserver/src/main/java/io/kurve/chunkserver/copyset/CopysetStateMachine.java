@@ -10,6 +10,7 @@ import io.kurve.chunkserver.copyset.Command.SetGrant;
 import io.kurve.chunkserver.layer.BlockRun;
 import io.kurve.chunkserver.layer.Demand;
 import io.kurve.chunkserver.layer.ExtentSlots;
+import io.kurve.chunkserver.layer.LayerCodec;
 import io.kurve.chunkserver.layer.LayerUsage;
 import io.kurve.chunkserver.layer.Layers;
 import io.kurve.chunkserver.layer.WriteTargets;
@@ -161,6 +162,10 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
             case Command.Copy copy -> applyCopy(at, copy);
             case Command.EndHold(VolumeId volume, long snapshot) -> {
               lock(controlLock, () -> control.layers().endHold(volume, snapshot));
+              yield new CommandReply.Done();
+            }
+            case Command.UseDenseExtents _ -> {
+              lock(controlLock, () -> control.layers().useDenseExtents(at.index()));
               yield new CommandReply.Done();
             }
             case Command.Compare(long id) -> {
@@ -426,7 +431,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
     // One that has been there and had no chunk yet lacks only what came since.
     boolean isNew = own.isEmpty() && position.index() == 0 && !hadLog;
     CatchUp.Kind kind = isNew ? CatchUp.Kind.FULL : CatchUp.Kind.DELTA;
-    Installer.Pass pass = installer.prepare(source, wanted.at());
+    Installer.Pass pass = installer.prepare(source, wanted.at(), withLayers(LayerCodec::stored));
     noSpace = null;
     installer.fetch(pass, kind);
     CopysetControl whole = pass.control();
@@ -579,7 +584,8 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
   }
 
   public List<VolumeUsage> usage() {
-    return withLayers(layers -> LayerUsage.of(layers, ChunkList.addresses(slots.inUse())));
+    List<Supplier<VolumeUsage>> volumes = withLayers(layers -> LayerUsage.of(layers, ChunkList.addresses(slots.inUse())));
+    return volumes.stream().map(Supplier::get).toList();
   }
 
   /**
@@ -653,6 +659,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
               control);
       MessageDigest hash = Digest128.newHash();
       hash.update(image.state().toArray());
+      image.layers().forEach(layers -> hash.update(layers.entry()));
       for (Slot slot : image.slots()) {
         Digest128 table =
             BlockTables.of(store, slot).map(BlockTables::digest).orElse(new Digest128(-1, -1));

@@ -5,6 +5,7 @@ import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.chunkserver.store.SlotStore.CopysetControl;
 import io.kurve.chunkserver.store.SlotStore.NoFreeSlot;
 import io.kurve.chunkserver.store.SlotStore.Slot;
+import io.kurve.chunkserver.store.StoredLayers;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.CopysetKey;
@@ -122,9 +123,10 @@ final class Installer {
   /**
    * Takes a slot for each chunk of the source's checkpoint.
    *
+   * @param own the layers that this replica has in memory
    * @throws IOException with NoFreeSlot as its cause when they are too few; then none is kept
    */
-  Pass prepare(ReplicaId source, LogPosition wanted) throws IOException, InterruptedException {
+  Pass prepare(ReplicaId source, LogPosition wanted, List<StoredLayers> own) throws IOException, InterruptedException {
     Manifest manifest = peers.manifest(source, copyset);
     if (manifest.at().index() < wanted.index()) {
       throw new IOException(
@@ -147,9 +149,17 @@ final class Installer {
     return new Pass(
         source,
         new CopysetControl(
-            copyset, manifest.at(), manifest.membership(), false, slots, manifest.state()),
+            copyset, manifest.at(), manifest.membership(), false, slots, manifest.state(), sharing(manifest.layers(), own)),
         outdated,
         empty);
+  }
+
+  /** After an absence, all copysets of a disk may install. The heap can't hold each layer twice. */
+  private static List<StoredLayers> sharing(List<StoredLayers> fetched, List<StoredLayers> own) {
+    Map<Long, StoredLayers> known = StoredLayers.byChunk(own);
+    return fetched.stream()
+        .map(layers -> layers.sharing(known.getOrDefault(layers.chunk(), StoredLayers.none(layers.chunk()))))
+        .toList();
   }
 
   /** No slot is skipped, so one that is ahead of the source is about to get older blocks. */
@@ -164,7 +174,7 @@ final class Installer {
   /** A defect of the source's is no reason for this replica's process to end. */
   private long[] lastChanges(ReplicaId source, Manifest manifest) throws IOException {
     try {
-      return ControlImages.checked(copyset, manifest.at(), manifest.state(), manifest.chunks())
+      return ControlImages.checked(copyset, manifest.at(), manifest.state(), manifest.layers(), manifest.chunks())
           .lastChanges();
     } catch (KurveException e) {
       throw new IOException("the checkpoint of " + source + " is malformed", e);

@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.copyset;
 
+import io.kurve.chunkserver.store.StoredLayers;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.ReplicaMessages;
 import io.kurve.core.id.ChunkId;
@@ -55,7 +56,12 @@ public interface ReplicaPeer {
   /**
    * @param chunks in order of chunk id
    */
-  record Manifest(LogPosition at, Membership membership, Bytes state, List<ChunkAddress> chunks) {}
+  record Manifest(LogPosition at, Membership membership, Bytes state, List<ChunkAddress> chunks, List<StoredLayers> layers) {
+    /** Without dense extents. */
+    public Manifest(LogPosition at, Membership membership, Bytes state, List<ChunkAddress> chunks) {
+      this(at, membership, state, chunks, List.of());
+    }
+  }
 
   /**
    * @param written which of the chunk's blocks have data

@@ -14,7 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The bodies of the commands of format 2; {@link CommandCodec} frames them. Numbers are big-endian
+ * The bodies of the commands for snapshots; {@link CommandCodec} frames them. Numbers are big-endian
  * and 8 bytes wide, unless another width is given.
  *
  * <pre>
@@ -23,6 +23,7 @@ import java.util.Arrays;
  *   EndHold          volume, epoch
  *   Fill             volume, chunk index, chunk, u8 piece, mask, u32 CRC32C of each block in the mask
  *   Fold             as Fill, then birth, u32 version
+ *   Repack           as Fold, then u8 may add a slot
  * </pre>
  */
 final class SnapshotCommandCodec {
@@ -84,11 +85,17 @@ final class SnapshotCommandCodec {
   }
 
   static ByteBuffer body(Command.Fold fold) {
-    FoldTarget target = fold.target();
-    return copy(fold, target.copied(), Long.BYTES + Integer.BYTES)
+    return withTarget(fold, fold.target(), 0).flip();
+  }
+
+  static ByteBuffer body(Command.Repack repack) {
+    return withTarget(repack, repack.target(), 1).put((byte) (repack.mayAddSlot() ? 1 : 0)).flip();
+  }
+
+  private static ByteBuffer withTarget(Command.Copy copy, FoldTarget target, int moreBytes) {
+    return copy(copy, target.copied(), Long.BYTES + Integer.BYTES + moreBytes)
         .putLong(target.birth())
-        .putInt(target.version())
-        .flip();
+        .putInt(target.version());
   }
 
   private static ByteBuffer copy(Command.Copy copy, long mask, int moreBytes) {
@@ -127,5 +134,10 @@ final class SnapshotCommandCodec {
         new FoldTarget(copy.address(), copy.piece(), in.getLong(), in.getInt(), copy.mask()),
         copy.blocks(),
         copy.checksums());
+  }
+
+  static Command.Repack repack(ByteBuffer in, ByteBuffer payload) {
+    Command.Fold copy = fold(in, payload);
+    return new Command.Repack(copy.target(), in.get() != 0, copy.blocks(), copy.checksums());
   }
 }

@@ -2,6 +2,8 @@ package io.kurve.chunkserver.copyset;
 
 import io.kurve.chunkserver.layer.BlockRun;
 import io.kurve.chunkserver.layer.FoldTarget;
+import io.kurve.chunkserver.layer.Layers;
+import io.kurve.chunkserver.layer.Repacks;
 import io.kurve.core.checksum.BlockChecksum;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.unit.Geometry;
@@ -13,6 +15,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Function;
 
 /**
  * A replica's blocks as volumes show them: through extents, bases and origins. A damaged block is
@@ -88,10 +91,20 @@ public final class VolumeBlocks {
    * @throws DamagedBlockException at a damaged block, which must not be copied
    */
   public Optional<Command.Fold> fold(FoldTarget target) throws IOException {
+    return copyOf(target, layers -> layers.locate(target));
+  }
+
+  /** As {@link #fold}. */
+  public Optional<Command.Repack> repack(FoldTarget target, boolean mayAddSlot) throws IOException {
+    return copyOf(target, layers -> Repacks.locate(layers, target))
+        .map(copy -> new Command.Repack(target, mayAddSlot, copy.blocks(), copy.checksums()));
+  }
+
+  private Optional<Command.Fold> copyOf(FoldTarget target, Function<Layers, Optional<List<BlockRun>>> locator) throws IOException {
     return guarded(
         target.chunk(),
         () -> {
-          Optional<List<BlockRun>> runs = replica.withLayers(layers -> layers.locate(target));
+          Optional<List<BlockRun>> runs = replica.withLayers(locator);
           if (runs.isEmpty()) {
             return Optional.empty();
           }

@@ -17,6 +17,14 @@ final class BaseMasks {
     return masks;
   }
 
+  BaseMasks copy() {
+    BaseMasks copy = new BaseMasks();
+    copy.used = used;
+    copy.partial = partial;
+    copy.partialMasks = partialMasks.clone();
+    return copy;
+  }
+
   static boolean isPartial(long mask) {
     return mask != 0 && mask != Pieces.ALL;
   }

@@ -20,7 +20,7 @@ final class BlockRuns {
             add(new BlockRun(slot, offset + first, count, position.applyAsInt(first))));
   }
 
-  private void add(BlockRun run) {
+  void add(BlockRun run) {
     BlockRun last = runs.isEmpty() ? null : runs.getLast();
     if (last != null
         && last.slot().equals(run.slot())

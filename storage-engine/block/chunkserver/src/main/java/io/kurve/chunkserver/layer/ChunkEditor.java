@@ -2,7 +2,7 @@ package io.kurve.chunkserver.layer;
 
 import io.kurve.core.data.ChunkAddress;
 import java.util.List;
-import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies one command to one chunk's layers. Epochs and masks alone choose the target, so a replay
@@ -45,21 +45,23 @@ final class ChunkEditor {
     return now.inheritsChunk() ? 0 : now.volume().epoch;
   }
 
-  /** Where a change of a piece goes. */
-  enum Target {
-    BASE,
-    TOP_EXTENT,
-    NEW_EXTENT
-  }
-
-  /** What a snapshot sees is never changed (rule 37). */
-  static Target target(ChunkView now, int piece) {
+  /**
+   * Where a change of a piece goes; null for the base. What a snapshot sees is never changed (rule
+   * 37).
+   */
+  static @Nullable PieceLayer target(ChunkView now, int piece) {
+    VolumeLayers volume = now.volume();
     ChunkLayers chunk = now.chunk();
-    Extent top = chunk == null ? null : chunk.top(piece);
-    if (now.volume().isSeen(top == null ? birthOfBase(now) : top.birth)) {
-      return Target.NEW_EXTENT;
+    if (chunk != null) {
+      for (int at = chunk.layers() - 1; at >= 0 && !volume.isSeen(chunk.layer(at).birth()); at--) {
+        PieceLayer unfrozen = chunk.layer(at).get(piece);
+        if (unfrozen != null) {
+          return unfrozen;
+        }
+      }
     }
-    return top == null ? Target.BASE : Target.TOP_EXTENT;
+    // A snapshot that sees any layer also sees the base, which is older.
+    return volume.isSeen(birthOfBase(now)) ? PieceLayer.empty(piece, volume.epoch) : null;
   }
 
   List<SlotEdit> write(int firstBlock, int count) {
@@ -68,12 +70,14 @@ final class ChunkEditor {
         count,
         (piece, mask) -> {
           int from = Math.max(0, piece * Pieces.BLOCKS - firstBlock);
-          switch (target(view, piece)) {
-            case BASE -> writeBase(piece, mask, from);
-            case TOP_EXTENT -> writeExtent(Objects.requireNonNull(chunk.top(piece)), mask, from);
-            case NEW_EXTENT -> writeExtent(volume.push(chunk, piece), mask, from);
+          PieceLayer layer = target(view, piece);
+          if (layer == null) {
+            writeBase(piece, mask, from);
+          } else {
+            writeLayer(layer.with(version, volume.placement().write(layer, mask)), mask, from);
           }
-        });
+
+  });
     return edits.list();
   }
 
@@ -86,15 +90,9 @@ final class ChunkEditor {
     edits.put(chunk.address, piece * Pieces.BLOCKS, mask, from);
   }
 
-  private void writeExtent(Extent extent, long mask, int from) {
-    if (extent.place == Extent.NO_PLACE) {
-      extent.place = volume.slots.take();
-    }
-    extent.mask |= mask;
-    extent.data |= mask;
-    extent.version = version;
-    edits.put(
-        volume.slots.slotOf(extent.place), ExtentSlots.firstBlockOf(extent.place), mask, from);
+  private void writeLayer(PieceLayer placed, long mask, int from) {
+    volume.put(chunk, placed);
+    edits.put(volume.slots.locate(placed, mask, from));
   }
 
   /** Makes blocks read as zeros, and frees what then holds nothing. */
@@ -104,13 +102,16 @@ final class ChunkEditor {
         count,
         (piece, mask) -> {
           if ((mask & view.data(piece)) != 0) {
-            switch (target(view, piece)) {
-              case BASE -> clearBase(piece, mask);
-              case TOP_EXTENT -> clearExtent(piece, Objects.requireNonNull(chunk.top(piece)), mask);
-              case NEW_EXTENT -> clearExtent(piece, volume.push(chunk, piece), mask);
+            PieceLayer layer = target(view, piece);
+            if (layer == null) {
+              clearBase(piece, mask);
+            } else {
+              List<Extent> cleared = volume.placement().clear(layer, mask, view.below(layer), edits);
+              volume.put(chunk, layer.with(version, cleared));
             }
           }
-        });
+
+  });
     volume.dropIfEmpty(chunk, edits);
     return edits.list();
   }
@@ -124,46 +125,26 @@ final class ChunkEditor {
     edits.erase(chunk.address, piece * Pieces.BLOCKS, mask & before);
   }
 
-  private void clearExtent(int piece, Extent extent, long mask) {
-    extent.mask = (extent.mask & ~mask) | (mask & view.below(piece, extent));
-    extent.data &= ~mask;
-    extent.version = version;
-    if (extent.mask == 0) {
-      volume.remove(chunk, piece, extent, edits);
-    } else if (extent.data == 0) {
-      volume.releasePlace(extent, edits);
-    }
-  }
-
-  /** The blocks that folding this extent copies. */
-  static long copiedByFold(Extent upper) {
-    return upper.lower != null && isShadowed(upper.lower, upper) ? 0 : upper.data;
-  }
-
-  private static boolean isShadowed(Extent lower, Extent upper) {
-    return (lower.data & ~upper.mask) == 0;
-  }
-
-  /** Merges the extent with what lies below. The payload holds {@link #copiedByFold}. */
-  List<SlotEdit> fold(int piece, Extent upper) {
-    Extent lower = upper.lower;
+  /** The payload holds the blocks that the plan's target names. */
+  List<SlotEdit> fold(FoldPlan plan) {
+    PieceLayer upper = plan.upper();
+    PieceLayer lower = plan.lower();
     if (lower == null) {
-      long zeros = upper.mask & ~upper.data;
-      if (upper.data != 0) {
-        writeBase(piece, upper.data, 0);
+      if (upper.data() != 0) {
+        writeBase(upper.piece(), upper.data(), 0);
       }
-      clearBase(piece, zeros);
-      volume.remove(chunk, piece, upper, edits);
+      clearBase(upper.piece(), upper.mask() & ~upper.data());
+      volume.releasePlaces(upper, edits);
+      volume.remove(chunk, upper);
       volume.dropIfEmpty(chunk, edits);
-    } else if (isShadowed(lower, upper)) {
-      upper.mask |= lower.mask;
-      upper.version = version;
-      volume.remove(chunk, piece, lower, edits);
     } else {
-      lower.data &= ~upper.mask;
-      lower.mask |= upper.mask;
-      writeExtent(lower, upper.data, 0);
-      volume.remove(chunk, piece, upper, edits);
+      PieceLayer merged = volume.placement().merge(upper, lower, version, edits);
+      if (volume.isDense()) {
+        // A version for this piece alone would take space (rule D8).
+        volume.setVersion(chunk, chunk.seenBy(lower.birth()), version);
+      }
+      writeLayer(merged, plan.target().copied(), 0);
+      volume.remove(chunk, merged.birth() == upper.birth() ? lower : upper);
     }
     return edits.list();
   }

@@ -1,80 +1,93 @@
 package io.kurve.chunkserver.layer;
 
+import io.kurve.chunkserver.store.StoredLayers;
 import io.kurve.core.data.ChunkAddress;
-import java.util.Objects;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One chunk: its own slot, the base, and the extents above the base. */
+/** One chunk: its own slot, the base, and the layers above the base. */
 final class ChunkLayers {
   final ChunkAddress address;
 
   /**
-   * As of an extent. A base above an origin has birth 0, so that flattening serves all snapshots.
+   * As of a layer. A base above an origin has birth 0, so that flattening serves all snapshots.
    */
   final long birth;
 
   final BaseMasks base;
-  private @Nullable Extent @Nullable [] tops;
-  private int extents;
+  
+  /** Oldest first. Only {@link VolumeLayers} replaces them, because it counts their bytes. */
+  StoredLayers stored;
 
   ChunkLayers(ChunkAddress address, long birth, BaseMasks base) {
     this.address = address;
     this.birth = birth;
     this.base = base;
+    this.stored = StoredLayers.none(address.chunk().value());
   }
 
-  @Nullable Extent top(int piece) {
-    return tops == null ? null : tops[piece];
+  /** Later changes do not affect the copy. */
+  ChunkLayers copy() {
+    ChunkLayers copy = new ChunkLayers(address, birth, base.copy());
+    copy.stored = stored;
+    return copy;
   }
 
-  void push(int piece, Extent extent) {
-    if (tops == null) {
-      tops = new Extent[Pieces.PER_CHUNK];
+  int layers() {
+    return stored.count();
+  }
+
+  Layer layer(int position) {
+    return new Layer(stored.get(position));
+  }
+
+  /** The position of the newest layer that this epoch sees; -1 if there is none. */
+  int seenBy(long epoch) {
+    int position = layers() - 1;
+    while (position >= 0 && layer(position).birth() > epoch) {
+      position--;
     }
-    extent.lower = tops[piece];
-    tops[piece] = extent;
-    extents++;
+    return position;
   }
 
-  void remove(int piece, Extent extent) {
-    Extent above = Objects.requireNonNull(top(piece));
-    if (above.birth == extent.birth) {
-      Objects.requireNonNull(tops)[piece] = extent.lower;
-    } else {
-      while (Objects.requireNonNull(above.lower).birth != extent.birth) {
-        above = above.lower;
+  /** The piece in the newest layer that has it and that this epoch sees. */
+  @Nullable PieceLayer top(int piece, long epoch) {
+    for (int position = seenBy(epoch); position >= 0; position--) {
+      PieceLayer found = layer(position).get(piece);
+      if (found != null) {
+        return found;
       }
-      above.lower = extent.lower;
     }
-    if (--extents == 0) {
-      tops = null;
-    }
+    return null;
   }
 
-  @FunctionalInterface
-  interface ExtentVisitor {
-    void visit(int piece, Extent extent);
+  /** The target's piece, if it is still in its layer and unchanged (rule 44). */
+  @Nullable PieceLayer unchanged(FoldTarget target) {
+    PieceLayer found = top(target.piece(), target.birth());
+    return found != null && found.birth() == target.birth() && found.version() == target.version() ? found : null;
+  }
+
+  /** From the oldest layer up. */
+  List<PieceLayer> pieces() {
+    List<PieceLayer> pieces = new ArrayList<>();
+    for (int position = 0; position < layers(); position++) {
+      pieces.addAll(layer(position).pieces());
+    }
+    return pieces;
   }
 
   /** By piece, and in each piece from the top down. */
-  void forEachExtent(ExtentVisitor visitor) {
-    for (int piece = 0; extents > 0 && piece < Pieces.PER_CHUNK; piece++) {
-      for (Extent extent = top(piece); extent != null; extent = extent.lower) {
-        visitor.visit(piece, extent);
-      }
-    }
-  }
-
-  /** The birth of what lies directly below the extent. */
-  long birthBelow(Extent extent) {
-    return extent.lower == null ? birth : extent.lower.birth;
-  }
-
-  int extents() {
-    return extents;
+  List<PieceLayer> piecesInOrderOfFormat2() {
+    List<PieceLayer> pieces = pieces();
+    Collections.reverse(pieces);
+    pieces.sort(Comparator.comparingInt(PieceLayer::piece));
+    return pieces;
   }
 
   boolean isEmpty() {
-    return extents == 0 && base.usedPieces() == 0;
+    return layers() == 0 && base.usedPieces() == 0;
   }
 }

@@ -43,18 +43,18 @@ record ChunkView(
   void find(int piece, long wanted, DataVisitor visitor) {
     long left = wanted;
     if (chunk != null) {
-      for (Extent extent = chunk.top(piece); extent != null && left != 0; extent = extent.lower) {
-        if (extent.birth <= epoch) {
-          if ((left & extent.data) != 0) {
-            visitor.visit(
-                volume.slots.slotOf(extent.place),
-                ExtentSlots.firstBlockOf(extent.place),
-                left & extent.data);
-          }
-          left &= ~extent.mask;
+      for (int position = chunk.seenBy(epoch); position >= 0 && left != 0; position--) {
+        PieceLayer layer = chunk.layer(position).get(piece);
+        if (layer != null) {
+          layer.find(
+              left,
+              (place, first, count) ->
+                  visitor.visit(volume.slots.slotOf(place), ExtentSlots.firstBlockOf(place) - first, Pieces.mask(first, count)));
+          left &= ~layer.mask();
         }
       }
-      long inBase = left & chunk.base.get(piece);
+
+  long inBase = left & chunk.base.get(piece);
       if (inBase != 0) {
         visitor.visit(chunk.address, piece * Pieces.BLOCKS, inBase);
       }
@@ -77,9 +77,9 @@ record ChunkView(
     return origin == null ? 0 : origin.data(piece);
   }
 
-  /** As {@link #data}, of what lies below one of the volume's own extents. */
-  long below(int piece, Extent extent) {
-    return new ChunkView(volume, extent.birth - 1, chunk, origin).data(piece);
+  /** As {@link #data}, of what lies below one of the volume's own layers. */
+  long below(PieceLayer layer) {
+    return new ChunkView(volume, layer.birth() - 1, chunk, origin).data(layer.piece());
   }
 
   /** The inherited blocks of a piece that the base does not answer for. */
@@ -101,10 +101,12 @@ record ChunkView(
     long after = reached ? since.epoch() : -1;
     long changed = reached || origin == null ? 0 : origin.changedSince(since, piece);
     if (chunk != null) {
-      for (Extent extent = chunk.top(piece); extent != null; extent = extent.lower) {
-        changed |= extent.birth > after && extent.birth <= epoch ? extent.mask : 0;
+      for (int at = chunk.seenBy(epoch); at >= 0 && chunk.layer(at).birth() > after; at--) {
+        PieceLayer layer = chunk.layer(at).get(piece);
+        changed |= layer == null ? 0 : layer.mask();
       }
-      changed |= chunk.birth > after ? chunk.base.get(piece) : 0;
+
+  changed |= chunk.birth > after ? chunk.base.get(piece) : 0;
     }
     return changed;
   }

@@ -1,31 +1,41 @@
 package io.kurve.chunkserver.layer;
 
-import org.jspecify.annotations.Nullable;
+/**
+ * Blocks of one piece that were changed after a snapshot.
+ *
+ * @param mask the blocks that the extent answers for
+ * @param data the part of the mask that is stored; the rest of the mask reads as zeros
+ * @param place a block of the volume's {@link ExtentSlots}; none if there is no data
+ * @param sparse whether each block keeps its offset in the piece, as in format 2; otherwise the
+ *     blocks follow each other
+ */
+record Extent(long mask, long data, long place, boolean sparse) {
+  static final long NO_PLACE = -1;
 
-/** The changes that one piece received after a snapshot. Extents of a piece form a stack. */
-final class Extent {
-  static final int NO_PLACE = -1;
+  static Extent dense(long mask, long place) {
+    return new Extent(mask, mask, place, false);
+  }
 
-  /** The epoch in which the extent was created. Snapshots of that epoch and later ones see it. */
-  final long birth;
+  static Extent zeros(long mask) {
+    return new Extent(mask, 0, NO_PLACE, false);
+  }
 
-  /** The blocks that the extent answers for. */
-  long mask;
+  @FunctionalInterface
+  interface PlaceVisitor {
+    /** So many blocks of the piece, from the first one on, are stored from the place on. */
+    void visit(long place, int first, int count);
+  }
 
-  /** The part of the mask that is stored in the place. The rest of the mask reads as zeros. */
-  long data;
+  /** Visits the wanted blocks that are stored. */
+  void find(long wanted, PlaceVisitor visitor) {
+    Pieces.runs(
+        wanted & data,
+        (first, count) ->
+            visitor.visit(place + (sparse ? first : Pieces.rank(data, first)), first, count));
+  }
 
-  /** In the volume's {@link ExtentSlots}; none while there is no data. */
-  int place = NO_PLACE;
-
-  /**
-   * The low half of the log index of the last change. A fold names the version that it has read.
-   */
-  int version;
-
-  @Nullable Extent lower;
-
-  Extent(long birth) {
-    this.birth = birth;
+  /** The place as format 2 counts it. */
+  int placeInPieces() {
+    return Math.toIntExact(Math.floorDiv(place, Pieces.BLOCKS));
   }
 }

@@ -3,14 +3,18 @@ package io.kurve.chunkserver.layer;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.unit.Geometry;
 import java.util.BitSet;
 import java.util.Collections;
+import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * The slots that hold one volume's extents in a copyset, with 64 places in each.
+ * The slots that hold one volume's extents in a copyset. A place is a block of these slots:
+ * the slot's number times 4096, plus the block in the slot.
  *
  * <p>Every replica chooses the same place and gives each slot the same chunk address. Installs,
  * repairs and checks therefore treat such a slot as one more chunk, and reusing a place is an
@@ -23,10 +27,15 @@ public final class ExtentSlots {
   /** Beyond the end of any volume. */
   private static final long FIRST_INDEX = 1L << 40;
 
+  private static final int BLOCKS = Geometry.BLOCKS_PER_CHUNK;
+
   private final VolumeId volume;
-  private final BitSet taken = new BitSet();
   private final NavigableMap<Integer, ChunkAddress> slots = new TreeMap<>();
-  private int takenPlaces;
+
+  /** By number, for the slots that are not full. Derived from the extents at a start. */
+  private final NavigableMap<Integer, FreeBlocks> free = new TreeMap<>();
+
+  private long takenBlocks;
 
   ExtentSlots(VolumeId volume) {
     this.volume = volume;
@@ -41,8 +50,12 @@ public final class ExtentSlots {
     return slot.chunk().value() - FIRST_CHUNK_ID;
   }
 
-  int freePlaces() {
-    return slots.size() * Pieces.PER_CHUNK - takenPlaces;
+  long takenBlocks() {
+    return takenBlocks;
+  }
+
+  long freeBlocks() {
+    return (long) slots.size() * BLOCKS - takenBlocks;
   }
 
   /**
@@ -65,46 +78,96 @@ public final class ExtentSlots {
     return new ChunkAddress(volume, FIRST_INDEX + number, new ChunkId(FIRST_CHUNK_ID + serial));
   }
 
+  private static int numberOf(ChunkAddress slot) {
+    return Math.toIntExact(slot.index() - FIRST_INDEX);
+  }
+
+  static int slotNumberOf(long place) {
+    return Math.toIntExact(place / BLOCKS);
+  }
+
   void add(ChunkAddress slot) {
-    slots.put(Math.toIntExact(slot.index() - FIRST_INDEX), slot);
+    FreeBlocks all = new FreeBlocks();
+    all.release(0, BLOCKS);
+    slots.put(numberOf(slot), slot);
+    free.put(numberOf(slot), all);
   }
 
-  /** Takes the lowest free place, so that the highest slots drain first. */
-  int take() {
-    int place = taken.nextClearBit(0);
-    while (!slots.containsKey(place / Pieces.PER_CHUNK)) {
-      int next = Objects.requireNonNull(slots.higherKey(place / Pieces.PER_CHUNK));
-      place = taken.nextClearBit(next * Pieces.PER_CHUNK);
+  /**
+   * The lowest place with so many adjacent free blocks in one slot, so that the highest slots drain
+   * first; {@link Extent#NO_PLACE} if there is none.
+   */
+  long lowestFit(int count) {
+    for (Map.Entry<Integer, FreeBlocks> slot : free.entrySet()) {
+      int block = slot.getValue().lowestFit(count);
+      if (block >= 0) {
+        return slot.getKey().longValue() * BLOCKS + block;
+      }
     }
-    take(place);
-    return place;
+    return Extent.NO_PLACE;
   }
 
-  void take(int place) {
-    if (place < 0 || taken.get(place) || !slots.containsKey(place / Pieces.PER_CHUNK)) {
+  /** How many adjacent blocks are free from this place on. */
+  int freeFrom(long place) {
+    FreeBlocks blocks = place < 0 ? null : free.get(slotNumberOf(place));
+    return blocks == null ? 0 : blocks.freeFrom(firstBlockOf(place));
+  }
+
+  /**
+   * @throws IllegalArgumentException if a block would get a second owner (rule D7)
+   */
+  void take(long place, int count) {
+    if (freeFrom(place) < count) {
       throw new IllegalArgumentException("place " + place + " of " + volume + " is not free");
     }
-    taken.set(place);
-    takenPlaces++;
+    FreeBlocks blocks = Objects.requireNonNull(free.get(slotNumberOf(place)));
+    blocks.take(firstBlockOf(place), count);
+    takenBlocks += count;
+    if (blocks.lowestFit(1) < 0) {
+      free.remove(slotNumberOf(place));
+    }
   }
 
-  /** Frees the place, and its slot if that was the slot's last extent. */
-  void release(int place, SlotEdits edits) {
-    taken.clear(place);
-    takenPlaces--;
-    int number = place / Pieces.PER_CHUNK;
-    int next = taken.nextSetBit(number * Pieces.PER_CHUNK);
-    if (next < 0 || next / Pieces.PER_CHUNK != number) {
+  /** Frees the blocks, and their slot if they were its last. */
+  void release(long place, int count, SlotEdits edits) {
+    int number = slotNumberOf(place);
+    FreeBlocks blocks = free.computeIfAbsent(number, _ -> new FreeBlocks());
+    blocks.release(firstBlockOf(place), count);
+    takenBlocks -= count;
+    if (blocks.freeFrom(0) == BLOCKS) {
+      free.remove(number);
       edits.drop(Objects.requireNonNull(slots.remove(number)));
     }
   }
 
-  ChunkAddress slotOf(int place) {
-    return Objects.requireNonNull(slots.get(place / Pieces.PER_CHUNK));
+  /** Frees all blocks but keeps the slots, so that the extents can take their blocks anew. */
+  void releaseAll() {
+    List.copyOf(slots.values()).forEach(this::add);
+    takenBlocks = 0;
   }
 
-  static int firstBlockOf(int place) {
-    return place % Pieces.PER_CHUNK * Pieces.BLOCKS;
+  BitSet taken(ChunkAddress slot) {
+    return slot.equals(slots.get(numberOf(slot)))
+        ? free.getOrDefault(numberOf(slot), new FreeBlocks()).taken()
+        : new BitSet();
+  }
+
+  ChunkAddress slotOf(long place) {
+    return Objects.requireNonNull(slots.get(slotNumberOf(place)));
+  }
+
+  static int firstBlockOf(long place) {
+    return (int) (place % BLOCKS);
+  }
+
+  /** Where the wanted blocks are, for a payload in which they follow each other. */
+  List<BlockRun> locate(PieceLayer layer, long wanted, int firstPosition) {
+    BlockRuns runs = new BlockRuns();
+    layer.find(
+        wanted,
+        (place, first, count) ->
+            runs.add(new BlockRun(slotOf(place), firstBlockOf(place), count, firstPosition + Pieces.rank(wanted, first))));
+    return runs.list();
   }
 
   /** By number. */

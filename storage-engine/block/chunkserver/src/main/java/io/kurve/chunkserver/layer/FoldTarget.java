@@ -3,8 +3,12 @@ package io.kurve.chunkserver.layer;
 import io.kurve.core.data.ChunkAddress;
 
 /**
- * An extent that no snapshot separates from what lies below, in one version.
+ * A piece in one layer and one version, which the leader wants to fold or repack.
  *
- * @param copied the blocks that the fold must carry; none if the fold moves no data
+ * @param copied the blocks that the command must carry; none if it moves no data
  */
-public record FoldTarget(ChunkAddress chunk, int piece, long birth, int version, long copied) {}
+public record FoldTarget(ChunkAddress chunk, int piece, long birth, int version, long copied) {
+  static FoldTarget of(ChunkLayers chunk, PieceLayer layer, long copied) {
+    return new FoldTarget(chunk.address, layer.piece(), layer.birth(), layer.version(), copied);
+  }
+}

@@ -1,11 +1,13 @@
 package io.kurve.chunkserver.layer;
 
+import io.kurve.chunkserver.store.StoredLayers;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Lineage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +30,9 @@ import java.util.function.UnaryOperator;
  * </pre>
  *
  * Without a data mask, the data mask is the mask, or empty if there is no place.
+ *
+ * <p>With dense extents, a chunk ends with the u32 count of its layers instead of its extents. Each
+ * {@link Layer} is stored beside these bytes, see {@link #stored}.
  */
 public final class LayerCodec {
   public static final int CHUNK_BYTES = 5 * Long.BYTES + Integer.BYTES;
@@ -83,7 +88,7 @@ public final class LayerCodec {
               + (long) volume.slots.all().size() * SLOT_BYTES
               + (long) volume.chunks.size() * CHUNK_BYTES
               + (long) volume.partialPieces() * Long.BYTES
-              + (long) volume.extents() * MOST_EXTENT_BYTES;
+              + (long) volume.sparseExtents() * MOST_EXTENT_BYTES;
     }
     return bytes;
   }
@@ -101,44 +106,66 @@ public final class LayerCodec {
       out.put((byte) volume.hold.ordinal()).putInt(volume.slots.all().size());
       volume.slots.all().forEach((n, slot) -> out.putInt(n).putLong(ExtentSlots.serialOf(slot)));
       out.putInt(volume.chunks.size());
-      volume.chunks.values().forEach(chunk -> write(out, chunk));
+      volume.chunks.values().forEach(chunk -> write(out, chunk, layers.dense));
     }
   }
 
-  private static void write(ByteBuffer out, ChunkLayers chunk) {
+  /** The layers that a checkpoint holds beside its state, by chunk id. Copies no layer. */
+  public static List<StoredLayers> stored(Layers layers) {
+    return layers.volumes.values().stream()
+        .filter(volume -> volume.isDense() && volume.storedBytes() > 0)
+        .flatMap(volume -> volume.chunks.values().stream())
+        .map(chunk -> chunk.stored)
+        .filter(stored -> stored.count() > 0)
+        .sorted(Comparator.comparingLong(StoredLayers::chunk))
+        .toList();
+  }
+
+  private static void write(ByteBuffer out, ChunkLayers chunk, boolean dense) {
     out.putLong(chunk.address.index()).putLong(chunk.address.chunk().value()).putLong(chunk.birth);
     chunk.base.write(out);
-    out.putInt(chunk.extents());
-    chunk.forEachExtent((piece, extent) -> {
-      boolean hasDataMask = extent.data != 0 && extent.data != extent.mask;
-      out.put((byte) (hasDataMask ? piece + HAS_DATA_MASK : piece))
-          .putLong(extent.birth)
-          .putInt(extent.version)
-          .putInt(extent.place)
-          .putLong(extent.mask);
+    if (dense || chunk.layers() == 0) {
+      out.putInt(chunk.layers());
+      return;
+    }
+    List<PieceLayer> pieces = chunk.piecesInOrderOfFormat2();
+    out.putInt(pieces.size());
+    for (PieceLayer layer : pieces) {
+      Extent extent = layer.extents().getFirst();
+      boolean hasDataMask = extent.data() != 0 && extent.data() != extent.mask();
+      out.put((byte) (hasDataMask ? layer.piece() + HAS_DATA_MASK : layer.piece()))
+          .putLong(layer.birth())
+          .putInt(layer.version())
+          .putInt(extent.placeInPieces())
+          .putLong(extent.mask());
       if (hasDataMask) {
-        out.putLong(extent.data);
+        out.putLong(extent.data());
       }
-    });
+    }
   }
 
   /**
    * @param shared returns an equal address that is in memory anyway, or its argument
    * @throws IllegalArgumentException if the bytes contradict each other
    */
-  public static Layers readLayers(ByteBuffer in, UnaryOperator<ChunkAddress> shared) {
+  public static Layers readLayers(ByteBuffer in, boolean dense, List<StoredLayers> stored, UnaryOperator<ChunkAddress> shared) {
+    Map<Long, StoredLayers> byChunk = StoredLayers.byChunk(stored);
     Layers layers = new Layers();
+    layers.dense = dense;
     layers.nextSerial = in.getLong();
     for (int left = in.getInt(); left > 0; left--) {
-      VolumeLayers volume = readVolume(in, shared);
+      VolumeLayers volume = readVolume(in, dense);
+      for (int chunks = in.getInt(); chunks > 0; chunks--) {
+        readChunk(in, volume, byChunk, shared);
+      }
       layers.volumes.put(volume.id, volume);
     }
     return layers;
   }
 
-  private static VolumeLayers readVolume(ByteBuffer in, UnaryOperator<ChunkAddress> shared) {
+  private static VolumeLayers readVolume(ByteBuffer in, boolean dense) {
     Lineage lineage = readLineage(in);
-    VolumeLayers volume = new VolumeLayers(lineage.volume(), lineage.origin().orElse(null));
+    VolumeLayers volume = new VolumeLayers(lineage.volume(), lineage.origin().orElse(null), dense);
     volume.learn(lineage);
     volume.hold =
         switch (in.get()) {
@@ -150,35 +177,40 @@ public final class LayerCodec {
     for (int left = in.getInt(); left > 0; left--) {
       volume.slots.add(volume.slots.address(in.getInt(), in.getLong()));
     }
-    for (int left = in.getInt(); left > 0; left--) {
-      volume.add(readChunk(in, volume, shared));
-    }
     return volume;
   }
 
-  private static ChunkLayers readChunk(
-      ByteBuffer in, VolumeLayers volume, UnaryOperator<ChunkAddress> shared) {
+  private static void readChunk(ByteBuffer in, VolumeLayers volume, Map<Long, StoredLayers> stored, UnaryOperator<ChunkAddress> shared) {
     ChunkAddress address =
         shared.apply(new ChunkAddress(volume.id, in.getLong(), new ChunkId(in.getLong())));
     ChunkLayers chunk = new ChunkLayers(address, in.getLong(), BaseMasks.read(in));
-    List<Map.Entry<Integer, Extent>> topDown = new ArrayList<>();
-    for (int left = in.getInt(); left > 0; left--) {
-      int flagged = Byte.toUnsignedInt(in.get());
-      int piece = flagged % HAS_DATA_MASK;
-      if (piece >= Pieces.PER_CHUNK) {
-        throw new IllegalArgumentException(address + " has no piece " + piece);
+    volume.add(chunk);
+    int count = in.getInt();
+    if (volume.isDense()) {
+      volume.setLayers(chunk, stored.getOrDefault(address.chunk().value(), chunk.stored));
+      if (chunk.layers() != count) {
+        throw new IllegalArgumentException(address + " has " + chunk.layers() + " layers, not " + count);
       }
-      Extent extent = new Extent(in.getLong());
-      extent.version = in.getInt();
-      extent.place = in.getInt();
-      extent.mask = in.getLong();
-      if (extent.place != Extent.NO_PLACE) {
-        volume.slots.take(extent.place);
-        extent.data = flagged >= HAS_DATA_MASK ? in.getLong() : extent.mask;
+    } else {
+      for (int n = 0; n < count; n++) {
+        volume.put(chunk, readSparseExtent(in, address));
       }
-      topDown.add(Map.entry(piece, extent));
     }
-    topDown.reversed().forEach(entry -> chunk.push(entry.getKey(), entry.getValue()));
-    return chunk;
+    volume.takePlaces(chunk);
+  }
+
+  private static PieceLayer readSparseExtent(ByteBuffer in, ChunkAddress address) {
+    int flagged = Byte.toUnsignedInt(in.get());
+    int piece = flagged % HAS_DATA_MASK;
+    if (piece >= Pieces.PER_CHUNK) {
+      throw new IllegalArgumentException(address + " has no piece " + piece);
+    }
+    long birth = in.getLong();
+    int version = in.getInt();
+    long place = in.getInt();
+    long mask = in.getLong();
+    long data = flagged >= HAS_DATA_MASK ? in.getLong() : mask;
+    return new PieceLayer(
+        piece, birth, version, SparsePlacement.extent(mask, place == Extent.NO_PLACE ? 0 : data, place * Pieces.BLOCKS));
   }
 }

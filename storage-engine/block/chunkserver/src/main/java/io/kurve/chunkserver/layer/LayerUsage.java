@@ -5,52 +5,99 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.VolumeUsage;
 import io.kurve.core.unit.Geometry;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.NavigableSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /** How much space a copyset's volumes and snapshots take. */
 public final class LayerUsage {
-  /** Bounds the heap that a copyset's extents and masks take. */
+  /** Bounds the heap that a copyset's extents and masks take in format 2. */
   private static final long MOST_LAYER_BYTES = 6 << 20;
 
   private LayerUsage() {}
 
   /**
+   * Each supplier walks all extents of a volume, and needs no lock for that.
+   *
    * @param slots all slots of the copyset; in format 1, each counts as full
    */
-  public static List<VolumeUsage> of(Layers layers, List<ChunkAddress> slots) {
+  public static List<Supplier<VolumeUsage>> of(Layers layers, List<ChunkAddress> slots) {
     Map<VolumeId, Long> allocated = new TreeMap<>();
     slots.forEach(slot -> allocated.merge(slot.volume(), (long) Geometry.CHUNK_BYTES, Long::sum));
-    List<VolumeUsage> usage = new ArrayList<>();
+    List<Supplier<VolumeUsage>> usage = new ArrayList<>();
     allocated.forEach((id, bytes) -> {
       VolumeLayers volume = layers.volumes.get(id);
-      usage.add(volume == null ? new VolumeUsage(id, bytes, bytes, Map.of()) : of(volume, bytes));
+      if (volume == null) {
+        usage.add(() -> new VolumeUsage(id, bytes, bytes, Map.of()));
+      } else {
+        usage.add(of(volume, bytes));
+      }
     });
     return usage;
   }
 
-  private static VolumeUsage of(VolumeLayers volume, long allocatedBytes) {
-    long pieces = (long) volume.slots.all().size() * Pieces.PER_CHUNK - volume.slots.freePlaces();
-    Map<Long, Long> snapshotBytes = new TreeMap<>();
-    for (ChunkLayers chunk : volume.chunks.values()) {
-      pieces += chunk.base.usedPieces();
-      chunk.forEachExtent((piece, upper) -> {
-        Set<Long> between = volume.snapshots.subSet(chunk.birthBelow(upper), upper.birth);
-        long below = upper.lower == null ? chunk.base.get(piece) : upper.lower.data;
-        boolean foldFrees = below != 0 && (upper.data != 0 || (below & ~upper.mask) == 0);
-        if (foldFrees && between.size() == 1) {
-          snapshotBytes.merge(between.iterator().next(), (long) Pieces.BYTES, Long::sum);
-        }
-      });
-    }
-    return new VolumeUsage(volume.id, pieces * Pieces.BYTES, allocatedBytes, snapshotBytes);
+  private static Supplier<VolumeUsage> of(VolumeLayers volume, long allocatedBytes) {
+    long pieces = volume.chunks.values().stream().mapToLong(chunk -> chunk.base.usedPieces()).sum();
+    long heldBytes = pieces * Pieces.BYTES + volume.slots.takenBlocks() * Geometry.BLOCK_BYTES;
+    List<ChunkLayers> chunks = volume.chunks.values().stream().filter(chunk -> chunk.layers() > 0).map(ChunkLayers::copy).toList();
+    NavigableSet<Long> snapshots = new TreeSet<>(volume.snapshots);
+    Placement placement = volume.placement();
+    return () -> {
+      Map<Long, Long> snapshotBytes = new TreeMap<>();
+      chunks.forEach(chunk -> addSnapshotBytes(chunk, snapshots, placement, snapshotBytes));
+      return new VolumeUsage(volume.id, heldBytes, allocatedBytes, snapshotBytes);
+    };
   }
 
-  /** At 100, the layers must not grow. */
+  /** A snapshot is charged with what the folds free that it alone prevents. */
+  private static void addSnapshotBytes(
+      ChunkLayers chunk, NavigableSet<Long> snapshots, Placement placement, Map<Long, Long> bytes) {
+    Map<Integer, PieceLayer> below = new HashMap<>();
+    for (int position = 0; position < chunk.layers(); position++) {
+      Layer layer = chunk.layer(position);
+      long snapshot = snapshotBefore(snapshots, layer.birth());
+      long previous = snapshotBefore(snapshots, snapshot);
+      long blocks = 0;
+      for (PieceLayer upper : layer.pieces()) {
+        PieceLayer lower = below.put(upper.piece(), upper);
+        long birthBelow = lower == null ? chunk.birth : lower.birth();
+        if (previous < birthBelow && birthBelow <= snapshot) {
+          blocks +=
+              lower == null
+                  ? freedAboveBase(upper, chunk.base.get(upper.piece()), placement)
+                  : placement.freedByMerge(upper, lower);
+        }
+      }
+      if (blocks > 0) {
+        bytes.merge(snapshot, blocks * Geometry.BLOCK_BYTES, Long::sum);
+      }
+    }
+  }
+
+  private static long snapshotBefore(NavigableSet<Long> snapshots, long epoch) {
+    Long snapshot = snapshots.lower(epoch);
+    return snapshot == null ? -1 : snapshot;
+  }
+
+  private static int freedAboveBase(PieceLayer upper, long base, Placement placement) {
+    if (base == 0) {
+      return 0;
+    }
+    if (upper.data() == 0) {
+      return (base & ~upper.mask()) == 0 ? Pieces.BLOCKS : 0;
+    }
+    int[] owned = {0};
+    placement.forEachOwned(upper, (_, _, count) -> owned[0] += count);
+    return owned[0];
+  }
+
+  /** At 100, the layers must not grow. With dense extents, only the disk has a limit. */
   public static int percentOfLimit(Layers layers) {
-    return (int) Math.min(100, LayerCodec.mostBytesBeyondChunks(layers) * 100 / MOST_LAYER_BYTES);
+    return layers.dense ? 0 : (int) Math.min(100, LayerCodec.mostBytesBeyondChunks(layers) * 100 / MOST_LAYER_BYTES);
   }
 
   public static int extentSlots(Layers layers) {

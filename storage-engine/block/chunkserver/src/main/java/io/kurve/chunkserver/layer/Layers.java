@@ -7,21 +7,17 @@ import io.kurve.core.metadata.SnapshotStep;
 import io.kurve.core.unit.Geometry;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The layers of all volumes in a copyset. A volume that has not been told a {@link Lineage} is in
@@ -42,12 +38,38 @@ public final class Layers {
   /** Counts the slots for extents that the copyset has ever had. */
   long nextSerial;
 
+  /** Only a log entry sets this, so all replicas change their placement together (rule D26). */
+  boolean dense;
+
+  public boolean isDense() {
+    return dense;
+  }
+
+  /** Whether a volume has or may get extents of format 2. */
+  public boolean usesSparseExtents() {
+    return !dense && usesExtents();
+  }
+
+  boolean usesExtents() {
+    return volumes.values().stream().anyMatch(VolumeLayers::usesExtents);
+  }
+
+  public void useDenseExtents(long logIndex) {
+    if (!dense) {
+      dense = true;
+      volumes.values().forEach(volume -> volume.useDenseExtents((int) logIndex));
+    }
+  }
+
   public boolean knows(VolumeId volume) {
     return volumes.containsKey(volume);
   }
 
   /** Whether the control state can still be written in format 1. */
   public boolean isUnused() {
+    if (dense) {
+      return false;
+    }
     return volumes.isEmpty() && nextSerial == 0;
   }
 
@@ -57,7 +79,7 @@ public final class Layers {
   public void learn(Lineage lineage, Supplier<List<ChunkAddress>> chunks) {
     VolumeLayers volume = volumes.get(lineage.volume());
     if (volume == null) {
-      volume = new VolumeLayers(lineage.volume(), lineage.origin().orElse(null));
+      volume = new VolumeLayers(lineage.volume(), lineage.origin().orElse(null), dense);
       for (ChunkAddress chunk : chunks.get()) {
         volume.add(new ChunkLayers(chunk, 0, BaseMasks.full()));
       }
@@ -177,24 +199,21 @@ public final class Layers {
       return Demand.of(List.of(address));
     }
     ChunkView view = now(address);
-    int places = 0;
-    int last = (firstBlock + count - 1) / Pieces.BLOCKS;
-    for (int piece = firstBlock / Pieces.BLOCKS; piece <= last; piece++) {
-      boolean needsPlace =
-          switch (ChunkEditor.target(view, piece)) {
-            case BASE -> false;
-            case TOP_EXTENT ->
-                Objects.requireNonNull(Objects.requireNonNull(view.chunk()).top(piece)).data == 0;
-            case NEW_EXTENT -> true;
-          };
-      places += needsPlace ? 1 : 0;
-    }
+    int[] needed = {0};
+    Pieces.split(
+        firstBlock,
+        count,
+        (piece, mask) -> {
+          PieceLayer layer = ChunkEditor.target(view, piece);
+          needed[0] += layer == null ? 0 : view.volume().placement().newBlocks(layer, mask);
+        });
+    int blocks = needed[0];
     ExtentSlots slots = view.volume().slots;
     return new Demand(
-        places > slots.freePlaces() ? List.of(address, slots.next(nextSerial)) : List.of(address),
-        places,
-        slots.freePlaces(),
-        places > 0 || startsPartialPiece(view, firstBlock, count));
+        blocks > slots.freeBlocks() ? List.of(address, slots.next(nextSerial)) : List.of(address),
+        blocks,
+        slots.freeBlocks(),
+        blocks > 0 || startsPartialPiece(view, firstBlock, count));
   }
 
   /** Whether a clone's base has to record one more mask. Only the edges can be partial. */
@@ -215,13 +234,17 @@ public final class Layers {
     if (!knows(address.volume())) {
       return List.of(new SlotEdit.Put(address, firstBlock, count, 0));
     }
-    for (ChunkAddress slot : demandOfWrite(address, firstBlock, count).slots()) {
+    addExtentSlots(demandOfWrite(address, firstBlock, count));
+    return new ChunkEditor(now(address), address, logIndex, true).write(firstBlock, count);
+  }
+
+  void addExtentSlots(Demand demand) {
+    for (ChunkAddress slot : demand.slots()) {
       if (ExtentSlots.isOne(slot)) {
-        volume(address.volume()).slots.add(slot);
+        volume(slot.volume()).slots.add(slot);
         nextSerial++;
       }
     }
-    return new ChunkEditor(now(address), address, logIndex, true).write(firstBlock, count);
   }
 
   /** Of a discard, or a write of zeros. */
@@ -230,22 +253,23 @@ public final class Layers {
       return Demand.of(List.of());
     }
     ChunkView view = now(address);
-    Set<ChunkEditor.Target> targets = EnumSet.noneOf(ChunkEditor.Target.class);
+    List<Boolean> addsExtent = new ArrayList<>();
     Pieces.split(
         firstBlock,
         count,
         (piece, mask) -> {
           if ((mask & view.data(piece)) != 0) {
-            targets.add(ChunkEditor.target(view, piece));
+            PieceLayer layer = ChunkEditor.target(view, piece);
+            addsExtent.add(layer != null && (layer.extents().isEmpty() || (dense && (layer.mask() & ~mask) != 0)));
           }
         });
-    return targets.isEmpty()
+    return addsExtent.isEmpty()
         ? Demand.of(List.of())
         : new Demand(
             List.of(address),
             0,
             0,
-            targets.contains(ChunkEditor.Target.NEW_EXTENT)
+            addsExtent.contains(true)
                 || startsPartialPiece(view, firstBlock, count));
   }
 
@@ -271,14 +295,14 @@ public final class Layers {
     return volumes.values().stream().anyMatch(volume -> !volume.unfolded.isEmpty());
   }
 
-  /** The lowest foldable extent of each piece, so that no block is copied twice. */
+  /** At most one for each piece. */
   public List<FoldTarget> foldTargets(int most, Predicate<FoldTarget> wanted) {
     List<FoldTarget> found = new ArrayList<>();
     for (VolumeLayers volume : volumes.values()) {
       Iterator<Long> indexes = volume.unfolded.iterator();
       while (found.size() < most && indexes.hasNext()) {
         ChunkLayers chunk = volume.chunks.get(indexes.next());
-        Collection<FoldTarget> ofChunk = chunk == null ? List.of() : foldTargets(volume, chunk);
+        Collection<FoldTarget> ofChunk = chunk == null ? List.of() : FoldPlan.targets(volume, chunk);
         if (ofChunk.isEmpty()) {
           indexes.remove();
         }
@@ -288,59 +312,31 @@ public final class Layers {
     return found;
   }
 
-  private static Collection<FoldTarget> foldTargets(VolumeLayers volume, ChunkLayers chunk) {
-    Map<Integer, FoldTarget> lowest = new TreeMap<>();
-    chunk.forEachExtent((piece, extent) -> {
-      if (!volume.isSeparated(chunk, extent)) {
-        lowest.put(piece, target(chunk, piece, extent));
-      }
-    });
-    return lowest.values();
+  Optional<ChunkLayers> chunk(ChunkAddress address) {
+    VolumeLayers volume = volumes.get(address.volume());
+    ChunkLayers chunk = volume == null ? null : volume.chunks.get(address.index());
+    return chunk != null && chunk.address.equals(address) ? Optional.of(chunk) : Optional.empty();
   }
 
-  private static FoldTarget target(ChunkLayers chunk, int piece, Extent extent) {
-    return new FoldTarget(
-        chunk.address, piece, extent.birth, extent.version, ChunkEditor.copiedByFold(extent));
-  }
-
-  /** The extent, if it is unchanged and still foldable (rule 44). */
-  private @Nullable Extent extentOf(FoldTarget target) {
-    VolumeLayers volume = volumes.get(target.chunk().volume());
-    ChunkLayers chunk = volume == null ? null : volume.chunks.get(target.chunk().index());
-    if (volume == null || chunk == null) {
-      return null;
+  /** Empty unless the piece is unchanged and still foldable (rule 44). */
+  private Optional<FoldPlan> plan(FoldTarget target) {
+    ChunkLayers chunk = chunk(target.chunk()).orElse(null);
+    PieceLayer upper = chunk == null ? null : chunk.unchanged(target);
+    if (chunk == null || upper == null) {
+      return Optional.empty();
     }
-    for (Extent extent = chunk.top(target.piece()); extent != null; extent = extent.lower) {
-      if (target(chunk, target.piece(), extent).equals(target)) {
-        return volume.isSeparated(chunk, extent) ? null : extent;
-      }
-    }
-    return null;
+    return FoldPlan.of(volume(target.chunk().volume()), chunk, upper)
+        .filter(plan -> plan.target().copied() == target.copied());
   }
 
   /** The payload of a fold; empty if the target is outdated. */
   public Optional<List<BlockRun>> locate(FoldTarget target) {
-    Extent extent = extentOf(target);
-    if (extent == null) {
-      return Optional.empty();
-    }
-    BlockRuns runs = new BlockRuns();
-    if (target.copied() != 0) {
-      runs.add(
-          volume(target.chunk().volume()).slots.slotOf(extent.place),
-          ExtentSlots.firstBlockOf(extent.place),
-          target.copied(),
-          bit -> Pieces.rank(target.copied(), bit));
-    }
-    return Optional.of(runs.list());
+    return plan(target).map(plan -> volume(target.chunk().volume()).slots.locate(plan.upper(), target.copied(), 0));
   }
 
   /** Does nothing if the target is outdated. Never needs a slot (rule 49). */
   public List<SlotEdit> fold(FoldTarget target, long logIndex) {
-    Extent extent = extentOf(target);
-    return extent == null
-        ? List.of()
-        : editor(target.chunk(), logIndex).fold(target.piece(), extent);
+    return plan(target).map(plan -> editor(target.chunk(), logIndex).fold(plan)).orElse(List.of());
   }
 
   /** The blocks of a piece that flattening still has to copy. */
@@ -400,7 +396,7 @@ public final class Layers {
     return ChunkView.of(volumes, volume, epoch, index);
   }
 
-  private VolumeLayers volume(VolumeId id) {
+  VolumeLayers volume(VolumeId id) {
     return Objects.requireNonNull(volumes.get(id));
   }
 }

@@ -47,7 +47,20 @@ public final class Pieces {
     return Long.bitCount(mask & ((1L << bit) - 1));
   }
 
-  private static long mask(int first, int count) {
+  /** The lowest set bits, at most so many. */
+  static long lowest(long mask, int count) {
+    long rest = mask;
+    for (int n = 0; n < count; n++) {
+      rest &= rest - 1;
+    }
+    return mask & ~rest;
+  }
+
+  static boolean isRun(long mask) {
+    return mask == mask(Long.numberOfTrailingZeros(mask), Long.bitCount(mask));
+  }
+
+  static long mask(int first, int count) {
     return ALL >>> (BLOCKS - count) << first;
   }
 }

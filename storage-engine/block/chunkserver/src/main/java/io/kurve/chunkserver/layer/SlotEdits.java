@@ -21,6 +21,12 @@ final class SlotEdits {
             put(new SlotEdit.Put(slot, offset + first, count, from + Pieces.rank(mask, first))));
   }
 
+  void put(List<BlockRun> runs) {
+    for (BlockRun run : runs) {
+      put(new SlotEdit.Put(run.slot(), run.firstBlock(), run.count(), run.position()));
+    }
+  }
+
   void put(SlotEdit.Put put) {
     if (last() instanceof SlotEdit.Put(ChunkAddress slot, int first, int count, int from)
         && slot.equals(put.slot())

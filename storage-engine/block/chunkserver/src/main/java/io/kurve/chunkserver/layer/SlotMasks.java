@@ -5,6 +5,7 @@ import io.kurve.core.unit.Geometry;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.util.BitSet;
+import java.util.List;
 
 /** What the layers say about one slot, for the scrub. */
 public final class SlotMasks {
@@ -17,24 +18,29 @@ public final class SlotMasks {
     if (chunk == null) {
       return;
     }
+    List<PieceLayer> sparse = layers.dense ? List.of() : chunk.piecesInOrderOfFormat2();
     ByteBuffer out =
-        ByteBuffer.allocate((1 + Pieces.PER_CHUNK + 4 * chunk.extents()) * Long.BYTES)
+        ByteBuffer.allocate((1 + Pieces.PER_CHUNK + 4 * sparse.size()) * Long.BYTES)
             .putLong(chunk.birth);
     for (int piece = 0; piece < Pieces.PER_CHUNK; piece++) {
       out.putLong(chunk.base.get(piece));
     }
-    chunk.forEachExtent((piece, extent) ->
-        out.putInt(piece)
-            .putInt(extent.place)
-            .putLong(extent.birth)
-            .putLong(extent.mask)
-            .putLong(extent.data));
+    for (PieceLayer layer : sparse) {
+      out.putInt(layer.piece())
+          .putInt(layer.extents().getFirst().placeInPieces())
+          .putLong(layer.birth())
+          .putLong(layer.mask())
+          .putLong(layer.data());
+    }
     hash.update(out.flip());
+    if (layers.dense) {
+      hash.update(chunk.stored.entry());
+    }
   }
 
   /**
    * The blocks of a slot that anything can still read. A free place in a slot of extents keeps its
-   * old blocks. Walks all extents of the volume.
+   * old blocks. In format 2, walks all extents of the volume.
    */
   public static BitSet inUse(Layers layers, ChunkAddress slot) {
     if (!ExtentSlots.isOne(slot)) {
@@ -42,17 +48,19 @@ public final class SlotMasks {
       all.set(0, Geometry.BLOCKS_PER_CHUNK);
       return all;
     }
-    long[] masks = new long[Pieces.PER_CHUNK];
     VolumeLayers volume = layers.volumes.get(slot.volume());
-    if (volume != null) {
-      for (ChunkLayers chunk : volume.chunks.values()) {
-        chunk.forEachExtent((_, extent) -> {
-          if (extent.place != Extent.NO_PLACE && volume.slots.slotOf(extent.place).equals(slot)) {
-            masks[extent.place % Pieces.PER_CHUNK] = extent.data;
-          }
-        });
-      }
+    BitSet used = new BitSet();
+    if (volume == null) {
+      return used;
     }
-    return BitSet.valueOf(masks);
+    if (layers.dense) {
+      return volume.slots.taken(slot);
+    }
+    volume.chunks.values().stream()
+        .flatMap(chunk -> chunk.pieces().stream())
+        .flatMap(layer -> volume.slots.locate(layer, Pieces.ALL, 0).stream())
+        .filter(run -> run.slot().equals(slot))
+        .forEach(run -> used.set(run.firstBlock(), run.firstBlock() + run.count()));
+    return used;
   }
 }

@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.layer;
 
+import io.kurve.chunkserver.store.StoredLayers;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Lineage;
 import java.util.List;
@@ -42,13 +43,49 @@ final class VolumeLayers {
   long epoch;
   Hold hold = Hold.NONE;
   Lineage.@Nullable Origin origin;
-  private int extents;
+  private Placement placement;
+
+  /** Counted in format 2 only. */
+  private int sparseExtents;
+
+  private long storedBytes;
+  private long heapBytes;
   private int partialPieces;
 
-  VolumeLayers(VolumeId id, Lineage.@Nullable Origin origin) {
+  VolumeLayers(VolumeId id, Lineage.@Nullable Origin origin, boolean dense) {
     this.id = id;
     this.origin = origin;
     this.slots = new ExtentSlots(id);
+    this.placement = dense ? new DensePlacement(slots) : new SparsePlacement(slots);
+  }
+
+  Placement placement() {
+    return placement;
+  }
+
+  boolean isDense() {
+    return placement instanceof DensePlacement;
+  }
+
+  /** Moves no block: the extents keep their places and give up their holes. */
+  void useDenseExtents(int version) {
+    placement = new DensePlacement(slots);
+    sparseExtents = 0;
+    slots.releaseAll();
+    for (ChunkLayers chunk : chunks.values()) {
+      for (int position = 0; position < chunk.layers(); position++) {
+        setVersion(chunk, position, version);
+      }
+      takePlaces(chunk);
+    }
+  }
+
+  /** For layers that were not built by commands of the present format. */
+  void takePlaces(ChunkLayers chunk) {
+    for (PieceLayer layer : chunk.pieces()) {
+      placement.forEachOwned(layer, (place, _, count) -> slots.take(place, count));
+    }
+    markUnfolded(chunk);
   }
 
   /** Only adds: see {@link Lineage}. */
@@ -84,7 +121,7 @@ final class VolumeLayers {
   }
 
   private void markUnfolded(ChunkLayers chunk) {
-    if (chunk.extents() > 0) {
+    if (chunk.layers() > 0) {
       unfolded.add(chunk.address.index());
     }
   }
@@ -94,17 +131,16 @@ final class VolumeLayers {
     return !snapshots.isEmpty() && snapshots.last() >= birth;
   }
 
-  /** Whether a snapshot sees what lies below the extent, but not the extent. */
-  boolean isSeparated(ChunkLayers chunk, Extent extent) {
-    Long next = snapshots.ceiling(chunk.birthBelow(extent));
-    return next != null && next < extent.birth;
+  /** Whether a snapshot sees what was created in the lower epoch, but not the upper epoch. */
+  boolean isSeparated(long lowerBirth, long upperBirth) {
+    Long next = snapshots.ceiling(lowerBirth);
+    return next != null && next < upperBirth;
   }
 
+  /** The chunk has no layers yet. */
   void add(ChunkLayers chunk) {
     chunks.put(chunk.address.index(), chunk);
-    extents += chunk.extents();
     partialPieces += chunk.base.partialPieces();
-    markUnfolded(chunk);
   }
 
   void dropIfEmpty(ChunkLayers chunk, SlotEdits edits) {
@@ -120,28 +156,56 @@ final class VolumeLayers {
     partialPieces += chunk.base.partialPieces();
   }
 
-  Extent push(ChunkLayers chunk, int piece) {
-    Extent extent = new Extent(epoch);
-    chunk.push(piece, extent);
-    extents++;
-    return extent;
-  }
-
-  void remove(ChunkLayers chunk, int piece, Extent extent, SlotEdits edits) {
-    releasePlace(extent, edits);
-    chunk.remove(piece, extent);
-    extents--;
-  }
-
-  void releasePlace(Extent extent, SlotEdits edits) {
-    if (extent.place != Extent.NO_PLACE) {
-      slots.release(extent.place, edits);
-      extent.place = Extent.NO_PLACE;
+  /** Replaces a piece in its layer. Adds or removes the layer as needed, and changes no place. */
+  void put(ChunkLayers chunk, PieceLayer changed) {
+    int position = chunk.seenBy(changed.birth());
+    boolean exists = position >= 0 && chunk.layer(position).birth() == changed.birth();
+    Layer before = exists ? chunk.layer(position) : Layer.empty(changed.birth(), changed.version());
+    if (!isDense()) {
+      sparseExtents += changed.extents().size() - (before.get(changed.piece()) == null ? 0 : 1);
+    } else if (!exists && position >= 0) {
+      // Only a layer that takes writes needs a version for each piece.
+      setVersion(chunk, position, changed.version());
     }
+    Layer after = before.with(changed);
+    List<byte[]> replacement = after.isEmpty() ? List.of() : List.of(after.bytes());
+    setLayers(chunk, chunk.stored.replace(exists ? position : position + 1, position + 1, replacement));
   }
 
-  int extents() {
-    return extents;
+  void remove(ChunkLayers chunk, PieceLayer layer) {
+    put(chunk, layer.with(layer.version(), List.of()));
+  }
+
+  void setVersion(ChunkLayers chunk, int position, int version) {
+    byte[] layer = chunk.layer(position).withVersion(version).bytes();
+    setLayers(chunk, chunk.stored.replace(position, position + 1, List.of(layer)));
+  }
+
+  void setLayers(ChunkLayers chunk, StoredLayers layers) {
+    storedBytes += (long) layers.entryBytes() - chunk.stored.entryBytes();
+    heapBytes += layers.heapBytes() - chunk.stored.heapBytes();
+    chunk.stored = layers;
+  }
+
+  void releasePlaces(PieceLayer layer, SlotEdits edits) {
+    placement.forEachOwned(layer, (place, _, count) -> slots.release(place, count, edits));
+  }
+
+  /** Whether a write may go anywhere but to a base. */
+  boolean usesExtents() {
+    return !snapshots.isEmpty() || storedBytes > 0;
+  }
+
+  int sparseExtents() {
+    return sparseExtents;
+  }
+
+  long storedBytes() {
+    return storedBytes;
+  }
+
+  long heapBytes() {
+    return heapBytes;
   }
 
   int partialPieces() {

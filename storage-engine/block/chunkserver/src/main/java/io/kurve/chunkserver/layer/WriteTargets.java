@@ -8,37 +8,32 @@ import java.util.List;
 public final class WriteTargets {
   private WriteTargets() {}
 
-  /** Blocks that need a new extent are left out. Changes nothing. */
+  /** Pieces that need a new extent are left out. Changes nothing. */
   public static List<BlockRun> of(Layers layers, ChunkAddress address, int firstBlock, int count) {
     VolumeLayers volume = layers.volumes.get(address.volume());
-    if (volume == null || (volume.snapshots.isEmpty() && volume.extents() == 0)) {
+    if (volume == null || !volume.usesExtents()) {
       return List.of(new BlockRun(address, firstBlock, count, 0));
     }
     ChunkView now = layers.view(volume, ChunkView.NOW, address.index());
-    ChunkLayers chunk = now.chunk();
+    if (now.chunk() == null) {
+      return List.of();
+    }
     List<BlockRun> runs = new ArrayList<>();
     Pieces.split(
         firstBlock,
         count,
         (piece, mask) -> {
-          if (chunk == null || ChunkEditor.target(now, piece) == ChunkEditor.Target.NEW_EXTENT) {
-            return;
+          int block = piece * Pieces.BLOCKS + Long.numberOfTrailingZeros(mask);
+          PieceLayer layer = ChunkEditor.target(now, piece);
+          if (layer == null) {
+            runs.add(new BlockRun(address, block, Long.bitCount(mask), block - firstBlock));
+          } else if (volume.placement().newBlocks(layer, mask) == 0) {
+            // Without new blocks, placing the write takes nothing.
+            PieceLayer placed = layer.with(layer.version(), volume.placement().write(layer, mask));
+            runs.addAll(volume.slots.locate(placed, mask, block - firstBlock));
           }
-          int inPiece = Long.numberOfTrailingZeros(mask);
-          int block = piece * Pieces.BLOCKS + inPiece;
-          int blocks = Long.bitCount(mask);
-          Extent top = chunk.top(piece);
-          if (top == null) {
-            runs.add(new BlockRun(address, block, blocks, block - firstBlock));
-          } else if (top.place != Extent.NO_PLACE) {
-            runs.add(
-                new BlockRun(
-                    volume.slots.slotOf(top.place),
-                    ExtentSlots.firstBlockOf(top.place) + inPiece,
-                    blocks,
-                    block - firstBlock));
-          }
-        });
+
+  });
     return runs;
   }
 }

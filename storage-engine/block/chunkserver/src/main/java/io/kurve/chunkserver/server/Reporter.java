@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.server;
 
+import io.kurve.chunkserver.layer.Footprint;
 import io.kurve.chunkserver.layer.LayerUsage;
 import io.kurve.chunkserver.service.CopysetReplica;
 import io.kurve.chunkserver.service.Copysets;
@@ -73,7 +74,8 @@ public final class Reporter {
         space.usedBytes(),
         ClusterFormat.NEWEST,
         extents.slots(),
-        extents.slotsLeft());
+        extents.slotsLeft(),
+        extents.layerBytesLeft());
   }
 
   private CopysetReport report(CopysetReplica replica) {
@@ -102,7 +104,8 @@ public final class Reporter {
         caughtUp(status),
         indexes.durable(),
         replica.machine().withLayers(LayerUsage::extentSlots),
-        replica.machine().withLayers(LayerUsage::percentOfLimit));
+        replica.machine().withLayers(LayerUsage::percentOfLimit),
+        replica.machine().withLayers(Footprint::of).heapBytes());
   }
 
   private static List<ReplicaId> caughtUp(ReplicaStatus status) {

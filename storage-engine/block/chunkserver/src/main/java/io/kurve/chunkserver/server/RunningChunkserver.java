@@ -217,7 +217,7 @@ final class RunningChunkserver {
   void checkpoint(CountDownLatch stop) throws InterruptedException {
     while (!stop.await(CHECKPOINT_LOOK.toMillis(), TimeUnit.MILLISECONDS)) {
       checkpointer.run();
-      copysets.extents().foldSome();
+      copysets.extents().runOnce();
       chunks.writeSomeBack(WRITTEN_BACK_BLOCKS);
     }
   }

@@ -1,6 +1,7 @@
 package io.kurve.chunkserver.service;
 
 import io.kurve.chunkserver.copyset.ReplicaPeer.Manifest;
+import io.kurve.chunkserver.store.StoredLayers;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.ReplicaMessages.CheckpointManifest;
 import io.kurve.core.data.ReplicaMessages.CheckpointQuery;
@@ -21,6 +22,8 @@ import java.util.List;
  *   version 1, everything   i32 1, i32 chunks, each: volume, index, id as i64; the control state
  *   version 2, one page     i32 2, i32 chunks of all pages, i32 state bytes of all pages,
  *                           i32 chunks of this page, each as above; the next part of the state
+ *   version 3, with layers  as version 2, with i32 layer bytes of all pages after the state bytes;
+ *                           where the state ends, the {@link LayerPages} continue
  * </pre>
  *
  * The control state has its own checksum and seals the list of chunks. Older software asks for
@@ -32,6 +35,7 @@ final class CheckpointCodec {
 
   private static final int EVERYTHING = 1;
   private static final int ONE_PAGE = 2;
+  private static final int WITH_LAYERS = 3;
   private static final int ADDRESS_BYTES = 3 * Long.BYTES;
 
   /** The size of the largest control area. */
@@ -44,9 +48,20 @@ final class CheckpointCodec {
     List<ChunkAddress> chunks = manifest.chunks();
     ByteBuffer state = manifest.state().view();
     int[] header = {EVERYTHING};
+    ByteBuffer layers = ByteBuffer.allocate(0);
     if (!query.equals(CheckpointQuery.EVERYTHING)) {
       header = new int[] {ONE_PAGE, chunks.size(), state.remaining()};
       int page = query.page();
+      if (!manifest.layers().isEmpty()) {
+        int stateBytes = state.remaining();
+        int layerBytes = manifest.layers().stream().mapToInt(StoredLayers::entryBytes).sum();
+        header = new int[] {WITH_LAYERS, chunks.size(), stateBytes, layerBytes};
+        layers =
+            LayerPages.slice(
+                manifest.layers(),
+                Math.max(0, end(page - 1, PAGE_STATE_BYTES, stateBytes + layerBytes) - stateBytes),
+                Math.max(0, end(page, PAGE_STATE_BYTES, stateBytes + layerBytes) - stateBytes));
+      }
       chunks =
           chunks.subList(
               end(page - 1, PAGE_CHUNKS, chunks.size()), end(page, PAGE_CHUNKS, chunks.size()));
@@ -58,7 +73,7 @@ final class CheckpointCodec {
         ByteBuffer.allocate(
             (header.length + 1) * Integer.BYTES
                 + chunks.size() * ADDRESS_BYTES
-                + state.remaining());
+                + state.remaining() + layers.remaining());
     for (int number : header) {
       out.putInt(number);
     }
@@ -66,7 +81,7 @@ final class CheckpointCodec {
     for (ChunkAddress chunk : chunks) {
       out.putLong(chunk.volume().value()).putLong(chunk.index()).putLong(chunk.chunk().value());
     }
-    return new CheckpointManifest(manifest.at(), manifest.membership(), out.put(state).flip());
+    return new CheckpointManifest(manifest.at(), manifest.membership(), out.put(state).put(layers).flip());
   }
 
   private static int end(int page, int pageSize, int total) {
@@ -86,17 +101,18 @@ final class CheckpointCodec {
     CheckpointManifest first = pages.get(new CheckpointQuery(1));
     ByteBuffer in = first.controlState().slice();
     List<ChunkAddress> chunks = new ArrayList<>();
+    LayerPages layers = new LayerPages();
     try {
       int version = in.getInt();
       ByteBuffer state =
           switch (version) {
             case EVERYTHING -> readChunks(in, chunks);
-            case ONE_PAGE -> readPages(first, pages, chunks);
+            case ONE_PAGE, WITH_LAYERS -> readPages(first, pages, chunks, layers);
             default ->
                 throw new IOException(
-                    "the checkpoint has version " + version + ", not " + ONE_PAGE);
+                    "the checkpoint has version " + version + ", not " + WITH_LAYERS);
           };
-      return new Manifest(first.at(), first.membership(), Bytes.copyOf(state), chunks);
+      return new Manifest(first.at(), first.membership(), Bytes.copyOf(state), chunks, layers.finish());
     } catch (BufferUnderflowException | BufferOverflowException | IllegalArgumentException e) {
       throw new IOException("the checkpoint is malformed", e);
     }
@@ -104,11 +120,11 @@ final class CheckpointCodec {
 
   /** Returns the state. */
   private static ByteBuffer readPages(
-      CheckpointManifest first, Pages pages, List<ChunkAddress> chunks)
+      CheckpointManifest first, Pages pages, List<ChunkAddress> chunks, LayerPages layers)
       throws IOException, InterruptedException {
     Header header = Header.read(first.controlState().slice());
     ByteBuffer state = ByteBuffer.allocate(header.stateBytes());
-    for (int number = 1; chunks.size() < header.chunks() || state.hasRemaining(); number++) {
+    for (int number = 1; chunks.size() < header.chunks() || state.hasRemaining() || layers.receivedBytes() < header.layerBytes(); number++) {
       CheckpointManifest page = number == 1 ? first : pages.get(new CheckpointQuery(number));
       ByteBuffer in = page.controlState().slice();
       if (!page.at().equals(first.at()) || !Header.read(in).equals(header)) {
@@ -118,21 +134,25 @@ final class CheckpointCodec {
       if (in.remaining() <= Integer.BYTES) {
         throw new IllegalArgumentException("page " + number + " is empty");
       }
-      state.put(readChunks(in, chunks));
+      int ofState = Math.min(state.remaining(), readChunks(in, chunks).remaining());
+      state.put(in.slice(in.position(), ofState));
+      layers.add(in.position(in.position() + ofState));
     }
     return state.flip();
   }
 
   /** The same in all pages of a checkpoint. */
-  private record Header(int version, int chunks, int stateBytes) {
+  private record Header(int version, int chunks, int stateBytes, int layerBytes) {
     Header {
-      if (stateBytes > MOST_STATE_BYTES) {
-        throw new IllegalArgumentException("a control state of " + stateBytes + " bytes");
+      long bytes = stateBytes + Integer.toUnsignedLong(layerBytes);
+      if (bytes > MOST_STATE_BYTES) {
+        throw new IllegalArgumentException("a control state of " + bytes + " bytes");
       }
     }
 
     static Header read(ByteBuffer in) {
-      return new Header(in.getInt(), in.getInt(), in.getInt());
+      int version = in.getInt();
+      return new Header(version, in.getInt(), in.getInt(), version == WITH_LAYERS ? in.getInt() : 0);
     }
   }
 

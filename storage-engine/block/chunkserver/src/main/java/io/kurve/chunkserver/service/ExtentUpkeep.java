@@ -1,23 +1,25 @@
 package io.kurve.chunkserver.service;
 
-import io.kurve.chunkserver.layer.ExtentSlots;
+import io.kurve.chunkserver.layer.Footprint;
 import io.kurve.chunkserver.layer.LayerCodec;
-import io.kurve.chunkserver.layer.LayerUsage;
+import io.kurve.chunkserver.layer.Layers;
 import io.kurve.chunkserver.layer.Pieces;
+import io.kurve.chunkserver.layer.RepackScan;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.core.id.CopysetKey;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.unit.ChunkserverHeap;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** What a disk does for the extents of all its copysets: it limits their space and folds them. */
+/** What a disk does for the extents of all its copysets: it limits, folds and repacks them. */
 public final class ExtentUpkeep {
-  private static final Logger log = LoggerFactory.getLogger(ExtentUpkeep.class);
+  /** The metadata of a slot with 64 extents of format 2. Later slots are expected to take no less. */
+  private static final long MIN_SLOT_BYTES = (long) Pieces.PER_CHUNK * LayerCodec.MOST_EXTENT_BYTES;
+
+  /** Discards take metadata but no slot, so an average can be any size. */
+  private static final int MAX_SLOT_FACTOR = 16;
 
   /** The rest of a control area is for grants, request ids and what is written between reports. */
   private static final int CONTROL_PERCENT = 75;
@@ -29,14 +31,17 @@ public final class ExtentUpkeep {
   private final SlotStore store;
   private final SpaceGate gate;
   private final long heapBytes;
-  private final AtomicBoolean folding = new AtomicBoolean();
-  private int turn;
+  private final CopyBatches folds = new CopyBatches();
+  private final CopyBatches repacks = new CopyBatches();
+  private volatile RepackScan.Pressure pressure = RepackScan.Pressure.LOW;
 
   /**
    * @param slots that hold extents
-   * @param slotsLeft how many more such slots the control area and the heap can describe
+   * @param slotsLeft how many more such slots the control area and the heap can describe, if they are like the present ones
+   * @param layerBytesLeft how many more bytes of layers fit into both
+   * @param halfUsed whether layers take more of either than is left
    */
-  public record Space(int slots, int slotsLeft) {}
+  public record Space(int slots, int slotsLeft, long layerBytesLeft, boolean halfUsed) {}
 
   ExtentUpkeep(
       Supplier<Collection<CopysetReplica>> replicas,
@@ -54,44 +59,53 @@ public final class ExtentUpkeep {
    * regularly.
    */
   public Space measure() {
-    int slots = 0;
-    long layerBytes = 0;
+    Footprint used = Footprint.NONE;
     for (CopysetReplica replica : replicas.get()) {
-      slots += replica.machine().withLayers(LayerUsage::extentSlots);
-      layerBytes += replica.machine().withLayers(LayerCodec::mostBytes);
+      used = used.plus(replica.machine().withLayers(Footprint::of));
     }
-    Space space = space(store, heapBytes, slots, layerBytes);
-    gate.controlIsFull(space.slotsLeft() == 0);
+    Space space = space(store, heapBytes, used);
+    pressure = space.halfUsed() ? RepackScan.Pressure.HIGH : RepackScan.Pressure.LOW;
+
+  gate.controlIsFull(space.slotsLeft() == 0);
     return space;
   }
 
   /** As of the last checkpoint, for a store whose replicas do not run yet. */
   public static Space atStart(SlotStore store, long heapBytes) {
-    Collection<SlotStore.CopysetControl> controls = store.controls().values();
-    long slots =
-        controls.stream()
-            .flatMap(control -> control.slots().stream())
-            .filter(slot -> ExtentSlots.isOne(slot.address()))
-            .count();
     return space(
         store,
         heapBytes,
-        (int) slots,
-        controls.stream().mapToLong(control -> control.state().size()).sum());
+        store.controls().values().stream().map(Footprint::ofCheckpoint).reduce(Footprint.NONE, Footprint::plus));
   }
 
-  private static Space space(SlotStore store, long heapBytes, int slots, long layerBytes) {
+  /** What the store and the heap have left beside this metadata. */
+  public static Space space(SlotStore store, long heapBytes, Footprint used) {
     long freeSlots = (long) store.slotCount() - store.slotsUsed();
+    long stateBytes = used.stateBytes() + freeSlots * LayerCodec.CHUNK_BYTES;
     long onDisk =
         store.controlCapacityBytes() * CONTROL_PERCENT / 100
-            - (long) store.slotCount() * SLOT_ENTRY_BYTES;
+            - (long) store.slotCount() * SLOT_ENTRY_BYTES
+            - stateBytes
+            - used.storedBytes();
     long onHeap =
-        (ChunkserverHeap.metadataBytes(heapBytes)
-                - (long) store.slotCount() * ChunkserverHeap.BYTES_PER_SLOT)
-            / ChunkserverHeap.BYTES_PER_LAYER_BYTE;
-    long left = Math.min(onDisk, onHeap) - freeSlots * LayerCodec.CHUNK_BYTES - layerBytes;
-    long slotBytes = (long) Pieces.PER_CHUNK * LayerCodec.MOST_EXTENT_BYTES;
-    return new Space(slots, Math.clamp(left / slotBytes, 0, Integer.MAX_VALUE));
+        ChunkserverHeap.metadataBytes(heapBytes)
+            - (long) store.slotCount() * ChunkserverHeap.BYTES_PER_SLOT
+            - stateBytes * ChunkserverHeap.BYTES_PER_LAYER_BYTE
+            - used.heapBytes();
+    int slots = used.extentSlots();
+    long slotsLeft =
+        Math.min(
+            onDisk / perSlot(used.storedBytes(), slots, MIN_SLOT_BYTES),
+            onHeap / perSlot(used.heapBytes(), slots, MIN_SLOT_BYTES * ChunkserverHeap.BYTES_PER_LAYER_BYTE));
+    return new Space(
+        slots,
+        Math.clamp(slotsLeft, 0, Integer.MAX_VALUE),
+        Math.max(0, Math.min(onDisk, onHeap)),
+        used.storedBytes() > onDisk || used.heapBytes() > onHeap);
+  }
+
+  private static long perSlot(long bytes, int slots, long least) {
+    return Math.clamp(bytes / Math.max(1, slots), least, least * MAX_SLOT_FACTOR);
   }
 
   /** See {@link io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply#spareSlots}. */
@@ -100,29 +114,17 @@ public final class ExtentUpkeep {
   }
 
   /**
-   * Starts one batch of folds, of the copysets in turn, unless a batch is running. How often this
-   * is called limits the rate. For one thread.
+   * Switches copysets to dense extents once the format allows it, and starts a batch of folds and
+   * one of repacks. How often this is called limits their rate. For one thread.
    */
-  public void foldSome() {
-    if (folding.get()) {
-      return;
+  public void runOnce() {
+    Collection<CopysetReplica> all = replicas.get();
+    if (store.format() >= ClusterFormat.WITH_DENSE_EXTENTS) {
+      all.stream()
+          .filter(replica -> replica.machine().withLayers(Layers::usesSparseExtents))
+          .forEach(replica -> replica.copies().useDenseExtents());
     }
-    List<CopysetReplica> due =
-        replicas.get().stream().filter(replica -> replica.copies().mayHaveFolds()).toList();
-    if (due.isEmpty()) {
-      return;
-    }
-    turn = (turn + 1) % due.size();
-    folding.set(true);
-    var _ =
-        due.get(turn)
-            .copies()
-            .foldSome()
-            .whenComplete((_, failure) -> {
-              folding.set(false);
-              if (failure != null) {
-                log.debug("a batch of folds is left for later: {}", failure.getMessage());
-              }
-            });
+    folds.startNext(all, LeaderCopies::mayHaveFolds, LeaderCopies::foldSome);
+    repacks.startNext(all, copies -> copies.mayHaveRepacks(pressure), copies -> copies.repackSome(pressure));
   }
 }

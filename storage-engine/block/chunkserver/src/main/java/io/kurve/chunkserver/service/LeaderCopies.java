@@ -1,6 +1,7 @@
 package io.kurve.chunkserver.service;
 
 import io.kurve.chunkserver.copyset.Command;
+import io.kurve.chunkserver.copyset.CommandCodec;
 import io.kurve.chunkserver.copyset.CommandReply;
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
 import io.kurve.chunkserver.copyset.DamagedBlockException;
@@ -8,6 +9,7 @@ import io.kurve.chunkserver.layer.Demand;
 import io.kurve.chunkserver.layer.FoldTarget;
 import io.kurve.chunkserver.layer.Layers;
 import io.kurve.chunkserver.layer.Pieces;
+import io.kurve.chunkserver.layer.RepackScan;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -22,9 +24,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's part of folding and flattening: it reads blocks from one layer and proposes them for
+ * The leader's part of folding, repacking and flattening: it reads blocks from one layer and proposes them for
  * another. Applying judges each copy again, so a copy needs no order with clients' writes (rule
  * 44).
  */
@@ -42,8 +47,11 @@ final class LeaderCopies {
   private final LeaderReads reads;
   private final AdmissionContext shared;
 
-  /** When each was found damaged. Only one batch of folds runs at a time. */
+  /** When each was found damaged. */
   private final Map<FoldTarget, Long> damagedNanos = new ConcurrentHashMap<>();
+
+  private final RepackScan scan = new RepackScan();
+  private final AtomicBoolean switching = new AtomicBoolean();
 
   LeaderCopies(
       CopysetStateMachine machine,
@@ -65,18 +73,73 @@ final class LeaderCopies {
     return batch(this::readFolds).thenApply(_ -> null);
   }
 
+  /** Proposes the switch, if this replica leads. The caller repeats this until it has taken effect. */
+  void useDenseExtents() {
+    OptionalLong term = machine.leadingTerm();
+    if (term.isPresent()
+        && !machine.withLayers(Layers::isDense)
+        && !shared.space().logIsFull()
+        && switching.compareAndSet(false, true)) {
+      log.propose(CommandCodec.encode(new Command.UseDenseExtents()), term.getAsLong(), _ -> switching.set(false));
+    }
+  }
+
+  boolean mayHaveRepacks(RepackScan.Pressure ofDisk) {
+    if (machine.leadingTerm().isEmpty()) {
+      return false;
+    }
+    RepackScan.Conditions now = conditions(ofDisk, shared.space().hasSlotForRepack(machine.copyset()));
+    return machine.withLayers(layers -> scan.isDue(layers, now));
+  }
+
+  /** Repacks one batch. */
+  CompletionStage<Void> repackSome(RepackScan.Pressure ofDisk) {
+    SpaceGate.Reserved reserved = shared.space().reserveForRepack(machine.copyset());
+    RepackScan.Conditions now = conditions(ofDisk, reserved.blocks() > 0);
+    return batch(() -> readRepacks(now))
+        .whenComplete((_, _) -> shared.space().release(reserved))
+        .thenApply(_ -> null);
+  }
+
+  private RepackScan.Conditions conditions(RepackScan.Pressure ofDisk, boolean mayAddSlot) {
+    return new RepackScan.Conditions(
+        machine.applied().index(),
+        shared.space().isControlFull(machine.copyset()) ? RepackScan.Pressure.FULL : ofDisk,
+        mayAddSlot);
+  }
+
+  private List<Command.Copy> readRepacks(RepackScan.Conditions now) throws IOException {
+    // Without pressure no write waits for a repack, so clients get most of the disk.
+    int maxBlocks = now.pressure() == RepackScan.Pressure.LOW ? MOST_BLOCKS / 4 : MOST_BLOCKS;
+    return readTargets(
+        layers -> scan.next(layers, now, MOST_COPIES, maxBlocks).stream().filter(this::isIntact).toList(),
+        target -> machine.volumeBlocks().repack(target, now.mayAddSlot()).orElse(null));
+  }
+
   private List<Command.Copy> readFolds() throws IOException {
+    return readTargets(
+        layers -> layers.foldTargets(MOST_COPIES, this::isIntact),
+        target -> machine.volumeBlocks().fold(target).orElse(null));
+  }
+
+  private boolean isIntact(FoldTarget target) {
+    return !damagedNanos.containsKey(target);
+  }
+
+  private List<Command.Copy> readTargets(Function<Layers, List<FoldTarget>> targets, TargetReader reader) throws IOException {
     long now = shared.nanoTime().getAsLong();
     damagedNanos.values().removeIf(found -> now - found > DAMAGE_RETRY.toNanos());
-    List<Command.Copy> folds = new ArrayList<>();
+    List<Command.Copy> copies = new ArrayList<>();
     for (FoldTarget target :
-        machine.withLayers(
-            layers -> layers.foldTargets(MOST_COPIES, next -> !damagedNanos.containsKey(next)))) {
-      if (isFull(folds)) {
+        machine.withLayers(targets)) {
+      if (isFull(copies)) {
         break;
       }
       try {
-        machine.volumeBlocks().fold(target).ifPresent(folds::add);
+        Command.Copy copy = reader.read(target);
+        if (copy != null) {
+          copies.add(copy);
+        }
       } catch (DamagedBlockException e) {
         damagedNanos.put(target, now);
         reads.repair(
@@ -89,7 +152,7 @@ final class LeaderCopies {
             });
       }
     }
-    return folds;
+    return copies;
   }
 
   /** Ends when the chunk takes nothing from an origin any more. */
@@ -172,5 +235,11 @@ final class LeaderCopies {
   @FunctionalInterface
   private interface Reader {
     List<Command.Copy> read() throws IOException;
+  }
+
+  @FunctionalInterface
+  private interface TargetReader {
+    /** Null if the target is outdated. */
+    Command.@Nullable Copy read(FoldTarget target) throws IOException;
   }
 }

@@ -3,13 +3,13 @@ package io.kurve.chunkserver.service;
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
 import io.kurve.chunkserver.layer.Demand;
 import io.kurve.chunkserver.layer.LayerUsage;
-import io.kurve.chunkserver.layer.Pieces;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.log.ReplicatedLogs.LogSpace;
 import io.kurve.core.metadata.ChunkserverRegistry;
+import io.kurve.core.unit.Geometry;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -26,7 +26,7 @@ final class SpaceGate {
   /** Chunks whose slot is promised, each with how many first writes of it are under way. */
   private final Map<ChunkId, Integer> creating = new HashMap<>();
 
-  private int placesUnderWay;
+  private int blocksUnderWay;
   private volatile Map<CopysetKey, Integer> spareSlots = Map.of();
   private int usedWhenTold;
   private volatile boolean controlIsFull;
@@ -48,9 +48,9 @@ final class SpaceGate {
    * To be given back with {@link #release} when the change has ended.
    *
    * @param chunk whose slot is reserved
-   * @param places for extents
+   * @param blocks for extents
    */
-  record Reserved(Optional<ChunkId> chunk, int places) implements Admission {}
+  record Reserved(Optional<ChunkId> chunk, int blocks) implements Admission {}
 
   /**
    * @param why continues a sentence that starts with the copyset
@@ -66,24 +66,46 @@ final class SpaceGate {
       return NOTHING;
     }
     if (demand.grows()
-        && (controlIsFull
-            || spareSlots.getOrDefault(machine.copyset(), 0)
-                == ChunkserverRegistry.HeartbeatReply.CONTROL_FULL)) {
+        && isControlFull(machine.copyset())) {
       return new Full(
           "can't record more changes to snapshots or clones: its control state is full");
     }
     if (demand.grows() && machine.withLayers(LayerUsage::percentOfLimit) == 100) {
       return new Full(
           "has reached a copyset's limit for what is written after snapshots, at most about 46 GiB;"
-              + " delete snapshots (`kurve snapshot list` shows their space)");
+              + " delete snapshots (`kurve snapshot list` shows their space) or run `kurve cluster upgrade`");
     }
     return reserve(
         machine.copyset(),
-        new Reserved(creates ? Optional.of(chunk.chunk()) : Optional.empty(), demand.places()),
-        demand.freePlaces());
+        new Reserved(creates ? Optional.of(chunk.chunk()) : Optional.empty(), demand.blocks()),
+        demand.freeBlocks());
   }
 
-  private synchronized Admission reserve(CopysetKey copyset, Reserved wanted, int freePlaces) {
+  /** On this disk, or on that of another member. */
+  boolean isControlFull(CopysetKey copyset) {
+    return controlIsFull || spareSlots.getOrDefault(copyset, 0) == ChunkserverRegistry.HeartbeatReply.CONTROL_FULL;
+  }
+
+  /** Whether repacking may take a slot. It leaves the last spare slot to clients (rule D9). */
+  synchronized boolean hasSlotForRepack(CopysetKey copyset) {
+    int used = store.slotsUsed();
+    long spare =
+        Math.min(
+            store.slotCount() - used - creating.size() - limits.slotReserve(),
+            spareSlots.getOrDefault(copyset, 0) - Math.max(0, used - usedWhenTold));
+    return (spare - 2) * Geometry.BLOCKS_PER_CHUNK >= blocksUnderWay;
+  }
+
+  /** Reserves no block unless {@link #hasSlotForRepack}. */
+  synchronized Reserved reserveForRepack(CopysetKey copyset) {
+    if (!hasSlotForRepack(copyset)) {
+      return NOTHING;
+    }
+    blocksUnderWay += Geometry.BLOCKS_PER_CHUNK;
+    return new Reserved(Optional.empty(), Geometry.BLOCKS_PER_CHUNK);
+  }
+
+  private synchronized Admission reserve(CopysetKey copyset, Reserved wanted, long freeBlocks) {
     int used = store.slotsUsed();
     boolean isFirst = wanted.chunk().filter(chunk -> !creating.containsKey(chunk)).isPresent();
     int free =
@@ -95,12 +117,12 @@ final class SpaceGate {
         Math.min(
             free,
             spareSlots.getOrDefault(copyset, Integer.MAX_VALUE) - Math.max(0, used - usedWhenTold));
-    if (wanted.places() > 0
-        && placesUnderWay + wanted.places() > Math.max(0, spare) * Pieces.PER_CHUNK + freePlaces) {
+    if (wanted.blocks() > 0
+        && blocksUnderWay + wanted.blocks() > Math.max(0, spare) * Geometry.BLOCKS_PER_CHUNK + freeBlocks) {
       return new Full("has no unreserved space for what is written after a snapshot");
     }
     wanted.chunk().ifPresent(chunk -> creating.merge(chunk, 1, Integer::sum));
-    placesUnderWay += wanted.places();
+    blocksUnderWay += wanted.blocks();
     return wanted;
   }
 
@@ -113,7 +135,7 @@ final class SpaceGate {
           .chunk()
           .ifPresent(chunk ->
               creating.computeIfPresent(chunk, (_, writes) -> writes == 1 ? null : writes - 1));
-      placesUnderWay -= reserved.places();
+      blocksUnderWay -= reserved.blocks();
     }
   }
 

@@ -9,6 +9,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.StoreGeneration;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import java.io.IOException;
@@ -473,6 +474,10 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
    */
   @Override
   public void checkpoint(List<CopysetControl> changed, Set<CopysetKey> removed) {
+    // The log can be ahead of the heartbeat, and older software would take layers for damage.
+    if (changed.stream().anyMatch(control -> !control.layers().isEmpty())) {
+      raiseFormat(ClusterFormat.WITH_DENSE_EXTENTS);
+    }
     syncData();
     checkpointLock.lock();
     try {

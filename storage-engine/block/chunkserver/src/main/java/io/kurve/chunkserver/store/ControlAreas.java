@@ -7,13 +7,12 @@ import io.kurve.core.disk.Disk;
 import io.kurve.core.disk.Region;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ClusterFormat;
 import java.io.IOException;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Queue;
 
 /**
  * The checkpoints in the two control areas.
@@ -40,7 +39,7 @@ final class ControlAreas {
   static final int MOST_DELTAS = 63;
 
   /** A delta is built on the heap. */
-  private static final long MOST_DELTA_BYTES = 16 << 20;
+  private static final long MOST_DELTA_BYTES = 32 << 20;
 
   private final Disk disk;
   private final StoreLayout layout;
@@ -74,7 +73,7 @@ final class ControlAreas {
             offset,
             Kind.IMAGE,
             image,
-            image.controls().values().stream().map(ControlImage::encode).iterator());
+            image.entries());
     return new Stored(area, image, 0, 0, offset + header.frameBytes());
   }
 
@@ -185,25 +184,25 @@ final class ControlAreas {
     long end = imageEnd;
     int deltas = 0;
     try {
-      NavigableMap<CopysetKey, byte[]> entries =
-          ControlImage.byCopyset(frames.readEntries(region.offset(), last));
+      ControlLoader loader = new ControlLoader();
+      loader.addImage(frames.readEntries(region.offset(), last));
       Optional<Delta> next = readDelta(end, region.end(), last.sequence() + 1);
       while (next.isPresent()) {
-        next.get().entries().forEach(entry -> ControlDelta.apply(entry, entries));
+        loader.addDelta(next.get().entries());
         last = next.get().header();
         end += last.frameBytes();
         deltas++;
         next = readDelta(end, region.end(), last.sequence() + 1);
       }
       ControlImage image =
-          new ControlImage(last.sequence(), last.storeGeneration(), ControlImage.decode(entries));
+          new ControlImage(last.sequence(), last.storeGeneration(), loader.finish());
       return new Stored(area, image, deltas, end - imageEnd, end);
     } catch (IllegalArgumentException e) {
       throw new BadFrame("its payload can't be decoded: " + e.getMessage());
     }
   }
 
-  private record Delta(Header header, List<byte[]> entries) {}
+  private record Delta(Header header, Queue<byte[]> entries) {}
 
   /** Empty where the deltas end. Only the superblock can tell whether that is too early. */
   private Optional<Delta> readDelta(long offset, long end, long sequence) {

@@ -18,6 +18,8 @@ import java.util.Optional;
  *    4  copyset id, generation
  *   20  a {@link ByteDelta} of the copyset's entry in the image; nothing if the copyset is removed
  * </pre>
+ *
+ * <p>The entries of the copyset's changed {@link StoredLayers} follow.
  */
 final class ControlDelta {
   private static final int FIXED_BYTES = 20;
@@ -41,9 +43,27 @@ final class ControlDelta {
         entries.add(
             entry(control.copyset(), ByteDelta.between(oldBytes, ControlImage.encode(control))));
         bytes += entries.getLast().length;
+        List<StoredLayers> oldLayers = before == null ? List.of() : before.layers();
+        bytes += addLayers(entries, oldLayers, control.layers(), mostBytes - bytes);
       }
     }
     return bytes <= mostBytes ? Optional.of(entries) : Optional.empty();
+  }
+
+  /** Returns the bytes added. Stops early once they exceed the limit. */
+  private static long addLayers(List<byte[]> entries, List<StoredLayers> old, List<StoredLayers> now, long maxBytes) {
+    Map<Long, StoredLayers> before = StoredLayers.byChunk(old);
+    Map<Long, StoredLayers> after = StoredLayers.byChunk(now);
+    before.keySet().forEach(chunk -> after.putIfAbsent(chunk, StoredLayers.none(chunk)));
+    long bytes = 0;
+    for (StoredLayers layers : after.values()) {
+      StoredLayers earlier = before.getOrDefault(layers.chunk(), StoredLayers.none(layers.chunk()));
+      if (bytes <= maxBytes && !layers.equals(earlier)) {
+        entries.add(layers.entrySince(earlier));
+        bytes += entries.getLast().length;
+      }
+    }
+    return bytes;
   }
 
   private static byte[] entry(CopysetKey copyset, byte[] delta) {
@@ -57,9 +77,10 @@ final class ControlDelta {
 
   /**
    * @param image the encoded entries of an image, which this changes
+   * @return the entry's copyset
    * @throws IllegalArgumentException if the entry does not fit the image
    */
-  static void apply(byte[] entry, Map<CopysetKey, byte[]> image) {
+  static CopysetKey apply(byte[] entry, Map<CopysetKey, byte[]> image) {
     if (entry.length < FIXED_BYTES) {
       throw new IllegalArgumentException("an entry of a delta is truncated");
     }
@@ -71,5 +92,6 @@ final class ControlDelta {
     } else {
       image.remove(copyset);
     }
+    return copyset;
   }
 }

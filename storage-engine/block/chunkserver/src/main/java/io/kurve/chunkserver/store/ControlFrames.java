@@ -4,9 +4,9 @@ import io.kurve.core.disk.Disk;
 import io.kurve.core.id.StoreId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
 import java.util.Iterator;
-import java.util.List;
+import java.util.Queue;
 import java.util.zip.CRC32C;
 
 /**
@@ -163,9 +163,9 @@ final class ControlFrames {
   }
 
   /** The entries of the frame at the offset, verified. */
-  List<byte[]> readEntries(long offset, Header header) throws BadFrame {
+  Queue<byte[]> readEntries(long offset, Header header) throws BadFrame {
     Payload payload = new Payload(offset, header);
-    List<byte[]> entries = new ArrayList<>();
+    Queue<byte[]> entries = new ArrayDeque<>();
     while (payload.left > 0) {
       ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
       payload.fill(length);

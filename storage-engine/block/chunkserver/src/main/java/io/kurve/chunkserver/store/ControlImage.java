@@ -17,11 +17,12 @@ import io.kurve.core.metastore.Bytes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Supplier;
 
 /**
  * The control state of all copysets, as of one checkpoint.
@@ -30,7 +31,7 @@ import java.util.UUID;
  *   0  header page, written last        4096  payload: the copysets by key
  *      0  magic "KURVECTL"                    0  u32 bytes of this copyset from 4 on
  *      8  u32 format version                  4  u32 flags: 1 = installing
- *     12  u32 copysets                        8  copyset id, generation
+ *     12  u32 entries                         8  copyset id, generation
  *     16  store UUID                         24  log term, index
  *     32  store generation                   40  u32 voters, learners, slots, state bytes
  *     40  control sequence                   56  voters, then learners, each
@@ -41,6 +42,8 @@ import java.util.UUID;
  *                                                    chunk, volume sequence number (0)
  *                                                state: opaque bytes
  * </pre>
+ *
+ * <p>In format 3, the entries of a copyset's {@link StoredLayers} follow the copyset's entry.
  *
  * <p>A {@link ControlDelta} has the same header page, with the magic "KURVEDLT".
  *
@@ -59,7 +62,7 @@ record ControlImage(
   long payloadBytes() {
     long bytes = 0;
     for (CopysetControl control : controls.values()) {
-      bytes += encodedBytes(control);
+      bytes += encodedBytes(control) + control.layerBytes();
     }
     return bytes;
   }
@@ -72,6 +75,17 @@ record ControlImage(
         + control.state().size();
   }
 
+  /** Each entry is encoded when it is asked for: the heap has no space for a second image. */
+  Iterator<byte[]> entries() {
+    List<Supplier<byte[]>> entries = new ArrayList<>();
+    for (CopysetControl control : controls.values()) {
+      entries.add(() -> encode(control));
+      control.layers().forEach(layers -> entries.add(layers::entry));
+    }
+    return entries.stream().map(Supplier::get).iterator();
+  }
+
+  /** Without the layers. */
   static byte[] encode(CopysetControl control) {
     int length = Math.toIntExact(encodedBytes(control));
     ByteBuffer out = ByteBuffer.allocate(length);
@@ -102,30 +116,8 @@ record ControlImage(
     return out.array();
   }
 
-  /**
-   * @throws IllegalArgumentException when the entries are not those of an image
-   */
-  static NavigableMap<CopysetKey, byte[]> byCopyset(List<byte[]> entries) {
-    NavigableMap<CopysetKey, byte[]> byCopyset = new TreeMap<>();
-    for (byte[] entry : entries) {
-      if (byCopyset.put(copyset(wrap(entry).position(COPYSET_OFFSET)), entry) != null) {
-        throw new IllegalArgumentException("a copyset has two control states");
-      }
-    }
-    return byCopyset;
-  }
-
-  /**
-   * @param entries emptied on the way, so that the heap does not hold a large image twice
-   * @throws IllegalArgumentException when the entries are not those of an image
-   */
-  static NavigableMap<CopysetKey, CopysetControl> decode(NavigableMap<CopysetKey, byte[]> entries) {
-    NavigableMap<CopysetKey, CopysetControl> controls = new TreeMap<>();
-    while (!entries.isEmpty()) {
-      CopysetControl control = decodeOne(wrap(entries.pollFirstEntry().getValue()));
-      controls.put(control.copyset(), control);
-    }
-    return controls;
+  static CopysetKey copysetOf(byte[] entry) {
+    return copyset(wrap(entry).position(COPYSET_OFFSET));
   }
 
   private static ByteBuffer wrap(byte[] entry) {
@@ -139,7 +131,11 @@ record ControlImage(
     return new CopysetKey(new CopysetId(in.getLong()), new CopysetGeneration(in.getLong()));
   }
 
-  private static CopysetControl decodeOne(ByteBuffer in) {
+  /**
+   * @throws IllegalArgumentException when the entry is not that of a copyset
+   */
+  static CopysetControl decode(byte[] entry, List<StoredLayers> layers) {
+    ByteBuffer in = wrap(entry);
     int end = in.getInt() + in.position();
     boolean installing = (in.getInt() & 1) != 0;
     CopysetKey copyset = copyset(in);
@@ -166,7 +162,7 @@ record ControlImage(
     }
     byte[] state = new byte[stateBytes];
     in.get(state);
-    return new CopysetControl(copyset, at, membership, installing, slots, Bytes.copyOf(state));
+    return new CopysetControl(copyset, at, membership, installing, slots, Bytes.copyOf(state), layers);
   }
 
   /**

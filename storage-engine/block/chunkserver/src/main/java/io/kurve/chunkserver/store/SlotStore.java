@@ -34,6 +34,7 @@ public interface SlotStore {
    *
    * @param installing the blocks are a mixture: see ReplicatedStateMachine.install
    * @param state opaque to the store
+   * @param layers of the chunks that have dense extents, by chunk id
    */
   record CopysetControl(
       CopysetKey copyset,
@@ -41,10 +42,22 @@ public interface SlotStore {
       Membership membership,
       boolean installing,
       List<Slot> slots,
-      Bytes state) {
+      Bytes state,
+      List<StoredLayers> layers) {
     /** The next checkpoint is written as a difference from this one, which must not change. */
     public CopysetControl {
       slots = List.copyOf(slots);
+      layers = List.copyOf(layers);
+    }
+
+    /** Without dense extents. */
+    public CopysetControl(CopysetKey copyset, LogPosition at, Membership membership, boolean installing, List<Slot> slots, Bytes state) {
+      this(copyset, at, membership, installing, slots, state, List.of());
+    }
+
+    /** What the layers take in an image. */
+    public long layerBytes() {
+      return layers.stream().mapToLong(StoredLayers::entryBytes).sum();
     }
   }
 

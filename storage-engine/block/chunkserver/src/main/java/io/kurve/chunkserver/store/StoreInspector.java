@@ -75,6 +75,6 @@ public final class StoreInspector {
         control.membership(),
         control.installing(),
         control.slots().size(),
-        control.state().size());
+        Math.toIntExact(control.state().size() + control.layerBytes()));
   }
 }

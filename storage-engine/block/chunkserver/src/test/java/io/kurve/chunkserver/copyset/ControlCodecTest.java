@@ -33,7 +33,7 @@ class ControlCodecTest {
     golden.assertWrites(
         ControlCodec.encode(sample(), CHUNKS, ControlImages.NO_LAST_CHANGES).toArray());
     ControlCodec.Decoded read =
-        ControlCodec.decode(Bytes.copyOf(golden.read()), address -> address);
+        ControlCodec.decode(Bytes.copyOf(golden.read()), List.of(), address -> address);
     assertThat(read.chunks()).isEqualTo(CHUNKS);
     assertThat(ControlCodec.encode(read.control(), read.chunks(), read.lastChanges()).toArray())
         .isEqualTo(golden.read());
@@ -42,7 +42,7 @@ class ControlCodecTest {
   @Test
   void theFencedListsOfVersionOneBecomeTheHighestAdmitted() {
     byte[] old = new GoldenFile(getClass(), "copyset-control-v1.hex").read();
-    ControlCodec.Decoded read = ControlCodec.decode(Bytes.copyOf(old), address -> address);
+    ControlCodec.Decoded read = ControlCodec.decode(Bytes.copyOf(old), List.of(), address -> address);
     assertThat(ControlCodec.encode(read.control(), read.chunks(), read.lastChanges()).toArray())
         .isEqualTo(ControlCodec.encode(sample(), CHUNKS, ControlImages.NO_LAST_CHANGES).toArray());
   }
@@ -50,9 +50,9 @@ class ControlCodecTest {
   @Test
   void aNewerVersionIsRefusedByName() {
     byte[] newer = ControlCodec.encode(sample(), CHUNKS, ControlImages.NO_LAST_CHANGES).toArray();
-    newer[4] = 4;
-    assertThatThrownBy(() -> ControlCodec.decode(Bytes.copyOf(newer), address -> address))
-        .hasMessageContaining("its version is 4, not 3")
+    newer[4] = 5;
+    assertThatThrownBy(() -> ControlCodec.decode(Bytes.copyOf(newer), List.of(), address -> address))
+        .hasMessageContaining("its version is 5, not 4")
         .extracting(failure -> ((KurveException) failure).cure())
         .asString()
         .contains("newer version of Kurve");
@@ -64,12 +64,12 @@ class ControlCodecTest {
     for (int bit = 0; bit < good.length * 8; bit++) {
       byte[] bad = good.clone();
       bad[bit / 8] ^= (byte) (1 << (bit % 8));
-      assertThatThrownBy(() -> ControlCodec.decode(Bytes.copyOf(bad), address -> address))
+      assertThatThrownBy(() -> ControlCodec.decode(Bytes.copyOf(bad), List.of(), address -> address))
           .isInstanceOf(KurveException.class);
     }
     for (int length = 0; length < good.length; length++) {
       byte[] cut = Arrays.copyOf(good, length);
-      assertThatThrownBy(() -> ControlCodec.decode(Bytes.copyOf(cut), address -> address))
+      assertThatThrownBy(() -> ControlCodec.decode(Bytes.copyOf(cut), List.of(), address -> address))
           .isInstanceOf(KurveException.class);
     }
   }

@@ -299,7 +299,7 @@ class SnapshotLayersTest {
     GoldenFile control = new GoldenFile(getClass(), "copyset-control-v3.hex");
     control.assertWrites(replica.store.control().state().toArray());
     ControlCodec.Decoded read =
-        ControlCodec.decode(Bytes.copyOf(control.read()), address -> address);
+        ControlCodec.decode(Bytes.copyOf(control.read()), List.of(), address -> address);
     assertThat(ControlCodec.encode(read.control(), read.chunks(), read.lastChanges()).toArray())
         .isEqualTo(control.read());
 

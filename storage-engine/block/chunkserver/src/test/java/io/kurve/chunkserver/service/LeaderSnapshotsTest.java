@@ -63,7 +63,7 @@ class LeaderSnapshotsTest {
 
   private void dropSnapshot() {
     assertThat(step(WITHOUT, new SnapshotStep.Drop(1))).isCompletedWithValue(true);
-    world.copysets.extents().foldSome();
+    world.copysets.extents().runOnce();
     settle();
   }
 

@@ -1,0 +1,51 @@
+package io.kurve.chunkserver.layer;
+
+import io.kurve.core.unit.Geometry;
+import java.util.BitSet;
+
+/** The free blocks of one slot of extents. At first there is none. */
+final class FreeBlocks {
+  private final BitSet free = new BitSet();
+
+  /** No free range is longer. It only saves searches, so replicas may differ in it (rule D7). */
+  private int longest;
+
+  /** The start of the first range of at least so many blocks; -1 if there is none. */
+  int lowestFit(int count) {
+    if (count > longest) {
+      return -1;
+    }
+    int longestSeen = 0;
+    int first = free.nextSetBit(0);
+    while (first >= 0) {
+      int length = freeFrom(first);
+      if (length >= count) {
+        return first;
+      }
+      longestSeen = Math.max(longestSeen, length);
+      first = free.nextSetBit(first + length);
+    }
+    longest = longestSeen;
+    return -1;
+  }
+
+  int freeFrom(int first) {
+    return free.nextClearBit(first) - first;
+  }
+
+  void take(int first, int count) {
+    free.clear(first, first + count);
+  }
+
+  void release(int first, int count) {
+    free.set(first, first + count);
+    longest = Math.max(longest, freeFrom(free.previousClearBit(first) + 1));
+  }
+
+  BitSet taken() {
+    BitSet taken = new BitSet();
+    taken.set(0, Geometry.BLOCKS_PER_CHUNK);
+    taken.andNot(free);
+    return taken;
+  }
+}
