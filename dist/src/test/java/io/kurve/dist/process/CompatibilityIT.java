@@ -149,6 +149,57 @@ final class CompatibilityIT {
     }
   }
 
+  @ParameterizedTest
+  @MethodSource(LATER_RELEASES)
+  void d25SnapshotsAndClonesMigrateUnderIoWithAKillAtEachStep(Release release) throws Exception {
+    Path old = release.build();
+    try (TestPlayground playground = upWithData(old);
+        SteadyFio _ = SteadyFio.gentle("/dev/kurve/demo")) {
+      OldCluster before = new OldCluster(playground, old);
+      Path device = Path.of("/dev/kurve/db");
+      before.create("db", 16, "--block-size=4096");
+      DeviceImage image = new DeviceImage(16 * MIB);
+      image.write(device, 0, 16 * MIB);
+      List<DeviceImage> snapshots = new ArrayList<>();
+      for (int n = 0; n < 3; n++) {
+        before.json("snapshot", "create", "db@" + n, "data@" + n, "demo@" + n);
+        snapshots.add(image.copy());
+        image.scatter(device, 128);
+      }
+      before.json("volume", "create", "clone", "--from", "db@1");
+      before.json("volume", "attach", "clone");
+      DeviceImage clone = snapshots.get(1).copy();
+      clone.scatter(device.resolveSibling("clone"), 32);
+
+      // Old and new replicas fold and place extents side by side, and the old ones can return.
+      replace(playground, Shell.ROOT, List.of("chunkserver-1", "chunkserver-2"));
+      before.json("snapshot", "delete", "data@1");
+      image.scatter(device, 32);
+      replace(playground, old, List.of("chunkserver-1"));
+      replace(playground, Shell.ROOT, SERVERS);
+      assertThat(playground.json("cluster", "upgrade").get("previous_format").asInt()).isEqualTo(2);
+      for (String server : SERVERS.reversed()) {
+        replace(playground, Shell.ROOT, List.of(server));
+        image.scatter(device, 32);
+        image.assertIsOn(device);
+      }
+
+      TestVolumes volumes = new TestVolumes(playground);
+      Deadline.await(
+          "the old extents take only their blocks",
+          () -> {
+            long used = volumes.usedBytes("db");
+            return used > 16L * MIB && used < 21L * MIB;
+          });
+      for (int n = 0; n < snapshots.size(); n++) {
+        snapshots.get(n).assertIsOn(volumes.create("check-" + n, "--from", "db@" + n));
+      }
+      clone.assertIsOn(device.resolveSibling("clone"));
+      assertSameBytes("data");
+      assertOldServerRefuses(playground, old, "chunkserver-3");
+    }
+  }
+
   private TestPlayground upWithSpace(Path old) throws Exception {
     return TestPlayground.upWithBuild(
         old, folder, "--size", "32MiB", "--disk-size", "2GiB", "--hosts", "2");

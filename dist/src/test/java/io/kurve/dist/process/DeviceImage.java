@@ -42,6 +42,14 @@ final class DeviceImage {
     System.arraycopy(data, 0, content, offset, length);
   }
 
+  /** Writes so many pages of 8 KiB at random offsets. */
+  void scatter(Path device, int pages) throws IOException {
+    int pageBytes = 8192;
+    for (int n = 0; n < pages; n++) {
+      write(device, ThreadLocalRandom.current().nextInt(content.length / pageBytes) * pageBytes, pageBytes);
+    }
+  }
+
   void assertIsOn(Path device) throws IOException {
     assertThat(Arrays.mismatch(read(device, 0, content.length), content))
         .as("the offset of the first wrong byte on %s", device)

@@ -26,6 +26,7 @@ import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
 import io.kurve.core.metadata.ChunkserverRegistry.Newcomer;
 import io.kurve.core.metadata.ChunkserverRegistry.Registration;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.unit.ChunkserverHeap;
@@ -61,6 +62,10 @@ final class SimChunkserver {
   private final FormattedDisks.Size size;
   private final Set<StoreId> stores = new TreeSet<>();
   private final SeededRandom random;
+
+  /** The store learns the newest format late, so that copysets switch under faults. */
+  private int answersInFormat2 = 4;
+
   private StoreId storeId;
   private boolean touched;
   private boolean isOld;
@@ -368,7 +373,8 @@ final class SimChunkserver {
     private void obey(HeartbeatReply reply, Copysets opened) {
       if (memory.answered(reply.authority())) {
         memory.save();
-        memory.raiseFormat(reply.format());
+        int learned = answersInFormat2-- > 0 ? ClusterFormat.WITH_SNAPSHOTS : ClusterFormat.NEWEST;
+        memory.raiseFormat(Math.min(reply.format(), learned));
         opened.extents().allow(reply.spareSlots());
         reply.founding().forEach(opened::open);
       }

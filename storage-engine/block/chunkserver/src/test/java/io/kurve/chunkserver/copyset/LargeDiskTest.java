@@ -255,7 +255,7 @@ final class LargeDiskTest {
         .isLessThan(ChunkserverHeap.metadataBytes(ChunkserverHeap.bytesFor(DISK_BYTES)) / 2);
   }
 
-  private static long liveHeapBytes() {
+  static long liveHeapBytes() {
     ManagementFactory.getMemoryMXBean().gc();
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }

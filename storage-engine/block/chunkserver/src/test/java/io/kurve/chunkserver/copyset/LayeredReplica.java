@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.chunkserver.layer.FoldTarget;
 import io.kurve.chunkserver.layer.Pieces;
+import io.kurve.chunkserver.layer.RepackScan;
 import io.kurve.core.checksum.BlockChecksum;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.AttachmentId;
@@ -143,6 +144,23 @@ final class LayeredReplica {
       folds.add(replica.machine.volumeBlocks().fold(target).orElseThrow());
     }
     return folds;
+  }
+
+  void useDenseExtents() {
+    done(new Command.UseDenseExtents());
+  }
+
+  /** What one pass finds. Read, but not applied. */
+  List<Command> repacks(RepackScan.Pressure pressure, boolean mayAddSlot) throws IOException {
+    RepackScan scan = new RepackScan();
+    RepackScan.Conditions now = new RepackScan.Conditions(0, pressure, mayAddSlot);
+    List<Command> repacks = new ArrayList<>();
+    while (replica.machine.<Boolean>withLayers(layers -> scan.isDue(layers, now))) {
+      for (FoldTarget target : replica.machine.withLayers(layers -> scan.next(layers, now, 2, 512))) {
+        repacks.add(replica.machine.volumeBlocks().repack(target, mayAddSlot).orElseThrow());
+      }
+    }
+    return repacks;
   }
 
   void foldAll() throws IOException {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kurve.chunkserver.layer.ChangedBlocks;
 import io.kurve.chunkserver.layer.LayerUsage;
 import io.kurve.chunkserver.layer.Pieces;
+import io.kurve.chunkserver.layer.RepackScan;
+import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ClusterFormat;
@@ -74,6 +76,19 @@ class SnapshotModelTest {
     assertThat(skipped).isGreaterThan(SEEDS);
   }
 
+  @Test
+  void d7DenseExtentsMatchTheModelAcrossTheSwitchPowerLossesAndInstalls() throws Exception {
+    List<Interruption> interruptions = List.of(History::losePower, History::install, History::installWithPowerLosses);
+    int repacks = 0;
+    for (int seed = 4000; seed < 4000 + SEEDS; seed++) {
+      History history = new History(seed);
+      history.switchAt = 1 + history.random.nextInt(STEPS / 2);
+      history.run(interruptions.get(seed % interruptions.size()));
+      repacks += history.repacks;
+    }
+    assertThat(repacks).isGreaterThan(SEEDS);
+  }
+
   @FunctionalInterface
   private interface Interruption {
     void happen(History history) throws Exception;
@@ -89,6 +104,11 @@ class SnapshotModelTest {
     private final Replica lagging = new Replica(256);
     private final PowerSupply power = new PowerSupply(follower);
     private long skippedChunks;
+    private int repacks;
+
+    /** The first step with dense extents. */
+    private int switchAt = Integer.MAX_VALUE;
+
     private final NavigableMap<Long, byte[][]> volumes = new TreeMap<>();
     private final Map<Lineage.Origin, byte[][]> snapshots = new LinkedHashMap<>();
 
@@ -110,6 +130,10 @@ class SnapshotModelTest {
       volumes.put(
           seed % 2 == 0 ? layers.create() : layers.createInFormat1(), new byte[CHUNKS][BLOCKS]);
       for (int step = 1; step <= STEPS; step++) {
+        if (step >= switchAt && (step - switchAt) % 8 == 0) {
+          layers.useDenseExtents();
+          fragmentAndRepack(oneOf(volumes.keySet()));
+        }
         step();
         if (step % stepsBetween == 0) {
           interruption.happen(this);
@@ -164,6 +188,24 @@ class SnapshotModelTest {
           for (int n = 0; n < count; n++) {
             blocks[first + n] = (byte) (value + n);
           }
+        }
+      }
+    }
+
+    private void fragmentAndRepack(long volume) throws IOException {
+      int index = random.nextInt(CHUNKS);
+      int first = random.nextInt(3) * Pieces.BLOCKS;
+      for (int n = 0; n < 10; n++) {
+        int block = first + random.nextInt(Pieces.BLOCKS);
+        int value = random.nextInt(256);
+        layers.write(volume, index, block, 1, value);
+        content(volume)[index][block] = (byte) value;
+      }
+      for (Command repack : layers.repacks(RepackScan.Pressure.HIGH, random.nextBoolean())) {
+        delayed.add(repack);
+        if (random.nextBoolean()) {
+          layers.done(repack);
+          repacks++;
         }
       }
     }
@@ -326,6 +368,11 @@ class SnapshotModelTest {
       follower.follow(leader);
       // Equal control states and slots show equal snapshots.
       assertThat(follower.machine.digest()).as("seed %d", seed).isEqualTo(leader.machine.digest());
+      for (SlotStore.Slot slot : leader.machine.slotsInOrder()) {
+        assertThat(follower.machine.deviceBlocks().inUse(slot.address()))
+            .as("seed %d", seed)
+            .isEqualTo(leader.machine.deviceBlocks().inUse(slot.address()));
+      }
       compare(follower, volumes);
       compare();
     }

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.chunkserver.copyset.ReplicaPeer.Manifest;
 import io.kurve.chunkserver.copyset.Samples;
+import io.kurve.chunkserver.store.StoredLayers;
 import io.kurve.core.data.ReplicaMessages.CheckpointManifest;
 import io.kurve.core.data.ReplicaMessages.CheckpointQuery;
 import io.kurve.core.log.LogPosition;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.testkit.golden.GoldenFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -87,5 +89,31 @@ class CheckpointCodecTest {
     CheckpointManifest message = CheckpointCodec.encode(sent, new CheckpointQuery(page));
     new GoldenFile(getClass(), name).assertWrites(Bytes.copyOf(message.controlState()).toArray());
     assertThat(CheckpointCodec.fetch(_ -> message)).isEqualTo(sent);
+  }
+
+  private static Manifest withLayers(int stateBytes, int layerBytes) {
+    Manifest plain = manifest(5, 2, stateBytes);
+    byte[] layer = new byte[layerBytes];
+    new Random(2).nextBytes(layer);
+    List<StoredLayers> layers =
+        LongStream.of(101, 102).mapToObj(chunk -> StoredLayers.none(chunk).replace(0, 0, List.of(layer, layer))).toList();
+    return new Manifest(plain.at(), plain.membership(), plain.state(), plain.chunks(), layers);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"48, 18", "524286, 18", "524288, 18", "600000, 700000"})
+  void layersContinueAcrossPages(int stateBytes, int layerBytes) throws Exception {
+    Manifest sent = withLayers(stateBytes, layerBytes);
+    assertThat(CheckpointCodec.fetch(query -> CheckpointCodec.encode(sent, query))).isEqualTo(sent);
+  }
+
+  @Test
+  void layersHaveTheGoldenBytesAndDamageIsNoticed() {
+    CheckpointManifest page = CheckpointCodec.encode(withLayers(4, 18), new CheckpointQuery(1));
+    byte[] bytes = Bytes.copyOf(page.controlState()).toArray();
+    new GoldenFile(getClass(), "checkpoint-payload-v3.hex").assertWrites(bytes);
+    bytes[bytes.length - 8]++;
+    CheckpointManifest damaged = new CheckpointManifest(page.at(), ServiceWorld.MEMBERS, ByteBuffer.wrap(bytes));
+    assertThatThrownBy(() -> CheckpointCodec.fetch(_ -> damaged)).hasMessage("the checkpoint is malformed");
   }
 }

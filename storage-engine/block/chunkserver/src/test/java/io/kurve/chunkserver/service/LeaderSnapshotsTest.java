@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.kurve.chunkserver.copyset.Samples;
 import io.kurve.chunkserver.layer.ExtentSlots;
+import io.kurve.chunkserver.layer.Footprint;
 import io.kurve.chunkserver.layer.LayerUsage;
 import io.kurve.chunkserver.layer.Pieces;
 import io.kurve.chunkserver.store.SlotStore;
@@ -16,6 +17,7 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverRegistry;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.SnapshotStep;
 import io.kurve.core.metadata.VolumeUsage;
@@ -269,5 +271,60 @@ class LeaderSnapshotsTest {
     assertThat(step(lineage, new SnapshotStep.DropOrigin())).isCompletedWithValue(true);
     assertThat(world.replica.machine().usage())
         .contains(new VolumeUsage(clone, Geometry.CHUNK_BYTES, Geometry.CHUNK_BYTES, Map.of()));
+  }
+
+  private void runUpkeep() {
+    world.copysets.extents().runOnce();
+    settle();
+  }
+
+  private Footprint footprint() {
+    return world.replica.machine().withLayers(Footprint::of);
+  }
+
+  @Test
+  void d25ALeaderSwitchesToDenseExtentsOnlyInFormat3() {
+    world.store.format = ClusterFormat.WITH_SNAPSHOTS;
+    written(101, 0, 1);
+    takeSnapshot();
+    written(101, 0, 2);
+    runUpkeep();
+    assertThat(footprint().storedBytes()).as("layers that older software can't read").isZero();
+
+    world.store.format = ClusterFormat.WITH_DENSE_EXTENTS;
+    runUpkeep();
+
+    assertThat(footprint().storedBytes()).isPositive();
+    assertReads(0, 2);
+  }
+
+  @Test
+  void aFullControlAreaIsRelievedByRepacking() {
+    world.store.format = ClusterFormat.WITH_DENSE_EXTENTS;
+    written(101, 0, 1);
+    takeSnapshot();
+    for (int block = 9; block >= 0; block--) {
+      written(101, block, block);
+    }
+    long before = footprint().storedBytes();
+    world.copysets.extents().allow(Map.of(Samples.COPYSET, 5));
+    runUpkeep();
+    assertThat(footprint().storedBytes()).isEqualTo(before);
+
+    world.copysets.extents().allow(Map.of(Samples.COPYSET, ChunkserverRegistry.HeartbeatReply.CONTROL_FULL));
+    assertThat(write(101, 20, 3)).isEqualTo("NO_SPACE");
+    runUpkeep();
+
+    assertThat(footprint().storedBytes()).isLessThan(before);
+    assertReads(7, 7);
+  }
+
+  @Test
+  void d9RepackingTakesNoReservedSlotAndLeavesTheLastSpareOne() {
+    SpaceGate gate = new SpaceGate(world.store, world.logs::space, ServiceLimits.defaults());
+    assertThat(gate.reserveForRepack(Samples.COPYSET).blocks()).isZero();
+    gate.allow(Map.of(Samples.COPYSET, 2));
+    assertThat(gate.reserveForRepack(Samples.COPYSET).blocks()).isPositive();
+    assertThat(gate.reserveForRepack(Samples.COPYSET).blocks()).isZero();
   }
 }

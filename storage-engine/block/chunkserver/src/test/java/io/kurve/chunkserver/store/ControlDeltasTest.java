@@ -13,6 +13,7 @@ import io.kurve.core.disk.Disk;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.CopysetKey;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.testkit.disk.PowerLoss;
 import io.kurve.testkit.disk.SyntheticDisk;
@@ -192,5 +193,48 @@ final class ControlDeltasTest {
             .put(frame.slice(0, 60))
             .put(frame.slice(Page.BYTES, payloadBytes));
     new GoldenFile(getClass(), "control-delta-v1.hex").assertWrites(used.array());
+  }
+
+  /** Adds, replaces and removes layers, and now and then all layers of a chunk. */
+  private static CopysetControl withChangedLayers(CopysetControl before, int index, Random random) {
+    Map<Long, StoredLayers> layers = StoredLayers.byChunk(before.layers());
+    for (long chunk = 1; chunk <= 4; chunk++) {
+      StoredLayers old = layers.getOrDefault(chunk, StoredLayers.none(chunk));
+      byte[] layer = new byte[1 + random.nextInt(40)];
+      random.nextBytes(layer);
+      int from = random.nextInt(old.count() + 1);
+      int to = Math.min(old.count(), from + random.nextInt(3));
+      layers.put(chunk, old.replace(from, to, List.of(layer)));
+    }
+    layers.remove(index % 5L);
+    CopysetControl plain = stateAt(index);
+    return new CopysetControl(COPYSET_A, plain.at(), plain.membership(), false, List.of(), plain.state(), List.copyOf(layers.values()));
+  }
+
+  @Test
+  void d10AnImageWithItsDeltasHasTheCapturedLayersAfterAnyPowerCut() {
+    boolean finished = false;
+    for (int cut = 1; !finished; cut++) {
+      Random random = new Random(cut);
+      VolatileDisk victim = StoreFixture.formattedDisk(cut);
+      ChunkStore store = inFormat2(victim);
+      checkpoint(store, 1, 1);
+      CopysetControl durable = stateAt(1);
+      CopysetControl next = durable;
+      victim.losePowerAt(cut);
+      try {
+        for (int index = 2; index <= 7; index++) {
+          CopysetControl abandoned = withChangedLayers(durable, index, random);
+          next = withChangedLayers(abandoned, index, random);
+          store.checkpoint(List.of(next), Set.of());
+          durable = next;
+        }
+        finished = true;
+        assertThat(store.format()).isEqualTo(ClusterFormat.WITH_DENSE_EXTENTS);
+      } catch (PowerLoss e) {
+        victim.restart();
+        assertThat(open(victim).controls().get(COPYSET_A)).as("layers after cut %d", cut).isIn(durable, next);
+      }
+    }
   }
 }

@@ -32,8 +32,14 @@ import java.util.function.Supplier;
  * snapshot must therefore show both volumes as they were after one of these changes (rule 40).
  */
 public final class SnapshotWorkload {
-  /** Neighbours in one piece, neighbours across two pieces, and a block on its own. */
-  private static final int[] BLOCKS = {0, 1, 63, 64, 200};
+  /** Neighbours in one piece, neighbours across two pieces, a block on its own, and a range. */
+  private static final int[] BLOCKS = {0, 1, 63, 64, 200, 260};
+
+  /** The range's position in {@link #BLOCKS}. Its blocks hold the multiples of its stamp. */
+  private static final int RANGE = BLOCKS.length - 1;
+
+  /** More extents than a leader leaves in a piece that a snapshot sees. */
+  private static final int RANGE_BLOCKS = 17;
 
   private static final int VOLUMES = 2;
   private static final int MOST_SNAPSHOTS = 4;
@@ -128,6 +134,9 @@ public final class SnapshotWorkload {
       change(oneOf(volumes));
     }
     if (kept.isEmpty() || (kept.size() + VOLUMES <= MOST_SNAPSHOTS && random.chance(2))) {
+      if (!kept.isEmpty()) {
+        fragment(volumes.get(kept.getLast().volume()));
+      }
       snapshot();
       return;
     }
@@ -142,7 +151,7 @@ public final class SnapshotWorkload {
   }
 
   private void change(Open volume) throws InterruptedException {
-    int block = random.nextInt(BLOCKS.length);
+    int block = random.nextInt(RANGE);
     switch (random.nextInt(12)) {
       case 0 -> {
         await(volume.device().discard().apply(0L, (long) Geometry.CHUNK_BYTES));
@@ -158,6 +167,17 @@ public final class SnapshotWorkload {
         volume.stamps().set(block, stamp);
       }
     }
+  }
+
+  /** Writes the range backwards, so that it is repacked after the next snapshot. */
+  private void fragment(Open volume) throws InterruptedException {
+    long stamp = ++lastStamp;
+    for (long block = RANGE_BLOCKS - 1; block >= 0; block--) {
+      long at = offset(RANGE) + block * Geometry.BLOCK_BYTES;
+      ByteBuffer content = block(stamp + block * stamp);
+      insist(() -> volume.device().write().apply(at, content.duplicate()));
+    }
+    volume.stamps().set(RANGE, stamp);
   }
 
   private void snapshot() throws InterruptedException {
@@ -286,12 +306,16 @@ public final class SnapshotWorkload {
   private List<Long> read(Open volume) throws InterruptedException {
     List<Long> stamps = new ArrayList<>();
     for (int block = 0; block < BLOCKS.length; block++) {
-      ByteBuffer seen = ByteBuffer.allocate(Geometry.BLOCK_BYTES);
+      int count = block == RANGE ? RANGE_BLOCKS : 1;
+      ByteBuffer seen = ByteBuffer.allocate(count * Geometry.BLOCK_BYTES);
       await(volume.device().read().apply(offset(block), seen));
-      if (!seen.equals(block(seen.getLong(0)))) {
-        throw new AssertionError(volume.volume().name() + " holds bytes that nobody has written");
+      for (int n = 0; n < count; n++) {
+        if (!seen.slice(n * Geometry.BLOCK_BYTES, Geometry.BLOCK_BYTES).equals(block(seen.getLong(0) * (n + 1L)))) {
+          throw new AssertionError(volume.volume().name() + " holds bytes that nobody has written");
+        }
       }
-      stamps.add(seen.getLong(0));
+
+  stamps.add(seen.getLong(0));
     }
     return stamps;
   }
