@@ -99,7 +99,7 @@ final class StartIT {
       file.seek(offset);
       file.readFully(bytes);
       ByteBuffer page = ByteBuffer.wrap(bytes);
-      page.putInt(VERSION_OFFSET, 3);
+      page.putInt(VERSION_OFFSET, 4);
       CRC32C checksum = new CRC32C();
       checksum.update(bytes, 0, PAGE_BYTES - Integer.BYTES);
       page.putInt(PAGE_BYTES - Integer.BYTES, (int) checksum.getValue());

@@ -1,5 +1,6 @@
 package io.kurve.simulation;
 
+import io.kurve.chunkserver.layer.Layers;
 import io.kurve.chunkserver.server.Reporter;
 import io.kurve.chunkserver.server.SharedCheckpoints;
 import io.kurve.chunkserver.server.StoreMemory;
@@ -62,10 +63,6 @@ final class SimChunkserver {
   private final FormattedDisks.Size size;
   private final Set<StoreId> stores = new TreeSet<>();
   private final SeededRandom random;
-
-  /** The store learns the newest format late, so that copysets switch under faults. */
-  private int answersInFormat2 = 4;
-
   private StoreId storeId;
   private boolean touched;
   private boolean isOld;
@@ -373,8 +370,11 @@ final class SimChunkserver {
     private void obey(HeartbeatReply reply, Copysets opened) {
       if (memory.answered(reply.authority())) {
         memory.save();
-        int learned = answersInFormat2-- > 0 ? ClusterFormat.WITH_SNAPSHOTS : ClusterFormat.NEWEST;
-        memory.raiseFormat(Math.min(reply.format(), learned));
+        // The store learns format 3 late, so that extents of format 2 migrate under faults.
+        boolean learns =
+            opened.all().stream().anyMatch(replica -> replica.machine().withLayers(Layers::usesSparseExtents))
+                && random.chance(2);
+        memory.raiseFormat(learns ? reply.format() : Math.min(reply.format(), ClusterFormat.WITH_SNAPSHOTS));
         opened.extents().allow(reply.spareSlots());
         reply.founding().forEach(opened::open);
       }

@@ -76,8 +76,7 @@ final class ChunkEditor {
           } else {
             writeLayer(layer.with(version, volume.placement().write(layer, mask)), mask, from);
           }
-
-  });
+      });
     return edits.list();
   }
 
@@ -110,8 +109,7 @@ final class ChunkEditor {
               volume.put(chunk, layer.with(version, cleared));
             }
           }
-
-  });
+      });
     volume.dropIfEmpty(chunk, edits);
     return edits.list();
   }

@@ -53,8 +53,7 @@ record ChunkView(
           left &= ~layer.mask();
         }
       }
-
-  long inBase = left & chunk.base.get(piece);
+      long inBase = left & chunk.base.get(piece);
       if (inBase != 0) {
         visitor.visit(chunk.address, piece * Pieces.BLOCKS, inBase);
       }
@@ -105,8 +104,7 @@ record ChunkView(
         PieceLayer layer = chunk.layer(at).get(piece);
         changed |= layer == null ? 0 : layer.mask();
       }
-
-  changed |= chunk.birth > after ? chunk.base.get(piece) : 0;
+      changed |= chunk.birth > after ? chunk.base.get(piece) : 0;
     }
     return changed;
   }

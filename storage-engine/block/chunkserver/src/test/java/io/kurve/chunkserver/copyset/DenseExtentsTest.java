@@ -174,7 +174,7 @@ class DenseExtentsTest {
     replica.checkpoint();
 
     layers.repacks(RepackScan.Pressure.LOW, false).forEach(layers::done);
-    layers.write(volume, 0, 30, 20, 1); // reuses the places that the checkpoint names
+    layers.write(volume, 0, 30, 19, 1); // reuses the places that the checkpoint names
     replica.crashAndReplay(random);
 
     assertThat(changes(first, second)).as("changed blocks").containsExactly(new ByteRange(0, 20 * BLOCK));
