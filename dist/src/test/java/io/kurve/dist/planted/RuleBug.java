@@ -378,8 +378,8 @@ enum RuleBug {
   EXTENT_VERSION_LOST_AT_A_RESTART(
       "chunkserver",
       "layer/LayerCodec",
-      "extent.version = in.getInt();",
-      "extent.version = 0 * in.getInt();",
+      "int version = in.getInt();",
+      "int version = 0 * in.getInt();",
       "copyset/SnapshotModelTest",
       "rule36ReplayAfterAPowerLossRestoresEveryLayerWithoutReadingABlock",
       "[seed 1000]"),
@@ -396,8 +396,8 @@ enum RuleBug {
   EXTENT_TRUSTED_BEYOND_ITS_MASK(
       "chunkserver",
       "layer/LayerCodec",
-      "extent.mask = in.getLong();",
-      "extent.mask = in.getLong() | Pieces.ALL;",
+      "long mask = in.getLong();",
+      "long mask = in.getLong() | Pieces.ALL;",
       "copyset/SnapshotLayersTest",
       "rule38AClearBitHidesWhatTheDiskHolds",
       "[20, 30, 0]"),
@@ -449,9 +449,9 @@ enum RuleBug {
 
   OUTDATED_FOLD_APPLIED(
       "chunkserver",
-      "layer/Layers",
-      "target(chunk, target.piece(), extent).equals(target)",
-      "extent.birth == target.birth()",
+      "layer/ChunkLayers",
+      "found.version() == target.version()",
+      "true",
       "copyset/SnapshotLayersTest",
       "rule44AFoldThatAWriteHasOvertakenChangesNothing",
       "[20]"),
@@ -518,6 +518,69 @@ enum RuleBug {
       "SnapshotReserveTest",
       "d13AnUpgradedPoolWithoutSpaceForItsReserveWarnsAndKeepsItsSpareSlots",
       "the spare slots"),
+
+  HIDDEN_BLOCKS_TAKEN_AT_A_START(
+      "chunkserver",
+      "layer/DensePlacement",
+      "layer.find(Pieces.ALL, visitor);",
+      "layer.extents().forEach(extent -> extent.find(Pieces.ALL, visitor));",
+      "copyset/DenseExtentsTest",
+      "d7AHiddenBlockIsFreeAlsoAfterARestart",
+      "the place after the replay"),
+
+  FOLD_ADDS_METADATA(
+      "chunkserver",
+      "layer/ChunkEditor",
+      "if (volume.isDense())",
+      "if (false)",
+      "copyset/DenseExtentsTest",
+      "d8FoldsInAnyOrderTakeNeitherBlocksNorMetadata",
+      "metadata after a fold"),
+
+  REPACK_FORGETS_ZEROS(
+      "chunkserver",
+      "layer/Repacks",
+      "before.mask() & ~before.data()",
+      "0",
+      "copyset/DenseExtentsTest",
+      "d9ARepackKeepsContentAndChangedBlocks",
+      "changed blocks"),
+
+  DELTA_KEEPS_REMOVED_LAYERS(
+      "chunkserver",
+      "store/ControlDelta",
+      "after.putIfAbsent(chunk, StoredLayers.none(chunk))",
+      "{}",
+      "store/ControlDeltasTest",
+      "d10AnImageWithItsDeltasHasTheCapturedLayersAfterAnyPowerCut",
+      "layers after cut"),
+
+  MOVE_IGNORES_LAYERS(
+      "mds",
+      "topology/SlotUse",
+      "left >= needed + awaited",
+      "true",
+      "ExtentSpaceTest",
+      "d11AReplicaMovesOnlyToADiskThatCanHoldItsLayers",
+      "the move waits"),
+
+  FORMAT_3_WRITTEN_UNASKED(
+      "chunkserver",
+      "service/ExtentUpkeep",
+      "ClusterFormat.WITH_DENSE_EXTENTS",
+      "ClusterFormat.WITH_SNAPSHOTS",
+      "service/LeaderSnapshotsTest",
+      "d25ALeaderSwitchesToDenseExtentsOnlyInFormat3",
+      "layers that older software"),
+
+  SUPERBLOCK_SWITCHES_THE_PLACEMENT(
+      "chunkserver",
+      "copyset/CopysetStateMachine",
+      "installer.caughtUp();",
+      "if (store.format() > 2) control.layers().useDenseExtents(at.index());",
+      "copyset/DenseExtentsTest",
+      "d26PlacesAgreeWheneverAStoreLearnsTheFormatAndLosesPower",
+      "checkpoint at"),
 
   FORMAT_2_WRITTEN_UNASKED(
       "chunkserver",

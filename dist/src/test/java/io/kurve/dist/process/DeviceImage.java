@@ -46,7 +46,10 @@ final class DeviceImage {
   void scatter(Path device, int pages) throws IOException {
     int pageBytes = 8192;
     for (int n = 0; n < pages; n++) {
-      write(device, ThreadLocalRandom.current().nextInt(content.length / pageBytes) * pageBytes, pageBytes);
+      write(
+          device,
+          ThreadLocalRandom.current().nextInt(content.length / pageBytes) * pageBytes,
+          pageBytes);
     }
   }
 

@@ -99,7 +99,8 @@ final class SnapshotIT {
         .isEqualTo("[{\"offset\":%d,\"length\":%d}]", 15 * MIB, 2 * MIB);
     assertThat(playground.json("snapshot", "diff", "source@a", "source@b").get("ranges").toString())
         .isEqualTo("[{\"offset\":%d,\"length\":%d}]", 16 * MIB - BLOCK, 2 * BLOCK);
-    Deadline.await("two blocks are added", () -> volumes.usedBytes("source") == 2 * MIB + 2 * BLOCK);
+    Deadline.await(
+        "two blocks are added", () -> volumes.usedBytes("source") == 2 * MIB + 2 * BLOCK);
 
     playground.json("snapshot", "delete", "source@a");
     Deadline.await("both blocks are freed", () -> volumes.usedBytes("source") == 2 * MIB);

@@ -25,7 +25,8 @@ final class SnapshotSpaceIT {
 
   @Test
   void aSnapshotTakesWhatWasWrittenAfterIt(@TempDir Path folder) throws Exception {
-    try (TestPlayground playground = TestPlayground.up(folder, "--size", "1GiB", "--disk-size", "4GiB")) {
+    try (TestPlayground playground =
+        TestPlayground.up(folder, "--size", "1GiB", "--disk-size", "4GiB")) {
       fill(DEMO, 1024);
       playground.json("snapshot", "create", "demo@a");
       scatter(1024, 20);
@@ -38,7 +39,8 @@ final class SnapshotSpaceIT {
 
   @Test
   void threeSnapshotsLeaveThePoolToAnotherVolume(@TempDir Path folder) throws Exception {
-    try (TestPlayground playground = TestPlayground.up(folder, "--size", "768MiB", "--disk-size", "4GiB")) {
+    try (TestPlayground playground =
+        TestPlayground.up(folder, "--size", "768MiB", "--disk-size", "4GiB")) {
       Path other = new TestVolumes(playground).create("other", "--size", "1GiB");
       fill(DEMO, 768);
       for (int n = 0; n < 3; n++) {
@@ -49,7 +51,8 @@ final class SnapshotSpaceIT {
       fill(other, 1024);
 
       assertDisksUseAtMost(playground, (768 + 1024 + 80) * MIB + SLOT_IN_EACH_COPYSET);
-      assertThat(playground.json("cluster", "status").findValuesAsText("code")).doesNotContain("SNAPSHOT_SPACE_FULL");
+      assertThat(playground.json("cluster", "status").findValuesAsText("code"))
+          .doesNotContain("SNAPSHOT_SPACE_FULL");
     }
   }
 
@@ -61,7 +64,12 @@ final class SnapshotSpaceIT {
   }
 
   private static void scatter(int volumeMebibytes, int mebibytes) throws IOException {
-    for (long page : new SplittableRandom().longs(0, volumeMebibytes * 128L).distinct().limit(mebibytes * 128L).toArray()) {
+    for (long page :
+        new SplittableRandom()
+            .longs(0, volumeMebibytes * 128L)
+            .distinct()
+            .limit(mebibytes * 128L)
+            .toArray()) {
       writePage(DEMO, page * 8192);
     }
   }

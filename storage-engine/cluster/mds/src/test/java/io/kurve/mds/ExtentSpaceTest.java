@@ -234,6 +234,24 @@ class ExtentSpaceTest {
   }
 
   @Test
+  void d11AReplicaMovesOnlyToADiskThatCanHoldItsLayers() {
+    mapped("v", 1);
+    copyset().layerBytes = 1000;
+    TestCluster.Disk target = cluster.addDisk(4, "server-4");
+    target.layerBytesLeft = 999;
+    cluster.until(() -> target.id.isPresent());
+    cluster.run(HEARTBEATS);
+    cluster.await(cluster.mds.services().volumes().drain(cluster.disk(1).id.orElseThrow(), true));
+    assertThat(reasons())
+        .as("the move waits")
+        .anyMatch(reason -> reason.code().equals("NO_DISK_TO_MOVE_TO"));
+
+    target.layerBytesLeft = 1000;
+
+    cluster.until(() -> copyset().membership.voters().contains(target.replica()));
+  }
+
+  @Test
   void aReplicaMovesOnlyToADiskWithSpaceForItsExtents() {
     mapped("v", 1);
     copyset().extentSlots = 100;

@@ -91,6 +91,7 @@ final class FakeChunkservers implements ChunkserverCommands {
     boolean mute;
     int extentSlots;
     int layerPercent;
+    long layerBytes;
     Supplier<List<VolumeUsage>> usage = List::of;
 
     /** Who was named to lead; as long as it is up it does. */

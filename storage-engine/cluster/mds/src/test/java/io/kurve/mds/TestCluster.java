@@ -95,6 +95,8 @@ final class TestCluster {
     /** The newest format that the chunkserver's software reads. */
     int format = ClusterFormat.NEWEST;
 
+    long layerBytesLeft;
+
     long generation = 1;
     long startId = 1;
     int port = 9000;
@@ -395,7 +397,8 @@ final class TestCluster {
                 caughtUp(copyset, disk),
                 new LogPosition(1, disk.durable.getOrDefault(copyset.key, 0L) + disk.inDoubt),
                 copyset.extentSlots,
-                copyset.layerPercent));
+                copyset.layerPercent,
+                copyset.layerBytes));
       }
     }
     return new ChunkserverReport(
@@ -441,7 +444,8 @@ final class TestCluster {
         0,
         disk.format,
         extentSlots,
-        disk.describableSlots - extentSlots);
+        disk.describableSlots - extentSlots,
+        disk.layerBytesLeft);
   }
 
   void run(Duration time) {

@@ -38,7 +38,8 @@ final class EarlyFence {
                 last.membership(),
                 false,
                 control.slots(),
-                control.state(), control.layers()));
+                control.state(),
+                control.layers()));
       }
     };
   }

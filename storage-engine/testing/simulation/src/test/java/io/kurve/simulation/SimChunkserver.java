@@ -372,9 +372,11 @@ final class SimChunkserver {
         memory.save();
         // The store learns format 3 late, so that extents of format 2 migrate under faults.
         boolean learns =
-            opened.all().stream().anyMatch(replica -> replica.machine().withLayers(Layers::usesSparseExtents))
+            opened.all().stream()
+                    .anyMatch(replica -> replica.machine().withLayers(Layers::usesSparseExtents))
                 && random.chance(2);
-        memory.raiseFormat(learns ? reply.format() : Math.min(reply.format(), ClusterFormat.WITH_SNAPSHOTS));
+        memory.raiseFormat(
+            learns ? reply.format() : Math.min(reply.format(), ClusterFormat.WITH_SNAPSHOTS));
         opened.extents().allow(reply.spareSlots());
         reply.founding().forEach(opened::open);
       }

@@ -252,12 +252,12 @@ class SnapshotCommandsTest extends CommandLineFixture {
   void theFormatRisesOnceAllDisksSupportIt() throws IOException {
     snapshots.format = new ClusterFormat(1, 1);
     assertThat(exitOf("cluster upgrade")).isEqualTo(8);
-    snapshots.format = new ClusterFormat(1, 2);
+    snapshots.format = new ClusterFormat(1, 3);
     assertThat(ok("cluster status")).contains("format: 1 (`kurve cluster upgrade --cluster ");
 
-    assertThat(ok("cluster upgrade")).contains("raised from 1 to 2");
-    assertThat(ok("cluster upgrade")).contains("has format 2 already");
+    assertThat(ok("cluster upgrade")).contains("raised from 1 to 3");
+    assertThat(ok("cluster upgrade")).contains("has format 3 already");
     ok("cluster status -o json");
-    assertThat(json().get("format").asInt()).isEqualTo(2);
+    assertThat(json().get("format").asInt()).isEqualTo(3);
   }
 }

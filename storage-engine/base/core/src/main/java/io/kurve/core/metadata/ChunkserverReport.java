@@ -93,7 +93,14 @@ public record ChunkserverReport(
       int extentSlotsLeft,
       long layerBytesLeft) {
     /** As software without dense extents reports it. */
-    public Capacity(int slots, int slotsUsed, long logBytes, long logBytesUsed, int format, int extentSlots, int extentSlotsLeft) {
+    public Capacity(
+        int slots,
+        int slotsUsed,
+        long logBytes,
+        long logBytesUsed,
+        int format,
+        int extentSlots,
+        int extentSlotsLeft) {
       this(slots, slotsUsed, logBytes, logBytesUsed, format, extentSlots, extentSlotsLeft, 0);
     }
 
@@ -130,9 +137,35 @@ public record ChunkserverReport(
       int layerPercent,
       long layerBytes) {
     /** Of a replica without dense extents. */
-    public CopysetReport(CopysetKey copyset, boolean leading, long term, long durableIndex, long appliedIndex, Membership membership,
-        List<ReplicaId> lagging, long damagedBlocks, boolean installing, List<ReplicaId> caughtUp, LogPosition end, int extentSlots, int layerPercent) {
-      this(copyset, leading, term, durableIndex, appliedIndex, membership, lagging, damagedBlocks, installing, caughtUp, end, extentSlots, layerPercent, 0);
+    public CopysetReport(
+        CopysetKey copyset,
+        boolean leading,
+        long term,
+        long durableIndex,
+        long appliedIndex,
+        Membership membership,
+        List<ReplicaId> lagging,
+        long damagedBlocks,
+        boolean installing,
+        List<ReplicaId> caughtUp,
+        LogPosition end,
+        int extentSlots,
+        int layerPercent) {
+      this(
+          copyset,
+          leading,
+          term,
+          durableIndex,
+          appliedIndex,
+          membership,
+          lagging,
+          damagedBlocks,
+          installing,
+          caughtUp,
+          end,
+          extentSlots,
+          layerPercent,
+          0);
     }
 
     /** Of a replica without extents. */

@@ -184,7 +184,8 @@ public final class ChunkserverMessages {
             .setLogBytes(capacity.logBytes())
             .setLogBytesUsed(capacity.logBytesUsed())
             .setExtentSlots(capacity.extentSlots())
-            .setExtentSlotsLeft(capacity.extentSlotsLeft());
+            .setExtentSlotsLeft(capacity.extentSlotsLeft())
+            .setLayerBytesLeft(capacity.layerBytesLeft());
     if (capacity.format() != ClusterFormat.FIRST) {
       record.setFormat(capacity.format());
     }
@@ -199,7 +200,8 @@ public final class ChunkserverMessages {
         record.getLogBytesUsed(),
         record.hasFormat() ? record.getFormat() : ClusterFormat.FIRST,
         record.getExtentSlots(),
-        record.getExtentSlotsLeft());
+        record.getExtentSlotsLeft(),
+        record.getLayerBytesLeft());
   }
 
   public static HeartbeatRequest report(ChunkserverReport report) {
@@ -262,6 +264,7 @@ public final class ChunkserverMessages {
         .setEndIndex(report.end().index())
         .setExtentSlots(report.extentSlots())
         .setLayerPercent(report.layerPercent())
+        .setLayerBytes(report.layerBytes())
         .build();
   }
 
@@ -279,7 +282,8 @@ public final class ChunkserverMessages {
         PlaceMessages.replicas(record.getCaughtUpList()),
         new LogPosition(record.getEndTerm(), record.getEndIndex()),
         record.getExtentSlots(),
-        record.getLayerPercent());
+        record.getLayerPercent(),
+        record.getLayerBytes());
   }
 
   public static HeartbeatAnswer answer(HeartbeatReply reply) {

@@ -166,7 +166,11 @@ public final class ChunkBlocks {
           replica.copyset() + " is being installed here and can't serve as a source");
     }
     return new Manifest(
-        control.at(), control.membership(), control.state(), ChunkList.addresses(control.slots()), control.layers());
+        control.at(),
+        control.membership(),
+        control.state(),
+        ChunkList.addresses(control.slots()),
+        control.layers());
   }
 
   /**

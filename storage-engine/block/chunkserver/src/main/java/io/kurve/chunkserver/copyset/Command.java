@@ -73,8 +73,8 @@ public sealed interface Command {
   record EndHold(VolumeId volume, long snapshot) implements Command {}
 
   /**
-   * Blocks that the leader has read from one layer, for another place. The command carries the blocks
-   * because applying an entry never reads a block (rule 36).
+   * Blocks that the leader has read from one layer, for another place. The command carries the
+   * blocks because applying an entry never reads a block (rule 36).
    */
   sealed interface Copy extends Command {
     ChunkAddress address();
@@ -104,7 +104,8 @@ public sealed interface Command {
    *
    * @param mayAddSlot whether the leader has reserved a slot, in case no free range fits
    */
-  record Repack(FoldTarget target, boolean mayAddSlot, ByteBuffer blocks, int[] checksums) implements Copy {
+  record Repack(FoldTarget target, boolean mayAddSlot, ByteBuffer blocks, int[] checksums)
+      implements Copy {
     @Override
     public ChunkAddress address() {
       return target.chunk();
@@ -116,7 +117,9 @@ public sealed interface Command {
     }
   }
 
-  /** Later entries place their extents as format 3 does (rule D26). A second one changes nothing. */
+  /**
+   * Later entries place their extents as format 3 does (rule D26). A second one changes nothing.
+   */
   record UseDenseExtents() implements Command {}
 
   /**

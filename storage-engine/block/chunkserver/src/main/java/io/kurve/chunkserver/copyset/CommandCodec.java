@@ -134,7 +134,8 @@ public final class CommandCodec {
           frame(END_HOLD, SnapshotCommandCodec.body(end), ByteBuffer.allocate(0));
       case Command.Fold fold -> frame(FOLD, SnapshotCommandCodec.body(fold), fold.blocks());
       case Command.Fill fill -> frame(FILL, SnapshotCommandCodec.body(fill), fill.blocks());
-      case Command.Repack repack -> frame(REPACK, SnapshotCommandCodec.body(repack), repack.blocks());
+      case Command.Repack repack ->
+          frame(REPACK, SnapshotCommandCodec.body(repack), repack.blocks());
       case Command.UseDenseExtents _ -> seal(begin(USE_DENSE_EXTENTS, 0, 0)).flip();
     };
   }

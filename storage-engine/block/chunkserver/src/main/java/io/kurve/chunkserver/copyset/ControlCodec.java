@@ -38,9 +38,10 @@ import java.util.function.UnaryOperator;
  *    CRC32C of all before it
  * </pre>
  *
- * Version 4 says that the copyset uses dense extents. Version 3 is written only once the store has format 2 or the copyset has layers, so that older
- * software can read the state of a cluster of format 1. Version 1 had a list of fenced attachments
- * before the admitted ones (count i32, attachment i64 ...), and did not have the last number.
+ * Version 4 says that the copyset uses dense extents. Version 3 is written only once the store has
+ * format 2 or the copyset has layers, so that older software can read the state of a cluster of
+ * format 1. Version 1 had a list of fenced attachments before the admitted ones (count i32,
+ * attachment i64 ...), and did not have the last number.
  */
 final class ControlCodec {
   private static final int MAGIC = 0x4b43544c;
@@ -117,7 +118,8 @@ final class ControlCodec {
    * @param shared returns an equal address that is in memory anyway, or its argument
    * @throws KurveException BAD_STORE when the bytes are damaged or of a newer version
    */
-  static Decoded decode(Bytes bytes, List<StoredLayers> stored, UnaryOperator<ChunkAddress> shared) {
+  static Decoded decode(
+      Bytes bytes, List<StoredLayers> stored, UnaryOperator<ChunkAddress> shared) {
     ByteBuffer in = bytes.view();
     if (bytes.size() < LEAST_BYTES || in.getInt() != MAGIC) {
       throw bad(bytes.size() + " bytes without a control state header", "");
@@ -146,7 +148,10 @@ final class ControlCodec {
         deleted.put(new VolumeId(in.getLong()), in.getLong());
       }
       long forgottenUpTo = version == WITH_FENCED_LISTS ? 0 : in.getLong();
-      Layers layers = version <= WITHOUT_LAYERS ? new Layers() : LayerCodec.readLayers(in, version == VERSION, stored, shared);
+      Layers layers =
+          version <= WITHOUT_LAYERS
+              ? new Layers()
+              : LayerCodec.readLayers(in, version == VERSION, stored, shared);
       long[] lastChanges = version <= WITHOUT_LAYERS ? new long[0] : getLongs(in);
       if (lastChanges.length != 0 && lastChanges.length != chunks.count()) {
         throw new IllegalArgumentException(

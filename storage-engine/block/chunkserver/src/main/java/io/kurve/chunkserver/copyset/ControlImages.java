@@ -52,7 +52,13 @@ final class ControlImages {
       sealed = slots;
     }
     return new CopysetControl(
-        copyset, at, membership, false, slots, ControlCodec.encode(control, seal, lastChanges), LayerCodec.stored(control.layers()));
+        copyset,
+        at,
+        membership,
+        false,
+        slots,
+        ControlCodec.encode(control, seal, lastChanges),
+        LayerCodec.stored(control.layers()));
   }
 
   static Checkpoint checkpoint(CopysetControl image) {
@@ -60,17 +66,27 @@ final class ControlImages {
   }
 
   static ControlCodec.Decoded checked(CopysetControl image) {
-    return checked(image.copyset(), image.at(), image.state(), image.layers(), ChunkList.addresses(image.slots()));
+    return checked(
+        image.copyset(),
+        image.at(),
+        image.state(),
+        image.layers(),
+        ChunkList.addresses(image.slots()));
   }
 
   /**
    * @throws KurveException BAD_STORE when the list of chunks is not the one that the state sealed
    */
   static ControlCodec.Decoded checked(
-      CopysetKey copyset, LogPosition at, Bytes state, List<StoredLayers> layers, List<ChunkAddress> chunks) {
+      CopysetKey copyset,
+      LogPosition at,
+      Bytes state,
+      List<StoredLayers> layers,
+      List<ChunkAddress> chunks) {
     ControlCodec.Decoded decoded =
         ControlCodec.decode(
-            state, layers,
+            state,
+            layers,
             address -> {
               int position = ChunkList.positionAmong(chunks, address);
               return position < 0 ? address : chunks.get(position);

@@ -584,7 +584,8 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
   }
 
   public List<VolumeUsage> usage() {
-    List<Supplier<VolumeUsage>> volumes = withLayers(layers -> LayerUsage.of(layers, ChunkList.addresses(slots.inUse())));
+    List<Supplier<VolumeUsage>> volumes =
+        withLayers(layers -> LayerUsage.of(layers, ChunkList.addresses(slots.inUse())));
     return volumes.stream().map(Supplier::get).toList();
   }
 

@@ -126,7 +126,8 @@ final class Installer {
    * @param own the layers that this replica has in memory
    * @throws IOException with NoFreeSlot as its cause when they are too few; then none is kept
    */
-  Pass prepare(ReplicaId source, LogPosition wanted, List<StoredLayers> own) throws IOException, InterruptedException {
+  Pass prepare(ReplicaId source, LogPosition wanted, List<StoredLayers> own)
+      throws IOException, InterruptedException {
     Manifest manifest = peers.manifest(source, copyset);
     if (manifest.at().index() < wanted.index()) {
       throw new IOException(
@@ -149,7 +150,13 @@ final class Installer {
     return new Pass(
         source,
         new CopysetControl(
-            copyset, manifest.at(), manifest.membership(), false, slots, manifest.state(), sharing(manifest.layers(), own)),
+            copyset,
+            manifest.at(),
+            manifest.membership(),
+            false,
+            slots,
+            manifest.state(),
+            sharing(manifest.layers(), own)),
         outdated,
         empty);
   }
@@ -158,7 +165,8 @@ final class Installer {
   private static List<StoredLayers> sharing(List<StoredLayers> fetched, List<StoredLayers> own) {
     Map<Long, StoredLayers> known = StoredLayers.byChunk(own);
     return fetched.stream()
-        .map(layers -> layers.sharing(known.getOrDefault(layers.chunk(), StoredLayers.none(layers.chunk()))))
+        .map(layers ->
+            layers.sharing(known.getOrDefault(layers.chunk(), StoredLayers.none(layers.chunk()))))
         .toList();
   }
 
@@ -174,7 +182,8 @@ final class Installer {
   /** A defect of the source's is no reason for this replica's process to end. */
   private long[] lastChanges(ReplicaId source, Manifest manifest) throws IOException {
     try {
-      return ControlImages.checked(copyset, manifest.at(), manifest.state(), manifest.layers(), manifest.chunks())
+      return ControlImages.checked(
+              copyset, manifest.at(), manifest.state(), manifest.layers(), manifest.chunks())
           .lastChanges();
     } catch (KurveException e) {
       throw new IOException("the checkpoint of " + source + " is malformed", e);

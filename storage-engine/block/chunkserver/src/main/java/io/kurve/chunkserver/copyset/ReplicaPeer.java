@@ -56,7 +56,12 @@ public interface ReplicaPeer {
   /**
    * @param chunks in order of chunk id
    */
-  record Manifest(LogPosition at, Membership membership, Bytes state, List<ChunkAddress> chunks, List<StoredLayers> layers) {
+  record Manifest(
+      LogPosition at,
+      Membership membership,
+      Bytes state,
+      List<ChunkAddress> chunks,
+      List<StoredLayers> layers) {
     /** Without dense extents. */
     public Manifest(LogPosition at, Membership membership, Bytes state, List<ChunkAddress> chunks) {
       this(at, membership, state, chunks, List.of());

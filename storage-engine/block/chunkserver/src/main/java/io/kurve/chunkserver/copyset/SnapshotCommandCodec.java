@@ -14,8 +14,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The bodies of the commands for snapshots; {@link CommandCodec} frames them. Numbers are big-endian
- * and 8 bytes wide, unless another width is given.
+ * The bodies of the commands for snapshots; {@link CommandCodec} frames them. Numbers are
+ * big-endian and 8 bytes wide, unless another width is given.
  *
  * <pre>
  *   ChangeSnapshots  MDS term, sent at revision, lineage, u8 step, then

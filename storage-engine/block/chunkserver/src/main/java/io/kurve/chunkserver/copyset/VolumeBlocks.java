@@ -100,7 +100,8 @@ public final class VolumeBlocks {
         .map(copy -> new Command.Repack(target, mayAddSlot, copy.blocks(), copy.checksums()));
   }
 
-  private Optional<Command.Fold> copyOf(FoldTarget target, Function<Layers, Optional<List<BlockRun>>> locator) throws IOException {
+  private Optional<Command.Fold> copyOf(
+      FoldTarget target, Function<Layers, Optional<List<BlockRun>>> locator) throws IOException {
     return guarded(
         target.chunk(),
         () -> {

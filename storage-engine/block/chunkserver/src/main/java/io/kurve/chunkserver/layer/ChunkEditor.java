@@ -76,7 +76,7 @@ final class ChunkEditor {
           } else {
             writeLayer(layer.with(version, volume.placement().write(layer, mask)), mask, from);
           }
-      });
+        });
     return edits.list();
   }
 
@@ -105,11 +105,12 @@ final class ChunkEditor {
             if (layer == null) {
               clearBase(piece, mask);
             } else {
-              List<Extent> cleared = volume.placement().clear(layer, mask, view.below(layer), edits);
+              List<Extent> cleared =
+                  volume.placement().clear(layer, mask, view.below(layer), edits);
               volume.put(chunk, layer.with(version, cleared));
             }
           }
-      });
+        });
     volume.dropIfEmpty(chunk, edits);
     return edits.list();
   }

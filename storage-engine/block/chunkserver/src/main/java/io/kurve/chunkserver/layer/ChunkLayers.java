@@ -12,13 +12,11 @@ import org.jspecify.annotations.Nullable;
 final class ChunkLayers {
   final ChunkAddress address;
 
-  /**
-   * As of a layer. A base above an origin has birth 0, so that flattening serves all snapshots.
-   */
+  /** As of a layer. A base above an origin has birth 0, so that flattening serves all snapshots. */
   final long birth;
 
   final BaseMasks base;
-  
+
   /** Oldest first. Only {@link VolumeLayers} replaces them, because it counts their bytes. */
   StoredLayers stored;
 
@@ -67,7 +65,9 @@ final class ChunkLayers {
   /** The target's piece, if it is still in its layer and unchanged (rule 44). */
   @Nullable PieceLayer unchanged(FoldTarget target) {
     PieceLayer found = top(target.piece(), target.birth());
-    return found != null && found.birth() == target.birth() && found.version() == target.version() ? found : null;
+    return found != null && found.birth() == target.birth() && found.version() == target.version()
+        ? found
+        : null;
   }
 
   /** From the oldest layer up. */

@@ -49,7 +49,10 @@ record ChunkView(
           layer.find(
               left,
               (place, first, count) ->
-                  visitor.visit(volume.slots.slotOf(place), ExtentSlots.firstBlockOf(place) - first, Pieces.mask(first, count)));
+                  visitor.visit(
+                      volume.slots.slotOf(place),
+                      ExtentSlots.firstBlockOf(place) - first,
+                      Pieces.mask(first, count)));
           left &= ~layer.mask();
         }
       }

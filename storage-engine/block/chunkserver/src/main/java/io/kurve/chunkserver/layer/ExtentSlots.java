@@ -13,8 +13,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * The slots that hold one volume's extents in a copyset. A place is a block of these slots:
- * the slot's number times 4096, plus the block in the slot.
+ * The slots that hold one volume's extents in a copyset. A place is a block of these slots: the
+ * slot's number times 4096, plus the block in the slot.
  *
  * <p>Every replica chooses the same place and gives each slot the same chunk address. Installs,
  * repairs and checks therefore treat such a slot as one more chunk, and reusing a place is an
@@ -166,7 +166,12 @@ public final class ExtentSlots {
     layer.find(
         wanted,
         (place, first, count) ->
-            runs.add(new BlockRun(slotOf(place), firstBlockOf(place), count, firstPosition + Pieces.rank(wanted, first))));
+            runs.add(
+                new BlockRun(
+                    slotOf(place),
+                    firstBlockOf(place),
+                    count,
+                    firstPosition + Pieces.rank(wanted, first))));
     return runs.list();
   }
 

@@ -27,7 +27,8 @@ public record Footprint(int extentSlots, long stateBytes, long storedBytes, long
         slots,
         stateBytes,
         layers.volumes.values().stream().mapToLong(VolumeLayers::storedBytes).sum(),
-        layers.volumes.values().stream().mapToLong(VolumeLayers::heapBytes).sum() + (long) slots * HEAP_BYTES_PER_SLOT);
+        layers.volumes.values().stream().mapToLong(VolumeLayers::heapBytes).sum()
+            + (long) slots * HEAP_BYTES_PER_SLOT);
   }
 
   /** Without decoding the state. */
@@ -41,6 +42,9 @@ public record Footprint(int extentSlots, long stateBytes, long storedBytes, long
 
   public Footprint plus(Footprint other) {
     return new Footprint(
-        extentSlots + other.extentSlots, stateBytes + other.stateBytes, storedBytes + other.storedBytes, heapBytes + other.heapBytes);
+        extentSlots + other.extentSlots,
+        stateBytes + other.stateBytes,
+        storedBytes + other.storedBytes,
+        heapBytes + other.heapBytes);
   }
 }

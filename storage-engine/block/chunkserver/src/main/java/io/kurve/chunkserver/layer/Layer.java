@@ -123,7 +123,11 @@ final class Layer {
       return;
     }
     boolean hasDataMask = extent.data() != 0 && extent.data() != mask;
-    putWord(out, piece, MASKED, (extent.sparse() ? SPARSE : 0) | (hasDataMask ? HAS_DATA_MASK : 0) | place);
+    putWord(
+        out,
+        piece,
+        MASKED,
+        (extent.sparse() ? SPARSE : 0) | (hasDataMask ? HAS_DATA_MASK : 0) | place);
     putMask(out, piece, mask);
     if (hasDataMask) {
       putMask(out, piece, extent.data());
@@ -136,7 +140,9 @@ final class Layer {
   }
 
   private static void putWord(ByteBuffer out, int piece, int kind, long value) {
-    out.put((byte) ((piece << KIND_BITS) | kind)).put((byte) (value >>> Integer.SIZE)).putInt((int) value);
+    out.put((byte) ((piece << KIND_BITS) | kind))
+        .put((byte) (value >>> Integer.SIZE))
+        .putInt((int) value);
   }
 
   private PieceLayer decode(int from, int to) {

@@ -148,7 +148,8 @@ public final class LayerCodec {
    * @param shared returns an equal address that is in memory anyway, or its argument
    * @throws IllegalArgumentException if the bytes contradict each other
    */
-  public static Layers readLayers(ByteBuffer in, boolean dense, List<StoredLayers> stored, UnaryOperator<ChunkAddress> shared) {
+  public static Layers readLayers(
+      ByteBuffer in, boolean dense, List<StoredLayers> stored, UnaryOperator<ChunkAddress> shared) {
     Map<Long, StoredLayers> byChunk = StoredLayers.byChunk(stored);
     Layers layers = new Layers();
     layers.dense = dense;
@@ -180,7 +181,11 @@ public final class LayerCodec {
     return volume;
   }
 
-  private static void readChunk(ByteBuffer in, VolumeLayers volume, Map<Long, StoredLayers> stored, UnaryOperator<ChunkAddress> shared) {
+  private static void readChunk(
+      ByteBuffer in,
+      VolumeLayers volume,
+      Map<Long, StoredLayers> stored,
+      UnaryOperator<ChunkAddress> shared) {
     ChunkAddress address =
         shared.apply(new ChunkAddress(volume.id, in.getLong(), new ChunkId(in.getLong())));
     ChunkLayers chunk = new ChunkLayers(address, in.getLong(), BaseMasks.read(in));
@@ -189,7 +194,8 @@ public final class LayerCodec {
     if (volume.isDense()) {
       volume.setLayers(chunk, stored.getOrDefault(address.chunk().value(), chunk.stored));
       if (chunk.layers() != count) {
-        throw new IllegalArgumentException(address + " has " + chunk.layers() + " layers, not " + count);
+        throw new IllegalArgumentException(
+            address + " has " + chunk.layers() + " layers, not " + count);
       }
     } else {
       for (int n = 0; n < count; n++) {
@@ -211,6 +217,9 @@ public final class LayerCodec {
     long mask = in.getLong();
     long data = flagged >= HAS_DATA_MASK ? in.getLong() : mask;
     return new PieceLayer(
-        piece, birth, version, SparsePlacement.extent(mask, place == Extent.NO_PLACE ? 0 : data, place * Pieces.BLOCKS));
+        piece,
+        birth,
+        version,
+        SparsePlacement.extent(mask, place == Extent.NO_PLACE ? 0 : data, place * Pieces.BLOCKS));
   }
 }

@@ -43,7 +43,11 @@ public final class LayerUsage {
   private static Supplier<VolumeUsage> of(VolumeLayers volume, long allocatedBytes) {
     long pieces = volume.chunks.values().stream().mapToLong(chunk -> chunk.base.usedPieces()).sum();
     long heldBytes = pieces * Pieces.BYTES + volume.slots.takenBlocks() * Geometry.BLOCK_BYTES;
-    List<ChunkLayers> chunks = volume.chunks.values().stream().filter(chunk -> chunk.layers() > 0).map(ChunkLayers::copy).toList();
+    List<ChunkLayers> chunks =
+        volume.chunks.values().stream()
+            .filter(chunk -> chunk.layers() > 0)
+            .map(ChunkLayers::copy)
+            .toList();
     NavigableSet<Long> snapshots = new TreeSet<>(volume.snapshots);
     Placement placement = volume.placement();
     return () -> {
@@ -97,7 +101,9 @@ public final class LayerUsage {
 
   /** At 100, the layers must not grow. With dense extents, only the disk has a limit. */
   public static int percentOfLimit(Layers layers) {
-    return layers.dense ? 0 : (int) Math.min(100, LayerCodec.mostBytesBeyondChunks(layers) * 100 / MOST_LAYER_BYTES);
+    return layers.dense
+        ? 0
+        : (int) Math.min(100, LayerCodec.mostBytesBeyondChunks(layers) * 100 / MOST_LAYER_BYTES);
   }
 
   public static int extentSlots(Layers layers) {

@@ -260,7 +260,9 @@ public final class Layers {
         (piece, mask) -> {
           if ((mask & view.data(piece)) != 0) {
             PieceLayer layer = ChunkEditor.target(view, piece);
-            addsExtent.add(layer != null && (layer.extents().isEmpty() || (dense && (layer.mask() & ~mask) != 0)));
+            addsExtent.add(
+                layer != null
+                    && (layer.extents().isEmpty() || (dense && (layer.mask() & ~mask) != 0)));
           }
         });
     return addsExtent.isEmpty()
@@ -269,8 +271,7 @@ public final class Layers {
             List.of(address),
             0,
             0,
-            addsExtent.contains(true)
-                || startsPartialPiece(view, firstBlock, count));
+            addsExtent.contains(true) || startsPartialPiece(view, firstBlock, count));
   }
 
   /**
@@ -302,7 +303,8 @@ public final class Layers {
       Iterator<Long> indexes = volume.unfolded.iterator();
       while (found.size() < most && indexes.hasNext()) {
         ChunkLayers chunk = volume.chunks.get(indexes.next());
-        Collection<FoldTarget> ofChunk = chunk == null ? List.of() : FoldPlan.targets(volume, chunk);
+        Collection<FoldTarget> ofChunk =
+            chunk == null ? List.of() : FoldPlan.targets(volume, chunk);
         if (ofChunk.isEmpty()) {
           indexes.remove();
         }
@@ -331,7 +333,9 @@ public final class Layers {
 
   /** The payload of a fold; empty if the target is outdated. */
   public Optional<List<BlockRun>> locate(FoldTarget target) {
-    return plan(target).map(plan -> volume(target.chunk().volume()).slots.locate(plan.upper(), target.copied(), 0));
+    return plan(target)
+        .map(
+            plan -> volume(target.chunk().volume()).slots.locate(plan.upper(), target.copied(), 0));
   }
 
   /** Does nothing if the target is outdated. Never needs a slot (rule 49). */

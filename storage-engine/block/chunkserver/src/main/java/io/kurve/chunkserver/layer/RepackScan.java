@@ -41,7 +41,9 @@ public final class RepackScan {
   private int nextInChunk;
 
   public boolean isDue(Layers layers, Conditions now) {
-    return layers.dense && (nextVolume != null || !now.equals(atStartOfPass)) && layers.usesExtents();
+    return layers.dense
+        && (nextVolume != null || !now.equals(atStartOfPass))
+        && layers.usesExtents();
   }
 
   /**
@@ -86,7 +88,8 @@ public final class RepackScan {
   }
 
   private @Nullable VolumeLayers moveToFirstOf(Collection<VolumeLayers> volumes) {
-    VolumeLayers first = volumes.stream().filter(volume -> volume.storedBytes() > 0).findFirst().orElse(null);
+    VolumeLayers first =
+        volumes.stream().filter(volume -> volume.storedBytes() > 0).findFirst().orElse(null);
     nextVolume = first == null ? null : first.id;
     nextIndex = 0;
     nextInChunk = 0;
@@ -118,7 +121,8 @@ public final class RepackScan {
   private static boolean drains(ExtentSlots slots, PieceLayer layer, int firstDrained) {
     if (firstDrained == Integer.MAX_VALUE
         || layer.data() == 0
-        || layer.extents().stream().allMatch(extent -> ExtentSlots.slotNumberOf(extent.place()) < firstDrained)) {
+        || layer.extents().stream()
+            .allMatch(extent -> ExtentSlots.slotNumberOf(extent.place()) < firstDrained)) {
       return false;
     }
     long fit = slots.lowestFit(Long.bitCount(layer.data()));

@@ -18,11 +18,15 @@ public final class Repacks {
 
   /** The payload; empty if the target is outdated. */
   public static Optional<List<BlockRun>> locate(Layers layers, FoldTarget target) {
-    return unchanged(layers, target).map(layer -> slots(layers, target).locate(layer, target.copied(), 0));
+    return unchanged(layers, target)
+        .map(layer -> slots(layers, target).locate(layer, target.copied(), 0));
   }
 
   public static Demand demand(Layers layers, FoldTarget target, boolean mayAddSlot) {
-    boolean addsSlot = mayAddSlot && unchanged(layers, target).isPresent() && !fits(slots(layers, target), target.copied());
+    boolean addsSlot =
+        mayAddSlot
+            && unchanged(layers, target).isPresent()
+            && !fits(slots(layers, target), target.copied());
     return Demand.of(addsSlot ? List.of(slots(layers, target).next(layers.nextSerial)) : List.of());
   }
 
@@ -38,8 +42,10 @@ public final class Repacks {
     }
     VolumeLayers volume = layers.volume(target.chunk().volume());
     long zeros = before.mask() & ~before.data();
-    PieceLayer withoutData = before.with(before.version(), zeros == 0 ? List.of() : List.of(Extent.zeros(zeros)));
-    PieceLayer after = before.with(before.version(), volume.placement().write(withoutData, before.data()));
+    PieceLayer withoutData =
+        before.with(before.version(), zeros == 0 ? List.of() : List.of(Extent.zeros(zeros)));
+    PieceLayer after =
+        before.with(before.version(), volume.placement().write(withoutData, before.data()));
     SlotEdits edits = new SlotEdits();
     edits.put(volume.slots.locate(after, after.data(), 0));
     volume.releasePlaces(before, edits);

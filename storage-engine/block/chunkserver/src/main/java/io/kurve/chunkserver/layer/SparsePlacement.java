@@ -38,7 +38,8 @@ record SparsePlacement(ExtentSlots slots) implements Placement {
     long visible = visibleBelow(upper, lower);
     PieceLayer kept = visible == 0 ? upper : lower;
     release(visible == 0 ? lower : upper, edits);
-    return kept.with(version, extent(upper.mask() | lower.mask(), upper.data() | visible, placeOf(kept)));
+    return kept.with(
+        version, extent(upper.mask() | lower.mask(), upper.data() | visible, placeOf(kept)));
   }
 
   @Override

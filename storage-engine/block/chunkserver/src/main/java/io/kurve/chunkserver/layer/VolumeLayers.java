@@ -169,7 +169,8 @@ final class VolumeLayers {
     }
     Layer after = before.with(changed);
     List<byte[]> replacement = after.isEmpty() ? List.of() : List.of(after.bytes());
-    setLayers(chunk, chunk.stored.replace(exists ? position : position + 1, position + 1, replacement));
+    setLayers(
+        chunk, chunk.stored.replace(exists ? position : position + 1, position + 1, replacement));
   }
 
   void remove(ChunkLayers chunk, PieceLayer layer) {

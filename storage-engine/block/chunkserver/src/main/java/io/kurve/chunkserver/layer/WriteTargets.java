@@ -32,7 +32,7 @@ public final class WriteTargets {
             PieceLayer placed = layer.with(layer.version(), volume.placement().write(layer, mask));
             runs.addAll(volume.slots.locate(placed, mask, block - firstBlock));
           }
-      });
+        });
     return runs;
   }
 }

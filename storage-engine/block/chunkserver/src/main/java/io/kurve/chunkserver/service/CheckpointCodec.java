@@ -73,7 +73,8 @@ final class CheckpointCodec {
         ByteBuffer.allocate(
             (header.length + 1) * Integer.BYTES
                 + chunks.size() * ADDRESS_BYTES
-                + state.remaining() + layers.remaining());
+                + state.remaining()
+                + layers.remaining());
     for (int number : header) {
       out.putInt(number);
     }
@@ -81,7 +82,8 @@ final class CheckpointCodec {
     for (ChunkAddress chunk : chunks) {
       out.putLong(chunk.volume().value()).putLong(chunk.index()).putLong(chunk.chunk().value());
     }
-    return new CheckpointManifest(manifest.at(), manifest.membership(), out.put(state).put(layers).flip());
+    return new CheckpointManifest(
+        manifest.at(), manifest.membership(), out.put(state).put(layers).flip());
   }
 
   private static int end(int page, int pageSize, int total) {
@@ -112,7 +114,8 @@ final class CheckpointCodec {
                 throw new IOException(
                     "the checkpoint has version " + version + ", not " + WITH_LAYERS);
           };
-      return new Manifest(first.at(), first.membership(), Bytes.copyOf(state), chunks, layers.finish());
+      return new Manifest(
+          first.at(), first.membership(), Bytes.copyOf(state), chunks, layers.finish());
     } catch (BufferUnderflowException | BufferOverflowException | IllegalArgumentException e) {
       throw new IOException("the checkpoint is malformed", e);
     }
@@ -124,7 +127,11 @@ final class CheckpointCodec {
       throws IOException, InterruptedException {
     Header header = Header.read(first.controlState().slice());
     ByteBuffer state = ByteBuffer.allocate(header.stateBytes());
-    for (int number = 1; chunks.size() < header.chunks() || state.hasRemaining() || layers.receivedBytes() < header.layerBytes(); number++) {
+    for (int number = 1;
+        chunks.size() < header.chunks()
+            || state.hasRemaining()
+            || layers.receivedBytes() < header.layerBytes();
+        number++) {
       CheckpointManifest page = number == 1 ? first : pages.get(new CheckpointQuery(number));
       ByteBuffer in = page.controlState().slice();
       if (!page.at().equals(first.at()) || !Header.read(in).equals(header)) {
@@ -152,7 +159,8 @@ final class CheckpointCodec {
 
     static Header read(ByteBuffer in) {
       int version = in.getInt();
-      return new Header(version, in.getInt(), in.getInt(), version == WITH_LAYERS ? in.getInt() : 0);
+      return new Header(
+          version, in.getInt(), in.getInt(), version == WITH_LAYERS ? in.getInt() : 0);
     }
   }
 

@@ -17,7 +17,10 @@ final class CopyBatches {
   private int turn;
 
   /** Does nothing while a batch is running. */
-  void startNext(Collection<CopysetReplica> replicas, Predicate<LeaderCopies> isDue, Function<LeaderCopies, CompletionStage<Void>> batch) {
+  void startNext(
+      Collection<CopysetReplica> replicas,
+      Predicate<LeaderCopies> isDue,
+      Function<LeaderCopies, CompletionStage<Void>> batch) {
     if (running.get()) {
       return;
     }

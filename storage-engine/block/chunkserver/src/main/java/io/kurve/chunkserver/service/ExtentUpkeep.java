@@ -15,7 +15,9 @@ import java.util.function.Supplier;
 
 /** What a disk does for the extents of all its copysets: it limits, folds and repacks them. */
 public final class ExtentUpkeep {
-  /** The metadata of a slot with 64 extents of format 2. Later slots are expected to take no less. */
+  /**
+   * The metadata of a slot with 64 extents of format 2. Later slots are expected to take no less.
+   */
   private static final long MIN_SLOT_BYTES = (long) Pieces.PER_CHUNK * LayerCodec.MOST_EXTENT_BYTES;
 
   /** Discards take metadata but no slot, so an average can be any size. */
@@ -37,7 +39,8 @@ public final class ExtentUpkeep {
 
   /**
    * @param slots that hold extents
-   * @param slotsLeft how many more such slots the control area and the heap can describe, if they are like the present ones
+   * @param slotsLeft how many more such slots the control area and the heap can describe, if they
+   *     are like the present ones
    * @param layerBytesLeft how many more bytes of layers fit into both
    * @param halfUsed whether layers take more of either than is left
    */
@@ -66,7 +69,7 @@ public final class ExtentUpkeep {
     Space space = space(store, heapBytes, used);
     pressure = space.halfUsed() ? RepackScan.Pressure.HIGH : RepackScan.Pressure.LOW;
 
-  gate.controlIsFull(space.slotsLeft() == 0);
+    gate.controlIsFull(space.slotsLeft() == 0);
     return space;
   }
 
@@ -75,7 +78,9 @@ public final class ExtentUpkeep {
     return space(
         store,
         heapBytes,
-        store.controls().values().stream().map(Footprint::ofCheckpoint).reduce(Footprint.NONE, Footprint::plus));
+        store.controls().values().stream()
+            .map(Footprint::ofCheckpoint)
+            .reduce(Footprint.NONE, Footprint::plus));
   }
 
   /** What the store and the heap have left beside this metadata. */
@@ -96,7 +101,11 @@ public final class ExtentUpkeep {
     long slotsLeft =
         Math.min(
             onDisk / perSlot(used.storedBytes(), slots, MIN_SLOT_BYTES),
-            onHeap / perSlot(used.heapBytes(), slots, MIN_SLOT_BYTES * ChunkserverHeap.BYTES_PER_LAYER_BYTE));
+            onHeap
+                / perSlot(
+                    used.heapBytes(),
+                    slots,
+                    MIN_SLOT_BYTES * ChunkserverHeap.BYTES_PER_LAYER_BYTE));
     return new Space(
         slots,
         Math.clamp(slotsLeft, 0, Integer.MAX_VALUE),
@@ -125,6 +134,7 @@ public final class ExtentUpkeep {
           .forEach(replica -> replica.copies().useDenseExtents());
     }
     folds.startNext(all, LeaderCopies::mayHaveFolds, LeaderCopies::foldSome);
-    repacks.startNext(all, copies -> copies.mayHaveRepacks(pressure), copies -> copies.repackSome(pressure));
+    repacks.startNext(
+        all, copies -> copies.mayHaveRepacks(pressure), copies -> copies.repackSome(pressure));
   }
 }

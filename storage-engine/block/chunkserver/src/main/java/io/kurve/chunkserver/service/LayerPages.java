@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** The entries of a checkpoint's layers as one sequence of bytes, which neither side holds whole. */
+/**
+ * The entries of a checkpoint's layers as one sequence of bytes, which neither side holds whole.
+ */
 final class LayerPages {
   private final NavigableMap<Long, StoredLayers> received = new TreeMap<>();
 

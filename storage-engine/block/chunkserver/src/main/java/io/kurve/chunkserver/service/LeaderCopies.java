@@ -29,9 +29,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's part of folding, repacking and flattening: it reads blocks from one layer and proposes them for
- * another. Applying judges each copy again, so a copy needs no order with clients' writes (rule
- * 44).
+ * The leader's part of folding, repacking and flattening: it reads blocks from one layer and
+ * proposes them for another. Applying judges each copy again, so a copy needs no order with
+ * clients' writes (rule 44).
  */
 final class LeaderCopies {
   /** Of one batch. Both leave most of a replica's proposals to clients. */
@@ -73,14 +73,19 @@ final class LeaderCopies {
     return batch(this::readFolds).thenApply(_ -> null);
   }
 
-  /** Proposes the switch, if this replica leads. The caller repeats this until it has taken effect. */
+  /**
+   * Proposes the switch, if this replica leads. The caller repeats this until it has taken effect.
+   */
   void useDenseExtents() {
     OptionalLong term = machine.leadingTerm();
     if (term.isPresent()
         && !machine.withLayers(Layers::isDense)
         && !shared.space().logIsFull()
         && switching.compareAndSet(false, true)) {
-      log.propose(CommandCodec.encode(new Command.UseDenseExtents()), term.getAsLong(), _ -> switching.set(false));
+      log.propose(
+          CommandCodec.encode(new Command.UseDenseExtents()),
+          term.getAsLong(),
+          _ -> switching.set(false));
     }
   }
 
@@ -88,7 +93,8 @@ final class LeaderCopies {
     if (machine.leadingTerm().isEmpty()) {
       return false;
     }
-    RepackScan.Conditions now = conditions(ofDisk, shared.space().hasSlotForRepack(machine.copyset()));
+    RepackScan.Conditions now =
+        conditions(ofDisk, shared.space().hasSlotForRepack(machine.copyset()));
     return machine.withLayers(layers -> scan.isDue(layers, now));
   }
 
@@ -112,7 +118,8 @@ final class LeaderCopies {
     // Without pressure no write waits for a repack, so clients get most of the disk.
     int maxBlocks = now.pressure() == RepackScan.Pressure.LOW ? MOST_BLOCKS / 4 : MOST_BLOCKS;
     return readTargets(
-        layers -> scan.next(layers, now, MOST_COPIES, maxBlocks).stream().filter(this::isIntact).toList(),
+        layers ->
+            scan.next(layers, now, MOST_COPIES, maxBlocks).stream().filter(this::isIntact).toList(),
         target -> machine.volumeBlocks().repack(target, now.mayAddSlot()).orElse(null));
   }
 
@@ -126,12 +133,12 @@ final class LeaderCopies {
     return !damagedNanos.containsKey(target);
   }
 
-  private List<Command.Copy> readTargets(Function<Layers, List<FoldTarget>> targets, TargetReader reader) throws IOException {
+  private List<Command.Copy> readTargets(
+      Function<Layers, List<FoldTarget>> targets, TargetReader reader) throws IOException {
     long now = shared.nanoTime().getAsLong();
     damagedNanos.values().removeIf(found -> now - found > DAMAGE_RETRY.toNanos());
     List<Command.Copy> copies = new ArrayList<>();
-    for (FoldTarget target :
-        machine.withLayers(targets)) {
+    for (FoldTarget target : machine.withLayers(targets)) {
       if (isFull(copies)) {
         break;
       }

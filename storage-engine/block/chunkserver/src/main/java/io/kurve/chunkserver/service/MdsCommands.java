@@ -328,7 +328,8 @@ public final class MdsCommands implements ChunkserverCommands {
           notLeader(copyset, replica.get().log().status().leader(), "another replica leads"));
     }
     // Ahead of the cut, so that not even the first write after it takes a whole piece.
-    if (command instanceof Command.ChangeSnapshots && copysets.storeFormat() >= ClusterFormat.WITH_DENSE_EXTENTS) {
+    if (command instanceof Command.ChangeSnapshots
+        && copysets.storeFormat() >= ClusterFormat.WITH_DENSE_EXTENTS) {
       replica.get().copies().useDenseExtents();
     }
     return Proposals.commit(replica.get().log(), command, term.getAsLong());

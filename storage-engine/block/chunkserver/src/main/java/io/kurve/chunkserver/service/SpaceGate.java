@@ -65,8 +65,7 @@ final class SpaceGate {
     if (!creates && !demand.grows()) {
       return NOTHING;
     }
-    if (demand.grows()
-        && isControlFull(machine.copyset())) {
+    if (demand.grows() && isControlFull(machine.copyset())) {
       return new Full(
           "can't record more changes to snapshots or clones: its control state is full");
     }
@@ -83,7 +82,8 @@ final class SpaceGate {
 
   /** On this disk, or on that of another member. */
   boolean isControlFull(CopysetKey copyset) {
-    return controlIsFull || spareSlots.getOrDefault(copyset, 0) == ChunkserverRegistry.HeartbeatReply.CONTROL_FULL;
+    return controlIsFull
+        || spareSlots.getOrDefault(copyset, 0) == ChunkserverRegistry.HeartbeatReply.CONTROL_FULL;
   }
 
   /** Whether repacking may take a slot. It leaves the last spare slot to clients (rule D9). */
@@ -118,7 +118,8 @@ final class SpaceGate {
             free,
             spareSlots.getOrDefault(copyset, Integer.MAX_VALUE) - Math.max(0, used - usedWhenTold));
     if (wanted.blocks() > 0
-        && blocksUnderWay + wanted.blocks() > Math.max(0, spare) * Geometry.BLOCKS_PER_CHUNK + freeBlocks) {
+        && blocksUnderWay + wanted.blocks()
+            > Math.max(0, spare) * Geometry.BLOCKS_PER_CHUNK + freeBlocks) {
       return new Full("has no unreserved space for what is written after a snapshot");
     }
     wanted.chunk().ifPresent(chunk -> creating.merge(chunk, 1, Integer::sum));

@@ -68,12 +68,7 @@ final class ControlAreas {
   /** Writes a complete image. Durable on return. */
   Stored write(int area, ControlImage image) throws IOException {
     long offset = layout.controlArea(area).offset();
-    Header header =
-        frames.write(
-            offset,
-            Kind.IMAGE,
-            image,
-            image.entries());
+    Header header = frames.write(offset, Kind.IMAGE, image, image.entries());
     return new Stored(area, image, 0, 0, offset + header.frameBytes());
   }
 

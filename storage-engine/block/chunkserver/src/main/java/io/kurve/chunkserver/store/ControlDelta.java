@@ -51,7 +51,8 @@ final class ControlDelta {
   }
 
   /** Returns the bytes added. Stops early once they exceed the limit. */
-  private static long addLayers(List<byte[]> entries, List<StoredLayers> old, List<StoredLayers> now, long maxBytes) {
+  private static long addLayers(
+      List<byte[]> entries, List<StoredLayers> old, List<StoredLayers> now, long maxBytes) {
     Map<Long, StoredLayers> before = StoredLayers.byChunk(old);
     Map<Long, StoredLayers> after = StoredLayers.byChunk(now);
     before.keySet().forEach(chunk -> after.putIfAbsent(chunk, StoredLayers.none(chunk)));

@@ -162,7 +162,8 @@ record ControlImage(
     }
     byte[] state = new byte[stateBytes];
     in.get(state);
-    return new CopysetControl(copyset, at, membership, installing, slots, Bytes.copyOf(state), layers);
+    return new CopysetControl(
+        copyset, at, membership, installing, slots, Bytes.copyOf(state), layers);
   }
 
   /**

@@ -51,7 +51,13 @@ public interface SlotStore {
     }
 
     /** Without dense extents. */
-    public CopysetControl(CopysetKey copyset, LogPosition at, Membership membership, boolean installing, List<Slot> slots, Bytes state) {
+    public CopysetControl(
+        CopysetKey copyset,
+        LogPosition at,
+        Membership membership,
+        boolean installing,
+        List<Slot> slots,
+        Bytes state) {
       this(copyset, at, membership, installing, slots, state, List.of());
     }
 

@@ -97,7 +97,9 @@ public final class StoredLayers {
   public long heapBytes() {
     return layers.length == 0
         ? 0
-        : entryBytes + (layers.length + 2L) * HEAP_BYTES_PER_LAYER + 2L * layers[layers.length - 1].length;
+        : entryBytes
+            + (layers.length + 2L) * HEAP_BYTES_PER_LAYER
+            + 2L * layers[layers.length - 1].length;
   }
 
   private static int sizeOfEntry(byte[][] layers, int from, int to) {
@@ -120,11 +122,16 @@ public final class StoredLayers {
       front++;
     }
     int back = 0;
-    while (front + back < common && Arrays.equals(get(count() - 1 - back), old.get(old.count() - 1 - back))) {
+    while (front + back < common
+        && Arrays.equals(get(count() - 1 - back), old.get(old.count() - 1 - back))) {
       back++;
     }
     ByteBuffer out = ByteBuffer.allocate(sizeOfEntry(layers, front, count() - back));
-    out.putInt(out.capacity() - Integer.BYTES).putInt(MARKER).putLong(chunk).putInt(front).putInt(back);
+    out.putInt(out.capacity() - Integer.BYTES)
+        .putInt(MARKER)
+        .putLong(chunk)
+        .putInt(front)
+        .putInt(back);
     for (int n = front; n < count() - back; n++) {
       out.putInt(layers[n].length).put(layers[n]);
     }
@@ -166,14 +173,17 @@ public final class StoredLayers {
 
   private static int atMost(int number, int limit) {
     if (number < 0 || number > limit) {
-      throw new IllegalArgumentException("the layers of a chunk count " + number + " of at most " + limit);
+      throw new IllegalArgumentException(
+          "the layers of a chunk count " + number + " of at most " + limit);
     }
     return number;
   }
 
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof StoredLayers that && chunk == that.chunk && Arrays.deepEquals(layers, that.layers);
+    return other instanceof StoredLayers that
+        && chunk == that.chunk
+        && Arrays.deepEquals(layers, that.layers);
   }
 
   @Override

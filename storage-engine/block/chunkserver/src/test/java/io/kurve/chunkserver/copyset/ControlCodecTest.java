@@ -42,7 +42,8 @@ class ControlCodecTest {
   @Test
   void theFencedListsOfVersionOneBecomeTheHighestAdmitted() {
     byte[] old = new GoldenFile(getClass(), "copyset-control-v1.hex").read();
-    ControlCodec.Decoded read = ControlCodec.decode(Bytes.copyOf(old), List.of(), address -> address);
+    ControlCodec.Decoded read =
+        ControlCodec.decode(Bytes.copyOf(old), List.of(), address -> address);
     assertThat(ControlCodec.encode(read.control(), read.chunks(), read.lastChanges()).toArray())
         .isEqualTo(ControlCodec.encode(sample(), CHUNKS, ControlImages.NO_LAST_CHANGES).toArray());
   }
@@ -51,7 +52,8 @@ class ControlCodecTest {
   void aNewerVersionIsRefusedByName() {
     byte[] newer = ControlCodec.encode(sample(), CHUNKS, ControlImages.NO_LAST_CHANGES).toArray();
     newer[4] = 5;
-    assertThatThrownBy(() -> ControlCodec.decode(Bytes.copyOf(newer), List.of(), address -> address))
+    assertThatThrownBy(
+            () -> ControlCodec.decode(Bytes.copyOf(newer), List.of(), address -> address))
         .hasMessageContaining("its version is 5, not 4")
         .extracting(failure -> ((KurveException) failure).cure())
         .asString()
@@ -64,12 +66,14 @@ class ControlCodecTest {
     for (int bit = 0; bit < good.length * 8; bit++) {
       byte[] bad = good.clone();
       bad[bit / 8] ^= (byte) (1 << (bit % 8));
-      assertThatThrownBy(() -> ControlCodec.decode(Bytes.copyOf(bad), List.of(), address -> address))
+      assertThatThrownBy(
+              () -> ControlCodec.decode(Bytes.copyOf(bad), List.of(), address -> address))
           .isInstanceOf(KurveException.class);
     }
     for (int length = 0; length < good.length; length++) {
       byte[] cut = Arrays.copyOf(good, length);
-      assertThatThrownBy(() -> ControlCodec.decode(Bytes.copyOf(cut), List.of(), address -> address))
+      assertThatThrownBy(
+              () -> ControlCodec.decode(Bytes.copyOf(cut), List.of(), address -> address))
           .isInstanceOf(KurveException.class);
     }
   }

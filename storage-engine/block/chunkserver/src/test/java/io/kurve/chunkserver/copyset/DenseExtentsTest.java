@@ -61,13 +61,15 @@ class DenseExtentsTest {
   }
 
   private List<BlockRun> runs(int first, int count) {
-    return replica.machine.withLayers(all -> all.locate(LayeredReplica.address(volume, 0), first, count));
+    return replica.machine.withLayers(
+        all -> all.locate(LayeredReplica.address(volume, 0), first, count));
   }
 
   private List<ByteRange> changes(long since, long snapshot) {
     VolumeId id = new VolumeId(volume);
-    return replica.machine.withLayers(
-        all -> ChangedBlocks.inSegment(all, new Lineage.Origin(id, snapshot), Optional.of(new Lineage.Origin(id, since)), 0));
+    return replica.machine.withLayers(all ->
+        ChangedBlocks.inSegment(
+            all, new Lineage.Origin(id, snapshot), Optional.of(new Lineage.Origin(id, since)), 0));
   }
 
   @Test
@@ -86,7 +88,9 @@ class DenseExtentsTest {
         .forEach(page -> layers.write(volume, page % chunks, page / chunks * 2, 2, 2));
 
     assertThat(layers.usage(volume))
-        .isEqualTo(new VolumeUsage(new VolumeId(volume), 1044L << 20, 1056L << 20, Map.of(snapshot, 20L << 20)));
+        .isEqualTo(
+            new VolumeUsage(
+                new VolumeId(volume), 1044L << 20, 1056L << 20, Map.of(snapshot, 20L << 20)));
   }
 
   @Test
@@ -129,7 +133,8 @@ class DenseExtentsTest {
     layers.write(volume, 0, 0, 7, 20);
     assertThat(runs(0, 7)).hasSize(7);
     assertThat(layers.repacks(RepackScan.Pressure.HIGH, false)).isEmpty();
-    Command.Repack repack = (Command.Repack) layers.repacks(RepackScan.Pressure.HIGH, true).getFirst();
+    Command.Repack repack =
+        (Command.Repack) layers.repacks(RepackScan.Pressure.HIGH, true).getFirst();
 
     layers.done(new Command.Repack(repack.target(), false, repack.blocks(), repack.checksums()));
     assertThat(footprint().extentSlots()).isOne();
@@ -156,7 +161,9 @@ class DenseExtentsTest {
       for (List<Command> folds = layers.folds(1); !folds.isEmpty(); folds = layers.folds(1)) {
         Footprint before = footprint();
         layers.done(folds.getFirst());
-        assertThat(footprint().storedBytes()).as("metadata after a fold").isLessThanOrEqualTo(before.storedBytes());
+        assertThat(footprint().storedBytes())
+            .as("metadata after a fold")
+            .isLessThanOrEqualTo(before.storedBytes());
         assertThat(footprint().extentSlots()).isLessThanOrEqualTo(before.extentSlots());
       }
       assertThat(layers.read(volume, 0, 0, 7)).containsExactly(20, 30, 40, 32, 24, 0, 16);
@@ -177,7 +184,9 @@ class DenseExtentsTest {
     layers.write(volume, 0, 30, 19, 1); // reuses the places that the checkpoint names
     replica.crashAndReplay(random);
 
-    assertThat(changes(first, second)).as("changed blocks").containsExactly(new ByteRange(0, 20 * BLOCK));
+    assertThat(changes(first, second))
+        .as("changed blocks")
+        .containsExactly(new ByteRange(0, 20 * BLOCK));
     assertThat(runs(1, 19)).hasSize(1);
     assertThat(layers.read(layers.cloneOf(volume, second), 0, 0, 3)).containsExactly(0, 101, 102);
   }
@@ -200,7 +209,8 @@ class DenseExtentsTest {
     denseSnapshot();
     fragment(8);
     replica.store.damage(replica.slot(runs(0, 1).getFirst().slot().chunk().value()), 3);
-    assertThatThrownBy(() -> layers.repacks(RepackScan.Pressure.HIGH, true)).isInstanceOf(DamagedBlockException.class);
+    assertThatThrownBy(() -> layers.repacks(RepackScan.Pressure.HIGH, true))
+        .isInstanceOf(DamagedBlockException.class);
   }
 
   @Test
@@ -251,7 +261,9 @@ class DenseExtentsTest {
       other.checkpoint();
       other.follow(replica);
       other.crashAndReplay(random);
-      assertThat(other.machine.digest()).as("checkpoint at %d", checkpoint).isEqualTo(replica.machine.digest());
+      assertThat(other.machine.digest())
+          .as("checkpoint at %d", checkpoint)
+          .isEqualTo(replica.machine.digest());
     }
   }
 

@@ -79,11 +79,15 @@ final class HourlySnapshotsTest {
       }
       List<SlotStore.CopysetControl> captured = copysets.stream().map(Copyset::capture).toList();
       ExtentUpkeep.Space space = ExtentUpkeep.space(store, HEAP_BYTES, used);
-      assertThat(space.slotsLeft()).as("the MDS refuses snapshots from 80 percent").isGreaterThan(space.slots() / 4);
+      assertThat(space.slotsLeft())
+          .as("the MDS refuses snapshots from 80 percent")
+          .isGreaterThan(space.slots() / 4);
       if (hour >= HOURS) {
         long live = LargeDiskTest.liveHeapBytes() - heapBefore;
         System.out.printf("hour %d: live heap %d MiB, %s, %s%n", hour, live >> 20, used, space);
-        assertThat(live).isLessThan(400L << 20).isLessThan(ChunkserverHeap.metadataBytes(HEAP_BYTES));
+        assertThat(live)
+            .isLessThan(400L << 20)
+            .isLessThan(ChunkserverHeap.metadataBytes(HEAP_BYTES));
         assertThat(((long) space.slots() * Geometry.CHUNK_BYTES) >> 30).isBetween(245L, 255L);
       }
       store.checkpoint(captured, Set.of());
@@ -92,10 +96,14 @@ final class HourlySnapshotsTest {
     Map<CopysetKey, SlotStore.CopysetControl> written = store.controls();
     store.close();
     try (ChunkStore restarted = filled.open()) {
-      assertThat(restarted.controls().equals(written)).as("the checkpoint is read as it was written").isTrue();
+      assertThat(restarted.controls().equals(written))
+          .as("the checkpoint is read as it was written")
+          .isTrue();
       for (Copyset copyset : copysets) {
-        SlotStore.CopysetControl control = Objects.requireNonNull(restarted.controls().get(copyset.key));
-        assertThat(Footprint.of(ControlImages.checked(control).control().layers())).isEqualTo(Footprint.of(copyset.layers));
+        SlotStore.CopysetControl control =
+            Objects.requireNonNull(restarted.controls().get(copyset.key));
+        assertThat(Footprint.of(ControlImages.checked(control).control().layers()))
+            .isEqualTo(Footprint.of(copyset.layers));
       }
     }
   }
@@ -129,12 +137,14 @@ final class HourlySnapshotsTest {
       Lineage lineage = new Lineage(Samples.VOLUME, hour + 1, List.of(hour), Optional.empty());
       layers.learn(lineage, () -> chunks);
       if (hour > HOURS) {
-        assertThat(layers.step(lineage, new SnapshotStep.Drop(hour - HOURS), () -> chunks)).isTrue();
+        assertThat(layers.step(lineage, new SnapshotStep.Drop(hour - HOURS), () -> chunks))
+            .isTrue();
         foldAll();
       }
       for (ChunkAddress chunk : chunks) {
         for (int n = 0; n < WRITES_PER_CHUNK; n++) {
-          for (SlotEdit edit : layers.write(chunk, 2 * random.nextInt(PAGES_PER_CHUNK), 2, ++logIndex)) {
+          for (SlotEdit edit :
+              layers.write(chunk, 2 * random.nextInt(PAGES_PER_CHUNK), 2, ++logIndex)) {
             if (!slots.containsKey(edit.slot().chunk())) {
               allocate(edit.slot());
             }
@@ -157,7 +167,13 @@ final class HourlySnapshotsTest {
 
     SlotStore.CopysetControl capture() {
       return new ControlImages()
-          .of(key, new LogPosition(1, logIndex), Replica.MEMBERS, List.copyOf(slots.values()), new long[slots.size()], state);
+          .of(
+              key,
+              new LogPosition(1, logIndex),
+              Replica.MEMBERS,
+              List.copyOf(slots.values()),
+              new long[slots.size()],
+              state);
     }
   }
 }

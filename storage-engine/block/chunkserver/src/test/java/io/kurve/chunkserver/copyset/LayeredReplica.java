@@ -156,7 +156,8 @@ final class LayeredReplica {
     RepackScan.Conditions now = new RepackScan.Conditions(0, pressure, mayAddSlot);
     List<Command> repacks = new ArrayList<>();
     while (replica.machine.<Boolean>withLayers(layers -> scan.isDue(layers, now))) {
-      for (FoldTarget target : replica.machine.withLayers(layers -> scan.next(layers, now, 2, 512))) {
+      for (FoldTarget target :
+          replica.machine.withLayers(layers -> scan.next(layers, now, 2, 512))) {
         repacks.add(replica.machine.volumeBlocks().repack(target, mayAddSlot).orElseThrow());
       }
     }

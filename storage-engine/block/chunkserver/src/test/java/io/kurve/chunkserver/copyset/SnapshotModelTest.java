@@ -78,7 +78,8 @@ class SnapshotModelTest {
 
   @Test
   void d7DenseExtentsMatchTheModelAcrossTheSwitchPowerLossesAndInstalls() throws Exception {
-    List<Interruption> interruptions = List.of(History::losePower, History::install, History::installWithPowerLosses);
+    List<Interruption> interruptions =
+        List.of(History::losePower, History::install, History::installWithPowerLosses);
     int repacks = 0;
     for (int seed = 4000; seed < 4000 + SEEDS; seed++) {
       History history = new History(seed);

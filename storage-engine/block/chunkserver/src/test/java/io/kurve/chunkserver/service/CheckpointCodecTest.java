@@ -96,7 +96,9 @@ class CheckpointCodecTest {
     byte[] layer = new byte[layerBytes];
     new Random(2).nextBytes(layer);
     List<StoredLayers> layers =
-        LongStream.of(101, 102).mapToObj(chunk -> StoredLayers.none(chunk).replace(0, 0, List.of(layer, layer))).toList();
+        LongStream.of(101, 102)
+            .mapToObj(chunk -> StoredLayers.none(chunk).replace(0, 0, List.of(layer, layer)))
+            .toList();
     return new Manifest(plain.at(), plain.membership(), plain.state(), plain.chunks(), layers);
   }
 
@@ -113,7 +115,9 @@ class CheckpointCodecTest {
     byte[] bytes = Bytes.copyOf(page.controlState()).toArray();
     new GoldenFile(getClass(), "checkpoint-payload-v3.hex").assertWrites(bytes);
     bytes[bytes.length - 8]++;
-    CheckpointManifest damaged = new CheckpointManifest(page.at(), ServiceWorld.MEMBERS, ByteBuffer.wrap(bytes));
-    assertThatThrownBy(() -> CheckpointCodec.fetch(_ -> damaged)).hasMessage("the checkpoint is malformed");
+    CheckpointManifest damaged =
+        new CheckpointManifest(page.at(), ServiceWorld.MEMBERS, ByteBuffer.wrap(bytes));
+    assertThatThrownBy(() -> CheckpointCodec.fetch(_ -> damaged))
+        .hasMessage("the checkpoint is malformed");
   }
 }

@@ -311,7 +311,10 @@ class LeaderSnapshotsTest {
     runUpkeep();
     assertThat(footprint().storedBytes()).isEqualTo(before);
 
-    world.copysets.extents().allow(Map.of(Samples.COPYSET, ChunkserverRegistry.HeartbeatReply.CONTROL_FULL));
+    world
+        .copysets
+        .extents()
+        .allow(Map.of(Samples.COPYSET, ChunkserverRegistry.HeartbeatReply.CONTROL_FULL));
     assertThat(write(101, 20, 3)).isEqualTo("NO_SPACE");
     runUpkeep();
 

@@ -208,7 +208,14 @@ final class ControlDeltasTest {
     }
     layers.remove(index % 5L);
     CopysetControl plain = stateAt(index);
-    return new CopysetControl(COPYSET_A, plain.at(), plain.membership(), false, List.of(), plain.state(), List.copyOf(layers.values()));
+    return new CopysetControl(
+        COPYSET_A,
+        plain.at(),
+        plain.membership(),
+        false,
+        List.of(),
+        plain.state(),
+        List.copyOf(layers.values()));
   }
 
   @Test
@@ -233,7 +240,9 @@ final class ControlDeltasTest {
         assertThat(store.format()).isEqualTo(ClusterFormat.WITH_DENSE_EXTENTS);
       } catch (PowerLoss e) {
         victim.restart();
-        assertThat(open(victim).controls().get(COPYSET_A)).as("layers after cut %d", cut).isIn(durable, next);
+        assertThat(open(victim).controls().get(COPYSET_A))
+            .as("layers after cut %d", cut)
+            .isIn(durable, next);
       }
     }
   }

@@ -157,7 +157,6 @@ final class MoveTargets {
   }
 
   private boolean fits(ChunkserverRecord disk, Need need) {
-    return space.left(disk) >= need.slots()
-        && use.describableSlots(disk.id()) >= use.extentSlots(need.copyset());
+    return space.left(disk) >= need.slots() && use.canDescribe(disk.id(), need.copyset());
   }
 }

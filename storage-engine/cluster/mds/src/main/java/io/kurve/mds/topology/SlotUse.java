@@ -25,6 +25,10 @@ public final class SlotUse {
   private final Map<CopysetId, Long> ofCopyset = new HashMap<>();
   private final Map<ChunkserverId, Long> charged = new HashMap<>();
   private final Map<CopysetKey, CopysetReport> furthest = new HashMap<>();
+  private final Map<CopysetId, Long> layerBytes = new HashMap<>();
+
+  /** The layers of each disk's copysets, less those that the disk reports. */
+  private final Map<ChunkserverId, Long> awaitedLayerBytes = new HashMap<>();
 
   SlotUse(Collection<CopysetRecord> copysets, List<ChunkserverReport> reports) {
     Map<CopysetKey, Long> most = new HashMap<>();
@@ -32,6 +36,7 @@ public final class SlotUse {
       reported.put(report.replica().chunkserver(), report.capacity());
       for (CopysetReport replica : report.copysets()) {
         most.merge(replica.copyset(), (long) replica.extentSlots(), Math::max);
+        awaitedLayerBytes.merge(report.replica().chunkserver(), -replica.layerBytes(), Long::sum);
         furthest.merge(
             replica.copyset(),
             replica,
@@ -41,6 +46,12 @@ public final class SlotUse {
     for (CopysetRecord copyset : copysets) {
       long slots = most.getOrDefault(copyset.copyset(), 0L);
       ofCopyset.put(copyset.copyset().id(), slots);
+      CopysetReport newest = furthest.get(copyset.copyset());
+      long bytes = newest == null ? 0 : newest.layerBytes();
+      layerBytes.put(copyset.copyset().id(), bytes);
+      copyset
+          .members()
+          .forEach(member -> awaitedLayerBytes.merge(member.chunkserver(), bytes, Long::sum));
       copyset.members().forEach(member -> charged.merge(member.chunkserver(), slots, Long::sum));
     }
   }
@@ -85,6 +96,15 @@ public final class SlotUse {
             Math.max(
                 0, (long) capacity.extentSlots() + capacity.extentSlotsLeft() - extentSlots(disk)))
         .orElse((long) Integer.MAX_VALUE);
+  }
+
+  /** Whether the disk's heap and control area can hold one more replica's extents (rule D11). */
+  public boolean canDescribe(ChunkserverId disk, CopysetId copyset) {
+    long needed = layerBytes.getOrDefault(copyset, 0L);
+    long awaited = Math.max(0, awaitedLayerBytes.getOrDefault(disk, 0L));
+    long left = capacity(disk).map(Capacity::layerBytesLeft).orElse(0L);
+    return describableSlots(disk) >= extentSlots(copyset)
+        && (needed == 0 || left >= needed + awaited);
   }
 
   private Optional<Capacity> capacity(ChunkserverId disk) {

@@ -310,12 +310,13 @@ public final class SnapshotWorkload {
       ByteBuffer seen = ByteBuffer.allocate(count * Geometry.BLOCK_BYTES);
       await(volume.device().read().apply(offset(block), seen));
       for (int n = 0; n < count; n++) {
-        if (!seen.slice(n * Geometry.BLOCK_BYTES, Geometry.BLOCK_BYTES).equals(block(seen.getLong(0) * (n + 1L)))) {
+        if (!seen.slice(n * Geometry.BLOCK_BYTES, Geometry.BLOCK_BYTES)
+            .equals(block(seen.getLong(0) * (n + 1L)))) {
           throw new AssertionError(volume.volume().name() + " holds bytes that nobody has written");
         }
       }
 
-  stamps.add(seen.getLong(0));
+      stamps.add(seen.getLong(0));
     }
     return stamps;
   }

@@ -142,7 +142,7 @@ public final class ClusterCommand {
       name = "upgrade",
       description = {
         "Raises the cluster's format to the newest that this release knows. Snapshots and clones"
-            + " need format 2. I/O continues, and no data moves.",
+            + " need format 2, and take less space in format 3. I/O continues, and no data moves.",
         "This can't be undone: afterwards, releases that don't know the format can't run an MDS or"
             + " a chunkserver in this cluster. Refuses until every disk has reported that it"
             + " supports the format."
