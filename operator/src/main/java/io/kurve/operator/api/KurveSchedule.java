@@ -168,7 +168,9 @@ public final class KurveSchedule extends CustomResource<KurveSchedule.Spec, Kurv
           @Nullable String progress,
       @JsonPropertyDescription(
               "The number of runs in a row whose snapshot was refused for lack of space. They count towards keepSnapshots.")
-          @Nullable Integer refusedRuns) {
+          @Nullable Integer refusedRuns,
+      @JsonPropertyDescription("Since when the snapshot has been waiting for the volume's sync.")
+          @Nullable String syncStarted) {
 
     /** A snapshot from before the schedule had backups does not count. */
     public Optional<Instant> timeOfLastBackup() {

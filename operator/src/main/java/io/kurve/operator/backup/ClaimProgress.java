@@ -44,6 +44,9 @@ final class ClaimProgress {
   private @Nullable Verification lastVerification;
   private int refusedRuns;
 
+  /** Present while the snapshot waits for the volume's node. */
+  Optional<Instant> syncStarted;
+
   /** Of the running backup, as this pass has read it. */
   Optional<String> transfer = Optional.empty();
 
@@ -59,6 +62,7 @@ final class ClaimProgress {
     lastFailure = status.lastFailure();
     lastVerification = status.lastVerification();
     refusedRuns = Objects.requireNonNullElse(status.refusedRuns(), 0);
+    syncStarted = Optional.ofNullable(status.syncStarted()).map(Instant::parse);
   }
 
   static ClaimProgress due(PersistentVolumeClaim claim, VolumeHandle handle) {
@@ -87,6 +91,7 @@ final class ClaimProgress {
             null,
             null,
             null,
+            null,
             null));
   }
 
@@ -103,7 +108,8 @@ final class ClaimProgress {
         lastFailure,
         lastVerification,
         transfer.orElse(null),
-        refusedRuns == 0 ? null : Integer.valueOf(refusedRuns));
+        refusedRuns == 0 ? null : Integer.valueOf(refusedRuns),
+        syncStarted.map(Instant::toString).orElse(null));
   }
 
   String title() {
@@ -159,6 +165,7 @@ final class ClaimProgress {
 
   void startRun() {
     state = ClaimState.SnapshotDue;
+    syncStarted = Optional.empty();
   }
 
   void snapshotTaken(String snapshot) {
@@ -174,8 +181,17 @@ final class ClaimProgress {
     succeed(new Success(time, Objects.requireNonNull(lastSnapshot), true));
   }
 
-  int refusedRuns() {
-    return refusedRuns;
+  /**
+   * A run that was refused for space counts like a snapshot, or else the old snapshots would keep
+   * the pool full for ever (ADR 157). Other failures expire nothing, and the newest snapshot always
+   * stays.
+   */
+  int snapshotsToKeep(int wanted) {
+    return Math.max(1, wanted - refusedRuns);
+  }
+
+  boolean hasFailedSince(Instant time) {
+    return lastFailure != null && Instant.parse(lastFailure.time()).isAfter(time);
   }
 
   boolean lacksSpace() {

@@ -36,6 +36,12 @@ final class ScheduledSnapshots {
   /** The space of an expired snapshot comes back in the background, so a refused run asks again. */
   private static final Duration MAX_WAIT_FOR_SPACE = Duration.ofMinutes(10);
 
+  /** Each attempt syncs the volume, and may pause its writes. */
+  private static final Duration RETRY_PAUSE = Duration.ofSeconds(30);
+
+  /** The MDS forgets a sync after a minute, so one pass must be able to take all these snapshots. */
+  private static final int MAX_SYNCS = 32;
+
   private final KurveSchedule schedule;
   private final ClusterAccess cluster;
   private final ScheduleReport report;
@@ -52,19 +58,38 @@ final class ScheduledSnapshots {
     this.volumeSnapshots = new VolumeSnapshots(client);
   }
 
+  /** A new run waits meanwhile, or else frequent runs would never reach the last claims. */
+  boolean isRunSyncing() {
+    return report.claims.stream()
+        .anyMatch(claim -> claim.is(ClaimState.SnapshotDue) && claim.syncStarted.isPresent());
+  }
+
   /** While the cluster can take no snapshots at all, they stay due. */
   void takeDue() {
     List<ClaimProgress> due = report.claims.stream().filter(this::isDue).toList();
-    if (!due.isEmpty() && canTakeSnapshots()) {
-      due.forEach(this::take);
+    if (due.isEmpty() || !canTakeSnapshots()) {
+      due.forEach(claim -> claim.syncStarted = Optional.empty());
+      return;
+    }
+    int syncs = 0;
+    for (ClaimProgress claim : due) {
+      if (syncs < MAX_SYNCS || claim.syncStarted.isPresent()) {
+        advance(claim);
+        syncs += claim.syncStarted.isPresent() ? 1 : 0;
+      }
     }
   }
 
   private boolean isDue(ClaimProgress claim) {
     return claim.is(ClaimState.SnapshotDue)
+        || claim.syncStarted.isPresent()
         || (claim.lacksSpace()
-            && Instant.parse(report.now())
-                .isBefore(report.lastRun.orElseThrow().plus(MAX_WAIT_FOR_SPACE)));
+            && !claim.hasFailedSince(now().minus(RETRY_PAUSE))
+            && now().isBefore(report.lastRun.orElseThrow().plus(MAX_WAIT_FOR_SPACE)));
+  }
+
+  private Instant now() {
+    return Instant.parse(report.now());
   }
 
   private boolean canTakeSnapshots() {
@@ -83,28 +108,36 @@ final class ScheduledSnapshots {
     }
   }
 
-  private void take(ClaimProgress claim) {
+  /** Takes the snapshot, or leaves it to a later pass while the sync runs. */
+  private void advance(ClaimProgress claim) {
     String name = Owned.name(schedule) + "-" + TIME.format(report.lastRun.orElseThrow());
     VolumeId volume = claim.handle.orElseThrow().volume();
     String requestId = "schedule/" + volume.value() + "/" + name;
+    Instant started = claim.syncStarted.orElseGet(this::now);
+    claim.syncStarted = Optional.empty();
     try {
-      if (!schedule.getSpec().skipSync()) {
-        VolumeSync.await(mds(), requestId, List.of(volume))
-            .forEach(warning -> report.note(claim, Reason.SnapshotNotSynced, warning));
+      VolumeSync.Progress sync =
+          schedule.getSpec().skipSync()
+              ? VolumeSync.Progress.COMPLETE
+              : VolumeSync.poll(mds(), requestId, List.of(volume));
+      if (!sync.done() && now().isBefore(started.plus(VolumeSync.MAX_CALLER_WAIT))) {
+        claim.syncStarted = Optional.of(started);
+        return;
       }
       Snapshot snapshot =
           Stages.await(mds().createSnapshots(requestId, List.of(volume), name, false)).getFirst();
       claim.snapshotTaken(snapshot.fullName());
       report.note(claim, Reason.SnapshotTaken, "snapshot " + name + " is taken");
+      sync.warnings().forEach(warning -> report.note(claim, Reason.SnapshotNotSynced, warning));
       publish(claim, snapshot);
     } catch (KurveException e) {
-      boolean forSpace = e.code() == ErrorCode.NO_SPACE;
-      if (forSpace && claim.lacksSpace()) {
-        // This run's refusal is already reported and counted.
+      String message = "snapshot " + name + " was not taken: " + e.oneLine();
+      if (claim.lacksSpace()) {
+        // This run's refusal already has its event, and is counted.
+        claim.recordFailure(report.now(), message);
         return;
       }
-      String message = "snapshot " + name + " was not taken: " + e.oneLine();
-      claim.failRun(report.now(), message, forSpace);
+      claim.failRun(report.now(), message, e.code() == ErrorCode.NO_SPACE);
       report.note(claim, Reason.SnapshotFailed, message);
     }
   }
@@ -128,11 +161,6 @@ final class ScheduledSnapshots {
     }
   }
 
-  /**
-   * A run that was refused for space counts like a snapshot, or else the old snapshots would keep
-   * the pool full for ever (ADR 157). Other failures expire nothing, and the newest snapshot always
-   * stays.
-   */
   void expire(ClaimProgress claim) {
     Optional<Set<String>> needed = claim.neededSnapshots();
     if (needed.isEmpty()) {
@@ -145,7 +173,7 @@ final class ScheduledSnapshots {
               .reversed()
               .stream()
               .filter(snapshot -> own.matcher(snapshot.name()).matches())
-              .skip(Math.max(1, schedule.getSpec().keepSnapshots() - claim.refusedRuns()))
+              .skip(claim.snapshotsToKeep(schedule.getSpec().keepSnapshots()))
               // By the snapshot's own name, because the volume may have been renamed.
               .filter(snapshot ->
                   needed.get().stream().noneMatch(name -> name.endsWith("@" + snapshot.name())))

@@ -85,7 +85,7 @@ public final class Schedules {
     timer.showMetadataCopies(report);
     backups.recordOutcomes();
     Optional<Instant> run = timer.newestRun().filter(report.lastRun.orElse(Instant.MIN)::isBefore);
-    if (run.isPresent()) {
+    if (run.isPresent() && !snapshots.isRunSyncing()) {
       ClaimSelection.startRun(context.client(), schedule.getSpec(), cluster.id(), report);
       report.lastRun = run;
     }

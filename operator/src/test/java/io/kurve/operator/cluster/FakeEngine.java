@@ -97,6 +97,11 @@ public final class FakeEngine implements Engine {
   final List<Snapshot> snapshots = new ArrayList<>();
   private long lastSnapshot;
   boolean poolIsFull;
+  int syncCalls;
+
+  /** The volumes whose sync does not finish. */
+  Set<VolumeId> slowSyncs = Set.of();
+
 
   int format = ClusterFormat.NEWEST;
 
@@ -301,7 +306,12 @@ public final class FakeEngine implements Engine {
                         (first, _) -> first)),
             Map.of());
       }
-      case "syncVolumes" -> VolumeSync.Progress.COMPLETE;
+      case "syncVolumes" -> {
+        syncCalls++;
+        yield slowSyncs.contains((VolumeId) ((List<?>) arguments[1]).getFirst())
+            ? new VolumeSync.Progress(false, List.of("the sync had not finished"))
+            : VolumeSync.Progress.COMPLETE;
+      }
       case "createSnapshots" ->
           List.of(snapshot((VolumeId) ((List<?>) arguments[1]).getFirst(), (String) arguments[2]));
       case "listSnapshots" ->

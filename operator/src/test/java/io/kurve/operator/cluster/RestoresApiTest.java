@@ -161,6 +161,7 @@ class RestoresApiTest extends RestoreFixture {
       world.backupPass();
     }
     assertThat(message(tenant, Phase.Failed)).isEqualTo("no");
+    assertThat(world.engine.volumes).doesNotContainKey(partial);
   }
 
   @Test

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -115,8 +116,16 @@ class SchedulesApiTest extends BackupFixture {
 
     run();
     assertThat(snapshots()).containsExactly(newest);
+    assertThat(world.engine.syncCalls).as("one sync for each run").isEqualTo(3);
+
+    world.later = Duration.ofMinutes(1);
+    world.backupPass();
+    world.backupPass();
+    assertThat(world.engine.syncCalls).as("one retry").isEqualTo(4);
+    assertThat(entry("data").refusedRuns()).isEqualTo(1);
     assertThat(events("data")).containsOnlyOnce("SnapshotFailed");
 
+    world.later = Duration.ofMinutes(2);
     world.engine.poolIsFull = false;
     world.backupPass();
     assertThat(snapshots()).containsExactly(newest, base());
@@ -148,6 +157,52 @@ class SchedulesApiTest extends BackupFixture {
     world.engine.poolIsFull = false;
     world.backupPass();
     assertThat(entry("data").state()).as("until the next run").isEqualTo(ClaimState.Failed);
+  }
+
+  @Test
+  void aSlowSyncDelaysOnlyItsOwnSnapshotAndNotForEver() {
+    claim("data", handle("7"), "yes");
+    claim("other", handle("8"), "yes");
+    world.engine.slowSyncs = Set.of(new VolumeId(7), new VolumeId(8));
+    schedule("keepSnapshots: 1");
+    run();
+    assertThat(snapshots()).isEmpty();
+
+    world.engine.slowSyncs = Set.of(new VolumeId(7));
+    world.backupPass();
+    assertThat(snapshots()).containsExactly(entry("other").lastSnapshot());
+    assertThat(events("other")).doesNotContain("SnapshotNotSynced");
+
+    world.later = Duration.ofSeconds(20);
+    world.backupPass();
+    assertThat(entry("data").state()).isEqualTo(ClaimState.Succeeded);
+    assertThat(entry("data").syncStarted()).isNull();
+    assertThat(events("data")).containsOnlyOnce("SnapshotNotSynced");
+  }
+
+  @Test
+  @Tag("long")
+  void aRunThatStartsDuringASyncFollowsTheEarlierRun() {
+    claim("data", handle("7"), "yes");
+    world.engine.slowSyncs = Set.of(new VolumeId(7));
+    schedule("keepSnapshots: 2");
+    run();
+    run();
+
+    world.engine.slowSyncs = Set.of();
+    world.backupPass();
+    world.backupPass();
+    assertThat(snapshots()).hasSize(2);
+  }
+
+  @Test
+  void skipSyncAsksNoNode() {
+    claim("data", handle("7"), "yes");
+    schedule("skipSync: true");
+    run();
+
+    assertThat(snapshots()).hasSize(1);
+    assertThat(world.engine.syncCalls).isZero();
   }
 
   @Test

@@ -23,7 +23,7 @@ public final class VolumeSync {
   private static final Duration POLL = Duration.ofMillis(50);
 
   /** A new leader starts the sync again, so the caller needs a deadline too. */
-  private static final Duration MAX_CALLER_WAIT = MAX_WAIT.plusSeconds(2);
+  public static final Duration MAX_CALLER_WAIT = MAX_WAIT.plusSeconds(2);
 
   private VolumeSync() {}
 
@@ -53,21 +53,27 @@ public final class VolumeSync {
   /** Blocks until the snapshot should be taken, and returns the warnings for the user. */
   public static List<String> await(Snapshots mds, String requestId, List<VolumeId> volumes) {
     long start = System.nanoTime();
-    try {
-      while (true) {
-        Progress progress = Stages.await(mds.syncVolumes(requestId, volumes));
-        if (progress.done()
-            || Thread.currentThread().isInterrupted()
-            || System.nanoTime() - start > MAX_CALLER_WAIT.toNanos()) {
-          return progress.warnings();
-        }
-        LockSupport.parkNanos(POLL.toNanos());
+    while (true) {
+      Progress progress = poll(mds, requestId, volumes);
+      if (progress.done()
+          || Thread.currentThread().isInterrupted()
+          || System.nanoTime() - start > MAX_CALLER_WAIT.toNanos()) {
+        return progress.warnings();
       }
+      LockSupport.parkNanos(POLL.toNanos());
+    }
+  }
+
+  /** Starts the sync or tells its progress, without waiting for the nodes. */
+  public static Progress poll(Snapshots mds, String requestId, List<VolumeId> volumes) {
+    try {
+      return Stages.await(mds.syncVolumes(requestId, volumes));
     } catch (KurveException e) {
       if (e.code() != ErrorCode.UNSUPPORTED) {
         throw e;
       }
-      return List.of("the volume was not synced, because the MDS is of an older release");
+      return new Progress(
+          true, List.of("the volume was not synced, because the MDS is of an older release"));
     }
   }
 }
