@@ -13,6 +13,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -21,8 +23,11 @@ import java.util.stream.Stream;
  * restore of the same backup continues in it.
  */
 public final class BackupRestorer {
+  private static final String PREFIX = "restoring-";
   private static final int NAME_CHARACTERS = 40;
   private static final int HASH_DIGITS = 12;
+  private static final Pattern TEMPORARY_NAME =
+      Pattern.compile(PREFIX + ".+-[0-9a-f]{" + HASH_DIGITS + "}");
 
   /** Repeating the command does not help after these, so the partial volume is deleted. */
   private static final Set<ErrorCode> PERMANENT =
@@ -60,8 +65,32 @@ public final class BackupRestorer {
       Progress progress) {
     try (Download download =
         new Download(repository, selection, key, cluster.id() + "/" + name, progress)) {
+      warnOfLeftovers(
+          use -> use.attachments().isEmpty() && !use.volume().name().equals(temporaryName(name)),
+          progress);
       return restore(download, name, pool);
+    } catch (KurveException failure) {
+      if (PERMANENT.contains(failure.code())) {
+        try {
+          warnOfLeftovers(use -> use.volume().name().equals(temporaryName(name)), progress);
+        } catch (KurveException unlisted) {
+          failure.addSuppressed(unlisted);
+        }
+      }
+      throw failure;
     }
+  }
+
+  /** Deletes none, because a mistyped backup name must not cost an almost complete restore. */
+  private void warnOfLeftovers(Predicate<VolumeAdmin.VolumeUse> which, Progress progress) {
+    await(cluster.volumes().list()).stream()
+        .filter(use -> use.volume().state() == Volume.State.ACTIVE && which.test(use))
+        .map(use -> use.volume().name())
+        .filter(TEMPORARY_NAME.asMatchPredicate())
+        .forEach(name ->
+            progress.warn(
+                "volume %s of an unfinished restore takes space — repeat that restore, or run `kurve volume delete %s --retention 0`"
+                    .formatted(name, name)));
   }
 
   private Restored restore(Download download, String name, String pool) {
@@ -163,8 +192,9 @@ public final class BackupRestorer {
 
   /** The same for every attempt, so that an attempt finds what an interrupted one has left. */
   private static String temporaryName(String name) {
-    return "restoring-%s-%s"
+    return "%s%s-%s"
         .formatted(
+            PREFIX,
             name.substring(0, Math.min(name.length(), NAME_CHARACTERS)),
             Sha256.hex(name.getBytes(StandardCharsets.UTF_8)).substring(0, HASH_DIGITS));
   }

@@ -44,7 +44,7 @@ final class FrameCipherTest {
             .flatMap(frames -> Stream.of(frames.getLong(0), frames.getLong(FRAME)))
             .toList();
 
-    assertThat(keyStreams).hasSize(6).doesNotHaveDuplicates();
+    assertThat(keyStreams).as("the key streams").hasSize(6).doesNotHaveDuplicates();
   }
 
   @Test

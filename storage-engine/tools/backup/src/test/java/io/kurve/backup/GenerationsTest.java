@@ -146,10 +146,11 @@ final class GenerationsTest {
           long dataBytes =
               BLOCK * rig.volume.blocks.subMap(segment.offset(), segment.offset() + GIB).size();
 
-          assertThat(table.generations()).hasSizeLessThanOrEqualTo(rig.packing.maxGenerations());
+          assertThat(table.generations()).as("the generations").hasSizeLessThanOrEqualTo(rig.packing.maxGenerations());
           assertThat(overlays.stream().map(Overlay::generation).toList())
               .isEqualTo(table.generations());
           assertThat(overlays.stream().mapToLong(Overlay::packedBytes).sum())
+              .as("the packed bytes")
               .isLessThanOrEqualTo(2 * dataBytes);
         });
   }
@@ -178,7 +179,7 @@ final class GenerationsTest {
     rig.delete(rig.bucket, "a");
     rig.delete(rig.bucket, "b");
 
-    assertThat(rig.keys(DATA)).hasSize(2);
+    assertThat(rig.keys(DATA)).as("the shared packs").hasSize(2);
     assertThat(rig.keys(INDEX)).hasSize(2);
     rig.assertRestores("c");
   }

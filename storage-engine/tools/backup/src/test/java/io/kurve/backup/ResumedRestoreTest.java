@@ -40,7 +40,7 @@ final class ResumedRestoreTest {
 
   private void assertRestored(MemoryCluster cluster, String snapshot) {
     assertThat(cluster.volumeNames()).containsExactly("new");
-    assertThat(cluster.active("new").orElseThrow().blocks).isEqualTo(rig.cluster.content(snapshot));
+    assertThat(cluster.active("new").orElseThrow().blocks).as("the restored blocks").isEqualTo(rig.cluster.content(snapshot));
   }
 
   @Test
@@ -90,6 +90,29 @@ final class ResumedRestoreTest {
     assertThat(rig.restore(Rig.named("b"), target)).isSameAs(partial);
 
     assertRestored(target, "b");
+  }
+
+  @Test
+  void aRestoreThatCannotStartNamesItsUnfinishedVolumeAndKeepsIt() {
+    interruptAtTheLastRange();
+    MemoryVolume partial = partial();
+
+    Rig.assertFails(ErrorCode.NOT_FOUND, "no backup", () -> rig.restore(Rig.named("typo"), target));
+
+    assertThat(rig.restore(Rig.named("a"), target)).isSameAs(partial);
+    assertThat(rig.warnings).singleElement().asString().contains("volume delete restoring-new-");
+  }
+
+  @Test
+  void aRestoreUnderAnotherNameWarnsOfTheAbandonedVolume() {
+    interruptAtTheLastRange();
+    target.add(VolumeFixture.builder().name("restoring-furniture"));
+
+    var _ =
+        new BackupRestorer(rig.repository(rig.bucket), target)
+            .restore(Rig.named("a"), "other", rig.key, rig.progress);
+
+    assertThat(rig.warnings).singleElement().asString().contains("volume delete restoring-new-");
   }
 
   @Test
