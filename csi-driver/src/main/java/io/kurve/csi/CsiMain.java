@@ -1,7 +1,6 @@
 package io.kurve.csi;
 
 import io.kurve.core.Release;
-import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.option.CommandLine;
 import io.kurve.core.option.Option;
@@ -161,7 +160,7 @@ public final class CsiMain {
       try {
         Thread.sleep(CLUSTERS_PAUSE);
         clusters.startSyncWorkers(node);
-      } catch (IOException | KurveException e) {
+      } catch (IOException | RuntimeException e) {
         LOG.warn("the list of clusters can't be read: {}", e.toString());
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();

@@ -2,8 +2,10 @@ package io.kurve.mds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.MetadataService.Opened;
+import io.kurve.core.metadata.Renewal;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.VolumeSync;
 import java.time.Duration;
@@ -85,5 +87,46 @@ class SyncRoundsTest {
     cluster.run(Duration.ofMinutes(1));
     assertThat(sync("a").warnings().getFirst()).contains("lease has ended");
     assertThat(sync("a").done()).isTrue();
+  }
+
+  @Test
+  void anEmbeddedClientHasNothingToSync() {
+    cluster.run(Duration.ofSeconds(7));
+    Opened opened = cluster.open("v", "h");
+    assertThat(sync("a").done()).isFalse();
+    cluster.run(Duration.ofMillis(3400));
+    assertThat(sync("a").done()).as("before the first renewal").isFalse();
+
+    Renewal renewal = new Renewal("h", List.of(opened.attachment()), Map.of(), true);
+    cluster.await(cluster.mds.services().metadata().renew(renewal));
+
+    assertThat(sync("a")).isEqualTo(VolumeSync.Progress.COMPLETE);
+    assertThat(sync("b")).isEqualTo(VolumeSync.Progress.COMPLETE);
+    assertThat(exchange("h", Map.of())).isEmpty();
+  }
+
+  @Test
+  void aRetriedCutStillSaysThatTheSyncFailed() {
+    failSyncAndCut("a");
+
+    assertThat(take("a").sync()).contains(new VolumeSync.Result("host h: EIO"));
+  }
+
+  @Test
+  void aNewSyncAfterARefusedCutAsksTheHostAgain() {
+    failSyncAndCut("a");
+
+    assertThat(sync("a").done()).isFalse();
+    assertThat(exchange("h", Map.of(ticket(), VolumeSync.Result.SYNCED))).isEmpty();
+    assertThat(take("a").sync()).contains(VolumeSync.Result.SYNCED);
+  }
+
+  private void failSyncAndCut(String request) {
+    String used = take("used").name();
+    cluster.open("v", "h");
+    assertThat(sync(request).done()).isFalse();
+    assertThat(exchange("h", Map.of(ticket(), new VolumeSync.Result("EIO")))).isEmpty();
+    assertThat(cluster.refusal(user.service().createSnapshots(request, volumes, used, false)).code())
+        .isEqualTo(ErrorCode.ALREADY_EXISTS);
   }
 }

@@ -4,9 +4,18 @@ import io.kurve.core.id.AttachmentId;
 import java.util.List;
 import java.util.Map;
 
-/** A host's request to extend the leases of its attachments. */
+/**
+ * A host's request to extend the leases of its attachments.
+ *
+ * @param embedded whether the caller serves no devices, and so has no page cache. It is not sent:
+ *     the server derives it from the connection's role, which older clients have too.
+ */
 public record Renewal(
-    String host, List<AttachmentId> attachments, Map<AttachmentId, IoLoad> loads) {
+    String host, List<AttachmentId> attachments, Map<AttachmentId, IoLoad> loads, boolean embedded) {
+  public Renewal(String host, List<AttachmentId> attachments, Map<AttachmentId, IoLoad> loads) {
+    this(host, attachments, loads, false);
+  }
+
   /**
    * @param limits omits the attachments that have none
    */

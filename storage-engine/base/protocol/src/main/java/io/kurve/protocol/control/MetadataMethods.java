@@ -17,6 +17,7 @@ import io.kurve.protocol.convert.PlaceMessages;
 import io.kurve.protocol.convert.RateLimitMessages;
 import io.kurve.protocol.convert.SyncMessages;
 import io.kurve.protocol.convert.VolumeMessages;
+import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.v1.CloseRequest;
 import io.kurve.protocol.v1.FinishedSyncs;
 import io.kurve.protocol.v1.MetadataGrpc;
@@ -65,7 +66,8 @@ record MetadataMethods(Caller mds) implements MetadataService {
                   new Renewal(
                       request.getHost(),
                       request.getAttachmentIdsList().stream().map(Ids::attachment).toList(),
-                      ActivityMessages.loads(request))),
+                      ActivityMessages.loads(request),
+                      !ServerSession.isCalledBy(Role.VOLUME_HOST))),
           RateLimitMessages::renewed,
           RateLimitMessages::renewed);
 

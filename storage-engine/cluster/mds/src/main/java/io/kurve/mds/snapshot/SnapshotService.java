@@ -108,7 +108,8 @@ public final class SnapshotService implements Snapshots {
   @Override
   public CompletionStage<VolumeSync.Progress> syncVolumes(
       String requestId, List<VolumeId> volumes) {
-    return syncedCuts.sync(requestId, volumes);
+    // A group that is too large needs no sync, because its snapshots will be refused.
+    return syncedCuts.sync(requestId, volumes.size() > MOST_PER_GROUP ? List.of() : volumes);
   }
 
   @Override

@@ -34,6 +34,7 @@ public final class AttachmentLeases {
   private final Map<AttachmentId, Long> renewedNanos = new TreeMap<>();
   private final Map<AttachmentId, Long> notMappedUntilNanos = new TreeMap<>();
   private final Map<AttachmentId, IoLoad> loads = new TreeMap<>();
+  private final Map<AttachmentId, Boolean> embedded = new TreeMap<>();
 
   public AttachmentLeases(LeaderContext context) {
     this.context = context;
@@ -75,7 +76,17 @@ public final class AttachmentLeases {
     return !expired(id) && loads.getOrDefault(id, IoLoad.IDLE).throttled();
   }
 
+  void reportEmbedded(AttachmentId id, boolean isEmbedded) {
+    embedded.put(id, isEmbedded);
+  }
+
+  /** Empty until the first renewal that this leader receives. */
+  Optional<Boolean> isEmbedded(AttachmentId id) {
+    return Optional.ofNullable(embedded.get(id));
+  }
+
   void forget(AttachmentId id) {
+    embedded.remove(id);
     loads.remove(id);
     renewedNanos.remove(id);
     notMappedUntilNanos.remove(id);

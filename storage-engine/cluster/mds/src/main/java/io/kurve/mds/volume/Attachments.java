@@ -132,6 +132,7 @@ public final class Attachments implements MetadataService {
             } else {
               leases.renew(id);
               leases.report(id, Optional.ofNullable(renewal.loads().get(id)));
+              leases.reportEmbedded(id, renewal.embedded());
               attachmentTable
                   .volumeOf(id)
                   .flatMap(volumeTable::volume)

@@ -5,10 +5,10 @@ import io.kurve.core.metadata.VolumeSync;
 import io.kurve.mds.leadership.LeaderContext;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -24,8 +24,11 @@ public final class SyncRounds {
   private static final int MAX_PROBLEM_CHARS = 300;
   private static final Duration MAX_AGE = Duration.ofMinutes(1);
 
-  /** For a host that has never asked for tasks: probably an embedded client or an older release. */
+  /** For a host that has never asked for tasks: probably one of an older release. */
   private static final Duration MAX_FIRST_CONTACT = Duration.ofSeconds(2);
+
+  /** The first renewal, after a third of the lease, tells whether a client is embedded. */
+  private static final Duration MAX_FIRST_RENEWAL = Duration.ofSeconds(5);
 
   /** Hosts need this long to find a new leader. */
   private static final Duration LEADER_SEARCH = Duration.ofSeconds(6);
@@ -37,6 +40,11 @@ public final class SyncRounds {
 
   /** By request id, oldest first. */
   private final Map<String, Round> rounds = new LinkedHashMap<>();
+
+  /** The request ids of the rounds that are not finished, so that a poll reads only its own. */
+  private final Map<String, Set<String>> openByHost = new TreeMap<>();
+
+  private final Set<String> finishedRequests = new TreeSet<>();
 
   private record Target(VolumeId volume, String host, VolumeSync.Task task) {}
 
@@ -78,11 +86,18 @@ public final class SyncRounds {
    */
   public VolumeSync.Progress progress(String requestId, Supplier<List<VolumeRecord>> volumes) {
     expire();
-    Round round = rounds.computeIfAbsent(requestId, _ -> start(volumes.get()));
+    if (finishedRequests.contains(requestId)) {
+      forget(requestId);
+    }
+    Round round = rounds.computeIfAbsent(requestId, _ -> start(requestId, volumes.get()));
     for (Target target : round.pending()) {
-      reasonToStopWaiting(round, target)
-          .ifPresent(
-              why -> round.results().put(target.task().ticket(), new VolumeSync.Result(why)));
+      if (leases.isEmbedded(target.task().attachment()).orElse(false)) {
+        round.results().put(target.task().ticket(), VolumeSync.Result.SYNCED);
+      } else {
+        reasonToStopWaiting(round, target)
+            .ifPresent(
+                why -> round.results().put(target.task().ticket(), new VolumeSync.Result(why)));
+      }
     }
     List<String> warnings = new ArrayList<>();
     for (VolumeRecord volume : round.volumes()) {
@@ -96,11 +111,16 @@ public final class SyncRounds {
     return new VolumeSync.Progress(round.pending().isEmpty(), warnings);
   }
 
-  /** Forgets the round, so that a later attempt syncs again. Empty if there was none. */
+  /**
+   * Ends the round, so that {@link #progress} starts another. Its results stay, because a client
+   * retries a failed cut without syncing again. Empty if there was no round.
+   */
   public Map<VolumeId, VolumeSync.Result> finish(String requestId) {
     Map<VolumeId, VolumeSync.Result> results = new TreeMap<>();
-    Round round = rounds.remove(requestId);
+    Round round = rounds.get(requestId);
     if (round != null) {
+      finishedRequests.add(requestId);
+      withdrawTasks(requestId, round);
       for (VolumeRecord volume : round.volumes()) {
         results.put(volume.id(), round.resultOf(volume.id()));
       }
@@ -112,7 +132,8 @@ public final class SyncRounds {
     expire();
     pollingHosts.add(host);
     List<VolumeSync.Task> wanted = new ArrayList<>();
-    for (Round round : rounds.values()) {
+    for (String requestId : openByHost.getOrDefault(host, Set.of())) {
+      Round round = Objects.requireNonNull(rounds.get(requestId));
       for (Target target : round.pending()) {
         VolumeSync.Result result = finished.get(target.task().ticket());
         if (result != null) {
@@ -130,7 +151,7 @@ public final class SyncRounds {
     return wanted;
   }
 
-  private Round start(List<VolumeRecord> volumes) {
+  private Round start(String requestId, List<VolumeRecord> volumes) {
     List<Target> targets = new ArrayList<>();
     for (VolumeRecord volume : volumes) {
       for (Holding holding :
@@ -138,6 +159,7 @@ public final class SyncRounds {
         if (!holding.fencing()) {
           // Random, so that an answer that was meant for an earlier leader matches nothing.
           long ticket = context.random().nextLong();
+          openByHost.computeIfAbsent(holding.host(), _ -> new TreeSet<>()).add(requestId);
           targets.add(
               new Target(
                   volume.id(),
@@ -153,10 +175,11 @@ public final class SyncRounds {
     if (leases.expired(target.task().attachment())) {
       return Optional.of("its lease has ended");
     }
+    boolean renewed = leases.isEmbedded(target.task().attachment()).isPresent();
     if (!pollingHosts.contains(target.host())
-        && hasPassed(MAX_FIRST_CONTACT, round.startNanos())
+        && hasPassed(renewed ? MAX_FIRST_CONTACT : MAX_FIRST_RENEWAL, round.startNanos())
         && hasPassed(LEADER_SEARCH, electedNanos)) {
-      return Optional.of("no answer; it may be an embedded client or of an older release");
+      return Optional.of("no answer; it may be of an older release, or lack its CSI node plugin or --sync-volumes");
     }
     return hasPassed(VolumeSync.MAX_WAIT, round.startNanos())
         ? Optional.of("the sync did not finish within " + VolumeSync.MAX_WAIT.toSeconds() + " s")
@@ -164,10 +187,26 @@ public final class SyncRounds {
   }
 
   private void expire() {
-    Iterator<Round> oldestFirst = rounds.values().iterator();
-    while (oldestFirst.hasNext()
-        && (hasPassed(MAX_AGE, oldestFirst.next().startNanos()) || rounds.size() > MAX_ROUNDS)) {
-      oldestFirst.remove();
+    while (!rounds.isEmpty()) {
+      Map.Entry<String, Round> oldest = rounds.entrySet().iterator().next();
+      if (rounds.size() <= MAX_ROUNDS && !hasPassed(MAX_AGE, oldest.getValue().startNanos())) {
+        return;
+      }
+      forget(oldest.getKey());
+    }
+  }
+
+  private void forget(String requestId) {
+    finishedRequests.remove(requestId);
+    withdrawTasks(requestId, Objects.requireNonNull(rounds.remove(requestId)));
+  }
+
+  private void withdrawTasks(String requestId, Round round) {
+    for (Target target : round.targets()) {
+      Set<String> open = openByHost.get(target.host());
+      if (open != null && open.remove(requestId) && open.isEmpty()) {
+        openByHost.remove(target.host());
+      }
     }
   }
 

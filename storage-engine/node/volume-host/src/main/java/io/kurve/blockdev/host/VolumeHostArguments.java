@@ -32,7 +32,8 @@ public record VolumeHostArguments(
     Path readyFile,
     RestartedBy restartedBy,
     Cache cache,
-    int clientThreads) {
+    int clientThreads,
+    boolean syncsVolumes) {
   private static final Option<List<HostAndPort>> MDS = Option.mds();
   private static final Option<ClusterId> CLUSTER_ID = Option.clusterId();
   private static final Option<Path> KEY_FILE = Option.keyFile();
@@ -66,6 +67,11 @@ public record VolumeHostArguments(
                   + " devices to the keeper, and waits for the keeper if it is down",
               RestartedBy::parse)
           .withDefault("keeper");
+  private static final Option<String> SYNC_VOLUMES =
+      Option.flag(
+          "--sync-volumes",
+          "syncs volumes before snapshots under a supervisor too; the supervisor must restart this"
+              + " process without waiting for its children");
   private static final Option<Path> CACHE_DIR =
       Option.path(
           "--cache-dir",
@@ -122,6 +128,7 @@ public record VolumeHostArguments(
               LINK_DIR,
               KEEPER,
               RESTARTED_BY,
+              SYNC_VOLUMES,
               CACHE_DIR,
               CACHE_SIZE,
               CACHE_FREE,
@@ -174,6 +181,7 @@ public record VolumeHostArguments(
             line.find(CACHE_DIR).orElseGet(() -> line.get(RUN_DIR).resolve("cache")),
             cacheLimits(line)),
         line.find(CLIENT_THREADS)
-            .orElse(Math.min(Runtime.getRuntime().availableProcessors(), MOST_DEFAULT_THREADS)));
+            .orElse(Math.min(Runtime.getRuntime().availableProcessors(), MOST_DEFAULT_THREADS)),
+        line.get(RESTARTED_BY) != RestartedBy.SUPERVISOR || line.has(SYNC_VOLUMES));
   }
 }

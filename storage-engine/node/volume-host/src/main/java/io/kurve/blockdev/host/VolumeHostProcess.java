@@ -172,7 +172,7 @@ final class VolumeHostProcess implements AutoCloseable {
             tracer));
     // A supervisor may wait for a killed host's children, and a sync waits for the next host.
     // On Kubernetes, the CSI node plugin therefore syncs (ADR 159).
-    if (arguments.restartedBy() != RestartedBy.SUPERVISOR) {
+    if (arguments.syncsVolumes()) {
       part(SyncWorker.start(arguments.host(), mds.metadata(), host));
     }
     ObservabilityServer observability =

@@ -92,4 +92,14 @@ class VolumeHostArgumentsTest {
         .cache()
         .limits();
   }
+
+  @Test
+  void underASupervisorTheHostSyncsOnlyWhenAsked() {
+    String supervised = String.join(" ", GOOD) + " --keeper /fd --restarted-by supervisor";
+
+    assertThat(VolumeHostArguments.parse(GOOD).syncsVolumes()).isTrue();
+    assertThat(Stream.of(supervised, supervised + " --sync-volumes"))
+        .map(line -> VolumeHostArguments.parse(line.split(" ", -1)).syncsVolumes())
+        .containsExactly(false, true);
+  }
 }
