@@ -3,6 +3,7 @@ package io.kurve.mds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.RateLimits;
@@ -54,5 +55,25 @@ class RateLimitsTest {
 
     assertThat(cluster.refusal(cluster.mds.services().volumes().limit(volume.id(), IOPS)).code())
         .isEqualTo(ErrorCode.UNSUPPORTED);
+  }
+
+  @Test
+  void onlyLimitedVolumesHaveGauges() {
+    TestCluster cluster = TestCluster.started(3, 4);
+    cluster.create("free", 1L << 30);
+    Volume volume = cluster.create("v", 1L << 30);
+    RateLimits.Update both = new RateLimits.Update(Optional.of(100L), Optional.of(8192L));
+    cluster.await(cluster.mds.services().volumes().limit(volume.id(), both));
+    assertThat(Scrape.of(cluster))
+        .containsEntry("kurve_volume_limit_iops{v,default}", 100.0)
+        .containsEntry("kurve_volume_limit_bytes_per_second{v,default}", 8192.0)
+        .containsEntry("kurve_volume_throttled{v,default}", 0.0)
+        .doesNotContainKey("kurve_volume_throttled{free,default}");
+
+    AttachmentId id = cluster.open("v", "h").attachment();
+    IoLoad load = new IoLoad(IoLoad.Flow.NONE, IoLoad.Flow.NONE, Duration.ZERO, true);
+    cluster.await(cluster.mds.services().metadata().renew("h", List.of(id), Map.of(id, load)));
+
+    assertThat(Scrape.of(cluster)).containsEntry("kurve_volume_throttled{v,default}", 1.0);
   }
 }

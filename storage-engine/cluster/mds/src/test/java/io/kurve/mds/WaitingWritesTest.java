@@ -98,4 +98,26 @@ class WaitingWritesTest {
     assertThat(reasonWithExtents(504 - 128).orElseThrow().text())
         .contains("a hidden snapshot of db");
   }
+
+  @Test
+  void theCopysetsAreNotSurveyedForEveryStatus() {
+    cluster.open("db", "host");
+    assertThat(reasonWithExtents(504).orElseThrow().text()).contains("900 MiB");
+    copyset.usage = () -> List.of(new VolumeUsage(db.id(), GIB, GIB, Map.of(2L, 950 * MIB)));
+
+    assertThat(reasonWithExtents(504).orElseThrow().text()).contains("900 MiB");
+    cluster.run(Duration.ofSeconds(30));
+    assertThat(reasonWithExtents(504).orElseThrow().text()).contains("950 MiB");
+  }
+
+  @Test
+  void theGaugesShowTheReserveAndTheWait() {
+    cluster.open("db", "host");
+    assertThat(reasonWithExtents(504)).isPresent();
+
+    // A fifth of 64 chunks, and one slot for the copyset.
+    assertThat(Scrape.of(cluster))
+        .containsEntry("kurve_pool_snapshot_reserve_bytes{default}", 14.0 * 16 * MIB)
+        .containsEntry("kurve_cluster_reasons{WRITES_WAIT_FOR_SPACE,degraded}", 1.0);
+  }
 }

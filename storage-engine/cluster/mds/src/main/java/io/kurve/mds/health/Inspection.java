@@ -33,6 +33,7 @@ import io.kurve.mds.volume.PoolSpaces;
 import io.kurve.mds.volume.Purge;
 import io.kurve.mds.volume.RecycleBin;
 import io.kurve.mds.volume.VolumeSpace;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,9 @@ import java.util.stream.Stream;
 public final class Inspection implements ClusterInspection {
   private static final SpaceUsage.Report UNSURVEYED = new SpaceUsage.Report(Map.of(), Map.of());
 
+  /** Scrapes, the operator and dashboards all poll the status, and a survey asks every copyset. */
+  private static final Duration MAX_SURVEY_AGE = Duration.ofSeconds(30);
+
   private final LeaderContext context;
   private final ClusterTable clusterTable;
   private final TopologyTable topologyTable;
@@ -55,6 +59,8 @@ public final class Inspection implements ClusterInspection {
   private final PoolSpaces spaces;
   private final Work work;
   private final UsageSurvey survey;
+  private SpaceUsage.Report surveyed = UNSURVEYED;
+  private long surveyedUntilNanos;
 
   public Inspection(
       LeaderContext context,
@@ -74,6 +80,7 @@ public final class Inspection implements ClusterInspection {
     this.spaces = spaces;
     this.work = work;
     this.survey = new UsageSurvey(context, detector);
+    this.surveyedUntilNanos = context.loop().nanoTime();
   }
 
   /** What goes on by itself. */
@@ -91,6 +98,10 @@ public final class Inspection implements ClusterInspection {
 
   @Override
   public CompletionStage<ClusterStatus> status() {
+    if (context.loop().nanoTime() - surveyedUntilNanos < 0) {
+      return context.gate().read(() -> statusNow(surveyed));
+    }
+    surveyed = UNSURVEYED;
     return context.gate().read(() -> statusNow(UNSURVEYED)).thenCompose(this::withSnapshotSizes);
   }
 
@@ -101,7 +112,11 @@ public final class Inspection implements ClusterInspection {
         .noneMatch(ReasonCode.WRITES_WAIT_FOR_SPACE.name()::equals)) {
       return CompletableFuture.completedStage(status);
     }
-    return survey.usage().thenCompose(usage -> context.gate().read(() -> statusNow(usage)));
+    return survey.usage().thenCompose(usage -> {
+      surveyed = usage;
+      surveyedUntilNanos = context.loop().nanoTime() + MAX_SURVEY_AGE.toNanos();
+      return context.gate().read(() -> statusNow(usage));
+    });
   }
 
   @Override
