@@ -171,11 +171,11 @@ storageClasses:
   reclaimPolicy: Delete
   # Allows ReadWriteMany claims of kurve-block. Their applications must coordinate their own writes.
   allowSharedBlock: false
-  # StorageClass parameters of all classes (cluster, pool, retention; mkfsOptions, except kurve-shared): see docs/reference/KUBERNETES.md.
+  # StorageClass parameters of all classes (cluster, pool, retention; mkfsOptions, iops and bandwidth, except kurve-shared): see docs/reference/KUBERNETES.md.
   parameters: {}
   # Each of these pools, and each of cluster.spec.pools, gets four more classes, such as kurve-ext4-POOL.
   pools: []
-  # For kurve-ext4: mountOptions, a list; and pool and mkfsOptions, which replace those in parameters.
+  # For kurve-ext4: mountOptions, a list; and pool, mkfsOptions, iops and bandwidth, which replace those in parameters.
   ext4: {}
   # For kurve-xfs: the same keys as in ext4.
   xfs: {}

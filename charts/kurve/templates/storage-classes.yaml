@@ -32,6 +32,14 @@
 {{- else if or (hasKey $own "mkfsOptions") (eq $kind "shared") }}
 {{- $_ := unset $parameters "mkfsOptions" }}
 {{- end }}
+{{- range $key := list "iops" "bandwidth" }}
+{{- $source := ternary $own ($all.parameters | default dict) (hasKey $own $key) }}
+{{- $_ := unset $parameters $key }}
+{{- if and (ne $kind "shared") (hasKey $source $key) }}
+{{- /* toString would write a large number from a values file with an exponent. */}}
+{{- $_ := set $parameters $key (get $source $key | toJson | trimAll "\"") }}
+{{- end }}
+{{- end }}
 {{- if eq $kind "shared" }}
 {{- /* Always set: the driver gets no fstype with a claim in Block mode, and refuses it by this parameter. */}}
 {{- $_ := set $parameters "cacheMode" ($own.cacheMode | default "through") }}

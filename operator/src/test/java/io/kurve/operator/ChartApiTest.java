@@ -91,6 +91,19 @@ class ChartApiTest {
   }
 
   @Test
+  void onlyClassesOfBlockVolumesGetLimits() throws Exception {
+    List<JsonNode> objects =
+        render(
+            "storageClasses.parameters.iops=500,storageClasses.xfs.iops=0,storageClasses.xfs.bandwidth=20Mi"
+                + " --set-json storageClasses.block.bandwidth=100000000");
+
+    assertThat(Stream.of("ext4", "xfs", "block", "shared"))
+        .map(name -> find(objects, "StorageClass", "kurve-" + name).path("parameters"))
+        .map(given -> given.path("iops").asText() + "/" + given.path("bandwidth").asText())
+        .containsExactly("500/", "0/20Mi", "500/100000000", "/");
+  }
+
+  @Test
   void eachPoolGetsItsClassesAndThePlainClassesCanNameAPool() throws Exception {
     List<JsonNode> objects =
         render(
