@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -123,6 +125,20 @@ public final class VolumeSnapshots {
                     reference(content, "namespace"),
                     reference(content, "name")))
         .toList();
+  }
+
+  /** The VolumeSnapshots of those snapshots that have one, by handle. */
+  public Map<String, GenericKubernetesResource> byHandle(Set<String> handles) {
+    Map<String, GenericKubernetesResource> found = new TreeMap<>();
+    OptionalKinds.stream(kind(CONTENT))
+        .orElseGet(Stream::empty)
+        .forEach(content -> {
+          String handle = text(content, "status", "snapshotHandle");
+          if (handles.contains(handle)) {
+            snapshotOf(content).ifPresent(snapshot -> found.put(handle, snapshot));
+          }
+        });
+    return found;
   }
 
   /**
