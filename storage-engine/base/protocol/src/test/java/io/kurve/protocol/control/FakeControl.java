@@ -44,6 +44,7 @@ import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.RebuildLimits;
+import io.kurve.core.metadata.Renewal;
 import io.kurve.core.metadata.Scrubbing;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.SnapshotStep;
@@ -86,6 +87,8 @@ final class FakeControl {
     return CompletableFuture.completedFuture(null);
   }
 
+  volatile boolean renewedByEmbedded;
+
   final class Metadata implements MetadataService {
     @Override
     public CompletionStage<Opened> open(
@@ -96,6 +99,12 @@ final class FakeControl {
     @Override
     public CompletionStage<List<AttachmentId>> renew(String host, List<AttachmentId> attachments) {
       return answer(attachments, host, attachments);
+    }
+
+    @Override
+    public CompletionStage<Renewal.Reply> renew(Renewal renewal) {
+      renewedByEmbedded = renewal.embedded();
+      return MetadataService.super.renew(renewal);
     }
 
     @Override
