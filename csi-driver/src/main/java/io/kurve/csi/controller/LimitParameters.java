@@ -5,13 +5,10 @@ import static io.kurve.core.metadata.StorageClassParameters.IOPS;
 
 import io.grpc.Status;
 import io.kurve.core.metadata.RateLimits;
-import io.kurve.core.unit.ByteSize;
 import io.kurve.csi.call.CsiException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.Function;
 
 /** The rate limits in a StorageClass and in a VolumeAttributesClass. */
 final class LimitParameters {
@@ -36,21 +33,7 @@ final class LimitParameters {
     }
     Map<String, String> given = new HashMap<>(storageClass);
     given.putAll(attributes);
-    return new RateLimits.Update(
-        value(given, IOPS, Long::valueOf, "a whole number such as \"500\""),
-        value(given, BANDWIDTH, text -> ByteSize.parse(text).bytes(), "a size such as 100Mi"));
-  }
-
-  private static Optional<Long> value(
-      Map<String, String> given, String name, Function<String, Long> parser, String form) {
-    try {
-      return Optional.ofNullable(given.get(name)).map(String::strip).map(parser);
-    } catch (IllegalArgumentException _) {
-      throw new CsiException(
-          Status.Code.INVALID_ARGUMENT,
-          "the parameter " + name + " is '" + given.get(name) + "'",
-          "use " + form + ", or \"0\" for no limit");
-    }
+    return RateLimits.Update.parse(given);
   }
 
   static void refuseForFileSystem(String volume, Map<String, String> attributes) {

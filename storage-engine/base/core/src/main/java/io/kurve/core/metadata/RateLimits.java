@@ -3,7 +3,9 @@ package io.kurve.core.metadata;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.unit.ByteSize;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** What each attachment of a volume may do in a second, reads and writes together. 0: no limit. */
 public record RateLimits(long iops, long bytesPerSecond) {
@@ -46,6 +48,25 @@ public record RateLimits(long iops, long bytesPerSecond) {
             ErrorCode.INVALID_ARGUMENT,
             "a bandwidth of " + bytes + " bytes a second is below the minimum of 4KiB",
             "add a unit, as in 100MiB, or use 0 for no limit");
+      }
+    }
+
+    /** Reads the limits among the parameters of a StorageClass or a VolumeAttributesClass. */
+    public static Update parse(Map<String, String> parameters) {
+      return new Update(
+          value(parameters, StorageClassParameters.IOPS, Long::valueOf, "a whole number such as \"500\""),
+          value(parameters, StorageClassParameters.BANDWIDTH, text -> ByteSize.parse(text).bytes(), "a size such as 100Mi"));
+    }
+
+    private static Optional<Long> value(
+        Map<String, String> given, String name, Function<String, Long> parser, String form) {
+      try {
+        return Optional.ofNullable(given.get(name)).map(String::strip).map(parser);
+      } catch (IllegalArgumentException _) {
+        throw new KurveException(
+            ErrorCode.INVALID_ARGUMENT,
+            "the parameter " + name + " is '" + given.get(name) + "'",
+            "use " + form + ", or \"0\" for no limit");
       }
     }
 
