@@ -194,6 +194,10 @@ spec:
                       - "SnapshotDue"
                       - "Succeeded"
                       type: "string"
+                    syncStarted:
+                      description: "Since when the snapshot has been waiting for the\
+                        \ volume's sync."
+                      type: "string"
                   type: "object"
                 type: "array"
               conditions:

@@ -126,7 +126,7 @@ final class SafetyTableTest {
   private static List<MatchResult> rules() throws IOException {
     List<MatchResult> rules =
         RULE.matcher(Files.readString(ROOT.resolve("docs/internals/SAFETY.md"))).results().toList();
-    assertThat(rules).hasSize(55 + 24);
+    assertThat(rules).hasSize(55 + 24 + 16);
     return rules;
   }
 

@@ -11,6 +11,7 @@ import io.kurve.core.option.Option;
 import io.kurve.core.option.Syntax;
 import io.kurve.operator.backup.Restores;
 import io.kurve.operator.backup.Schedules;
+import io.kurve.operator.backup.SyncWarnings;
 import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.cluster.OperatorContext;
 import io.kurve.operator.cluster.RemoteEngine;
@@ -122,6 +123,8 @@ public final class OperatorMain {
                   "correcting snapshot sizes",
                   SNAPSHOT_SIZES_PAUSE,
                   new VolumeSnapshots(client)::correctRestoreSizes);
+              Repeater.start(
+                  "sync warnings", INVENTORY_PAUSE, new SyncWarnings(context, clusters)::reconcile);
               Repeater.start(
                   "inventory",
                   INVENTORY_PAUSE,

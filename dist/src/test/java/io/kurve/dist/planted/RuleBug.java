@@ -591,6 +591,69 @@ enum RuleBug {
       "rule50AVolumeWithoutALineageKeepsTheControlStateInFormat1",
       "expected: 2"),
 
+  SWEEP_DELETES_SHARED_PACKS(
+      "backup",
+      "Sweep",
+      ".forEach(garbage::remove)",
+      ".size()",
+      "GenerationsTest",
+      "d3ASweepKeepsTheSharedPacksAndIndexesOfDeletedBackups",
+      "the shared packs"),
+
+  ANOTHER_BACKUP_RESUMED(
+      "backup",
+      "ResumePoint",
+      ".id(backup)",
+      "",
+      "ResumedRestoreTest",
+      "d3ARestoreResumesNoOtherBackup",
+      "the restored blocks"),
+
+  RESUME_POINT_PASSES_WRITES(
+      "backup",
+      "RestoreWriter",
+      "durable.encode(",
+      "reached.encode(",
+      "ResumedRestoreTest",
+      "d3AResumePointPassesNoUnfinishedWrite",
+      "the restored blocks"),
+
+  GENERATIONS_NEVER_MERGED(
+      "backup",
+      "Packing",
+      "kept.size() >= maxGenerations",
+      "false",
+      "GenerationsTest",
+      "d4RandomBackupsRestoreAndStayWithinTheirBounds",
+      "the generations"),
+
+  FRAMES_SHARE_A_NONCE(
+      "backup",
+      "FrameCipher",
+      ".putInt(frame)",
+      ".putInt(0)",
+      "FrameCipherTest",
+      "d5NoNonceRepeatsForAnOwner",
+      "the key streams"),
+
+  FORMAT_1_TAKEN_AS_A_PARENT(
+      "backup",
+      "BackupCreator",
+      "other.description().format() == ObjectKind.VERSION",
+      "true",
+      "BackupFormatTest",
+      "d6Format1IsNoParentAndIsSweptBesideFormat2",
+      "the parent"),
+
+  REFUSED_RUNS_EXPIRE_NOTHING(
+      "operator",
+      "backup/ClaimProgress",
+      "wanted - refusedRuns",
+      "wanted",
+      "backup/ClaimProgressTest",
+      "d14OnlyRefusalsForSpaceExpireSnapshotsAndNeverTheNewest",
+      "the snapshots to keep"),
+
   DELETED_SNAPSHOT_TAKEN_AS_A_PARENT(
       "backup",
       "Changes",

@@ -216,6 +216,10 @@ final class RestoreStep {
               ? "volume " + target.volume() + " was deleted — create a new restore"
               : jobs.failure(job));
     }
+    // After the copy, which the limits would slow down.
+    if (!wanted.limits().isEmpty()) {
+      Volume _ = Stages.await(cluster.engine().volumes().limit(volume.get().id(), wanted.limits()));
+    }
     wanted.createVolume(new VolumeHandle(cluster.id(), volume.get().id()), claim.get());
     return binding();
   }

@@ -13,6 +13,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.cluster.Quantities;
@@ -84,6 +85,10 @@ final class RestoredClaim {
         ErrorCode.INVALID_ARGUMENT,
         text,
         "create the class, or a new restore with target.storageClassName");
+  }
+
+  RateLimits.Update limits() {
+    return RateLimits.Update.parse(storageClass.getParameters());
   }
 
   String pool() {

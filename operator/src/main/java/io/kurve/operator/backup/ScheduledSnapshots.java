@@ -39,7 +39,9 @@ final class ScheduledSnapshots {
   /** Each attempt syncs the volume, and may pause its writes. */
   private static final Duration RETRY_PAUSE = Duration.ofSeconds(30);
 
-  /** The MDS forgets a sync after a minute, so one pass must be able to take all these snapshots. */
+  /**
+   * The MDS forgets a sync after a minute, so one pass must be able to take all these snapshots.
+   */
   private static final int MAX_SYNCS = 32;
 
   private final KurveSchedule schedule;

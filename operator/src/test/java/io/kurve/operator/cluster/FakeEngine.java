@@ -31,6 +31,7 @@ import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Pools;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.RebuildLimits;
 import io.kurve.core.metadata.ScrubPolicy;
 import io.kurve.core.metadata.ScrubStatus;
@@ -94,6 +95,7 @@ public final class FakeEngine implements Engine {
   /** Whether the MDS is of a release without file systems. */
   BooleanSupplier mdsIsOld = () -> false;
 
+  final List<String> rateLimits = new ArrayList<>();
   final List<Snapshot> snapshots = new ArrayList<>();
   private long lastSnapshot;
   boolean poolIsFull;
@@ -101,7 +103,6 @@ public final class FakeEngine implements Engine {
 
   /** The volumes whose sync does not finish. */
   Set<VolumeId> slowSyncs = Set.of();
-
 
   int format = ClusterFormat.NEWEST;
 
@@ -315,9 +316,21 @@ public final class FakeEngine implements Engine {
       case "createSnapshots" ->
           List.of(snapshot((VolumeId) ((List<?>) arguments[1]).getFirst(), (String) arguments[2]));
       case "listSnapshots" ->
-          snapshots.stream().filter(one -> Optional.of(one.volume()).equals(arguments[0])).toList();
+          snapshots.stream()
+              .filter(one ->
+                  ((Optional<?>) arguments[0]).isEmpty()
+                      || Optional.of(one.volume()).equals(arguments[0]))
+              .toList();
       case "deleteSnapshot" -> snapshots.removeIf(one -> one.id().equals(arguments[0]));
       case "list" -> volumes.values().stream().map(Provisioned::use).toList();
+      case "limit" -> {
+        rateLimits.add(((RateLimits.Update) arguments[1]).applyTo(RateLimits.NONE).toHuman());
+        yield volumes.values().stream()
+            .map(Provisioned::volume)
+            .filter(one -> one.id().equals(arguments[0]))
+            .findFirst()
+            .orElseThrow();
+      }
       case "upgradeFormat" -> upgradeFormat((Integer) arguments[0]);
       case "fileSystemById" -> Objects.requireNonNull(fileSystems.get((Long) arguments[0]));
       case "deleteFileSystem" -> fileSystems.remove((Long) arguments[0]) != null;

@@ -58,6 +58,22 @@ class RestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  void aRestoredVolumeGetsTheLimitsOfItsClassAfterTheCopy() {
+    world.create(
+        "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: %s-limited}, provisioner: csi.kurve.io, parameters: {iops: '500'}}"
+            .formatted(world.name));
+    create(tenant, "source: {claim: data}, target: {storageClassName: " + world.name + "-limited}");
+    find();
+    addVolume(claim().orElseThrow().getSpec().getVolumeName());
+    assertThat(world.engine.rateLimits).isEmpty();
+
+    succeed(job("restore"), "");
+    world.backupPass();
+
+    assertThat(world.engine.rateLimits).containsExactly("500 IOPS");
+  }
+
+  @Test
   void onlyARestoreInTheOperatorsNamespaceMayNameAnother() {
     for (String spec :
         List.of(

@@ -11,6 +11,7 @@ import io.fabric8.kubernetes.api.model.batch.v1.CronJob;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.VolumeSync;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
@@ -19,10 +20,12 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -433,6 +436,39 @@ class SchedulesApiTest extends BackupFixture {
                   world.backupPass();
                   assertThat(world.reconciliation()).isTrue();
                 }));
+  }
+
+  @Test
+  void aVolumeSnapshotThatWasNotSyncedGetsOneWarning() {
+    defineSnapshots();
+    claim("data", handle("7"), "yes");
+    schedule("keepSnapshots: 1");
+    run();
+    GenericKubernetesResource content = objects("VolumeSnapshotContent").getFirst();
+    String handle = content.get("spec", "source", "snapshotHandle");
+    content.setAdditionalProperty("status", Map.of("snapshotHandle", handle));
+    world.admin.resource(content).updateStatus();
+
+    assertThat(eventsAfterSync("")).isEmpty();
+    assertThat(eventsAfterSync("no answer")).containsExactly("SnapshotNotSynced");
+    assertThat(eventsAfterSync("no answer")).as("after another pass").hasSize(1);
+  }
+
+  private List<String> eventsAfterSync(String problem) {
+    world.engine.snapshots.replaceAll(one ->
+        new Snapshot(
+            one.id(),
+            one.volume(),
+            one.volumeName(),
+            one.name(),
+            one.sizeBytes(),
+            one.logicalBlockBytes(),
+            one.formatted(),
+            Instant.now(),
+            one.group(),
+            Optional.of(new VolumeSync.Result(problem))));
+    world.syncWarnings().reconcile();
+    return events(Owned.name(objects("VolumeSnapshot").getFirst()));
   }
 
   @Test

@@ -31,6 +31,7 @@ import io.kurve.operator.api.KurvePool;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.backup.Restores;
 import io.kurve.operator.backup.Schedules;
+import io.kurve.operator.backup.SyncWarnings;
 import io.kurve.operator.etcd.EtcdCertificate;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
@@ -218,6 +219,10 @@ final class World implements AutoCloseable {
         .require()
         .getData()
         .keySet();
+  }
+
+  SyncWarnings syncWarnings() {
+    return new SyncWarnings(context, clusters);
   }
 
   UserVolumes userVolumes() {

@@ -126,7 +126,8 @@ class SyncRoundsTest {
     cluster.open("v", "h");
     assertThat(sync(request).done()).isFalse();
     assertThat(exchange("h", Map.of(ticket(), new VolumeSync.Result("EIO")))).isEmpty();
-    assertThat(cluster.refusal(user.service().createSnapshots(request, volumes, used, false)).code())
+    assertThat(
+            cluster.refusal(user.service().createSnapshots(request, volumes, used, false)).code())
         .isEqualTo(ErrorCode.ALREADY_EXISTS);
   }
 }

@@ -99,7 +99,9 @@ final class BackupFormatTest {
     assertThat(rig.create(rig.bucket, "a").description().orElseThrow().format())
         .as("the existing backup")
         .isEqualTo(1);
-    assertThat(rig.backUp("c", 8192).description().orElseThrow().parent()).as("the parent").isEmpty();
+    assertThat(rig.backUp("c", 8192).description().orElseThrow().parent())
+        .as("the parent")
+        .isEmpty();
     assertThat(rig.backUp("d", 0).description().orElseThrow().parent()).isPresent();
     assertThat(rig.delete(rig.bucket, "a").warnings()).isEmpty();
     assertThat(rig.delete(rig.bucket, "c").warnings()).isEmpty();

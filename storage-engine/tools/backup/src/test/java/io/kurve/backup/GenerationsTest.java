@@ -146,7 +146,9 @@ final class GenerationsTest {
           long dataBytes =
               BLOCK * rig.volume.blocks.subMap(segment.offset(), segment.offset() + GIB).size();
 
-          assertThat(table.generations()).as("the generations").hasSizeLessThanOrEqualTo(rig.packing.maxGenerations());
+          assertThat(table.generations())
+              .as("the generations")
+              .hasSizeLessThanOrEqualTo(rig.packing.maxGenerations());
           assertThat(overlays.stream().map(Overlay::generation).toList())
               .isEqualTo(table.generations());
           assertThat(overlays.stream().mapToLong(Overlay::packedBytes).sum())

@@ -2,6 +2,7 @@ package io.kurve.backup;
 
 import static io.kurve.backup.Rig.GIB;
 import static io.kurve.backup.Rig.MIB;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -107,6 +108,19 @@ final class InterleavingTest {
     if (backups.get(2).succeeded.join()) {
       rig.assertRestores("d");
     }
+    if (abandonAfter.isNegative()) {
+      deleteLateManifests(rig);
+    }
     rig.assertSoundAndCollectable();
+  }
+
+  /** An uploader that was abandoned and swept may write its manifest, and then be killed. */
+  private static void deleteLateManifests(Rig rig) {
+    for (Backup backup : rig.list()) {
+      if (rig.keys(".*catalog/.*" + backup.id() + ".*start").isEmpty()) {
+        assertThat(backup.state()).isEqualTo(Backup.State.UNREADABLE);
+        rig.backups().delete(Rig.exactly(backup), Rig.WEEK);
+      }
+    }
   }
 }

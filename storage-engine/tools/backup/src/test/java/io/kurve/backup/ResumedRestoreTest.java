@@ -40,7 +40,9 @@ final class ResumedRestoreTest {
 
   private void assertRestored(MemoryCluster cluster, String snapshot) {
     assertThat(cluster.volumeNames()).containsExactly("new");
-    assertThat(cluster.active("new").orElseThrow().blocks).as("the restored blocks").isEqualTo(rig.cluster.content(snapshot));
+    assertThat(cluster.active("new").orElseThrow().blocks)
+        .as("the restored blocks")
+        .isEqualTo(rig.cluster.content(snapshot));
   }
 
   @Test

@@ -54,8 +54,16 @@ public record RateLimits(long iops, long bytesPerSecond) {
     /** Reads the limits among the parameters of a StorageClass or a VolumeAttributesClass. */
     public static Update parse(Map<String, String> parameters) {
       return new Update(
-          value(parameters, StorageClassParameters.IOPS, Long::valueOf, "a whole number such as \"500\""),
-          value(parameters, StorageClassParameters.BANDWIDTH, text -> ByteSize.parse(text).bytes(), "a size such as 100Mi"));
+          value(
+              parameters,
+              StorageClassParameters.IOPS,
+              Long::valueOf,
+              "a whole number such as \"500\""),
+          value(
+              parameters,
+              StorageClassParameters.BANDWIDTH,
+              text -> ByteSize.parse(text).bytes(),
+              "a size such as 100Mi"));
     }
 
     private static Optional<Long> value(

@@ -11,7 +11,10 @@ import java.util.Map;
  *     the server derives it from the connection's role, which older clients have too.
  */
 public record Renewal(
-    String host, List<AttachmentId> attachments, Map<AttachmentId, IoLoad> loads, boolean embedded) {
+    String host,
+    List<AttachmentId> attachments,
+    Map<AttachmentId, IoLoad> loads,
+    boolean embedded) {
   public Renewal(String host, List<AttachmentId> attachments, Map<AttachmentId, IoLoad> loads) {
     this(host, attachments, loads, false);
   }

@@ -50,15 +50,23 @@ class LimitAndSyncCallsTest extends ControlFixture {
   void limitsKeepTheirEncoding() {
     RateLimits.Update update = new RateLimits.Update(Optional.of(0L), Optional.of(8192L));
     Renewal.Reply reply =
-        new Renewal.Reply(List.of(new AttachmentId(3)), Map.of(ATTACHMENT, new RateLimits(100, 8192)));
+        new Renewal.Reply(
+            List.of(new AttachmentId(3)), Map.of(ATTACHMENT, new RateLimits(100, 8192)));
     VolumeRecord.Builder volume =
-        VolumeRecord.newBuilder().setLimits(RateLimitsRecord.newBuilder().setIops(100).setBytesPerSecond(8192));
+        VolumeRecord.newBuilder()
+            .setLimits(RateLimitsRecord.newBuilder().setIops(100).setBytesPerSecond(8192));
 
     assertGolden("control-limit-volume-v1.hex", RateLimitMessages.update(new VolumeId(7), update));
     assertGolden("control-renewed-with-limits-v1.hex", RateLimitMessages.renewed(reply));
-    assertGolden("control-volume-throttled-v1.hex", VolumeUseRecord.newBuilder().setVolume(volume).setThrottled(true).build());
-    assertGolden("control-load-throttled-v1.hex", IoLoadRecord.newBuilder().setId(4).setThrottled(true).build());
-    assertGolden("control-set-snapshot-reserve-v1.hex", SetSnapshotReserveRequest.newBuilder().setPool("ssd").setPercent(35).build());
+    assertGolden(
+        "control-volume-throttled-v1.hex",
+        VolumeUseRecord.newBuilder().setVolume(volume).setThrottled(true).build());
+    assertGolden(
+        "control-load-throttled-v1.hex",
+        IoLoadRecord.newBuilder().setId(4).setThrottled(true).build());
+    assertGolden(
+        "control-set-snapshot-reserve-v1.hex",
+        SetSnapshotReserveRequest.newBuilder().setPool("ssd").setPercent(35).build());
   }
 
   @Test
@@ -66,12 +74,19 @@ class LimitAndSyncCallsTest extends ControlFixture {
     Map<Long, VolumeSync.Result> results = Map.of(9L, new VolumeSync.Result("EIO"));
     List<VolumeSync.Task> tasks = List.of(new VolumeSync.Task(9, "v", ATTACHMENT));
 
-    byte[] finished = assertGolden("control-finished-syncs-v1.hex", SyncMessages.finished("h", results));
+    byte[] finished =
+        assertGolden("control-finished-syncs-v1.hex", SyncMessages.finished("h", results));
     byte[] wanted = assertGolden("control-wanted-syncs-v1.hex", SyncMessages.wanted(tasks));
     assertThat(SyncMessages.finished(FinishedSyncs.parseFrom(finished))).isEqualTo(results);
     assertThat(SyncMessages.wanted(WantedSyncs.parseFrom(wanted))).isEqualTo(tasks);
-    assertGolden("control-sync-volumes-v1.hex", SyncVolumesRequest.newBuilder().setRequestId("r").addVolumeIds(7).addVolumeIds(8).build());
-    assertGolden("control-sync-progress-v1.hex", SyncVolumesReply.newBuilder().setDone(true).addWarnings("w").build());
-    assertGolden("control-snapshot-not-synced-v1.hex", SnapshotInfo.newBuilder().setSyncProblem("EIO").build());
+    assertGolden(
+        "control-sync-volumes-v1.hex",
+        SyncVolumesRequest.newBuilder().setRequestId("r").addVolumeIds(7).addVolumeIds(8).build());
+    assertGolden(
+        "control-sync-progress-v1.hex",
+        SyncVolumesReply.newBuilder().setDone(true).addWarnings("w").build());
+    assertGolden(
+        "control-snapshot-not-synced-v1.hex",
+        SnapshotInfo.newBuilder().setSyncProblem("EIO").build());
   }
 }

@@ -112,11 +112,13 @@ public final class Inspection implements ClusterInspection {
         .noneMatch(ReasonCode.WRITES_WAIT_FOR_SPACE.name()::equals)) {
       return CompletableFuture.completedStage(status);
     }
-    return survey.usage().thenCompose(usage -> {
-      surveyed = usage;
-      surveyedUntilNanos = context.loop().nanoTime() + MAX_SURVEY_AGE.toNanos();
-      return context.gate().read(() -> statusNow(usage));
-    });
+    return survey
+        .usage()
+        .thenCompose(usage -> {
+          surveyed = usage;
+          surveyedUntilNanos = context.loop().nanoTime() + MAX_SURVEY_AGE.toNanos();
+          return context.gate().read(() -> statusNow(usage));
+        });
   }
 
   @Override

@@ -179,7 +179,8 @@ public final class SyncRounds {
     if (!pollingHosts.contains(target.host())
         && hasPassed(renewed ? MAX_FIRST_CONTACT : MAX_FIRST_RENEWAL, round.startNanos())
         && hasPassed(LEADER_SEARCH, electedNanos)) {
-      return Optional.of("no answer; it may be of an older release, or lack its CSI node plugin or --sync-volumes");
+      return Optional.of(
+          "no answer; it may be of an older release, or lack its CSI node plugin or --sync-volumes");
     }
     return hasPassed(VolumeSync.MAX_WAIT, round.startNanos())
         ? Optional.of("the sync did not finish within " + VolumeSync.MAX_WAIT.toSeconds() + " s")
