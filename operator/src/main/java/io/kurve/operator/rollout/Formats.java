@@ -54,6 +54,10 @@ public final class Formats {
           : waits(report, lastKnown(report), wanted, answer.trouble());
     }
     int version = known.get();
+    if (wanted != null && wanted > ClusterFormat.FIRST && wanted <= version) {
+      showReached(report, version);
+      return rollout;
+    }
     if (wanted == null || wanted == version) {
       show(report, version);
       return rollout;
@@ -74,7 +78,7 @@ public final class Formats {
     }
     Answer<ClusterFormat> raised = Answer.of(mds.upgradeFormat(wanted));
     if (raised.value().isPresent()) {
-      show(report, wanted);
+      showReached(report, wanted);
       return rollout;
     }
     return waits(
@@ -92,15 +96,31 @@ public final class Formats {
 
   private static void show(Report report, int version) {
     report.formatVersion = version == ClusterFormat.FIRST ? null : version;
-    String has = "the cluster has format " + version;
     report.find(
         CONDITION,
         version >= ClusterFormat.NEWEST
-            ? Finding.good(has)
-            : Finding.not(
-                Reason.NotSelected,
-                "%s — for snapshots, backups and pools, set spec.formatVersion to %d; older images can't be used afterwards"
-                    .formatted(has, ClusterFormat.NEWEST)));
+            ? Finding.good(describe(version))
+            : Finding.not(Reason.NotSelected, describe(version)));
+  }
+
+  /** Scripts ask for a format and wait for the condition, even if a newer format exists. */
+  private static void showReached(Report report, int version) {
+    report.formatVersion = version;
+    report.find(CONDITION, Finding.good(describe(version)));
+  }
+
+  private static String describe(int version) {
+    String has = "the cluster has format " + version;
+    if (version >= ClusterFormat.NEWEST) {
+      return has;
+    }
+    return "%s — for %s, set spec.formatVersion to %d; older images can't be used afterwards"
+        .formatted(
+            has,
+            version == ClusterFormat.FIRST
+                ? "snapshots, backups and pools"
+                : "smaller snapshots and rate limits",
+            ClusterFormat.NEWEST);
   }
 
   private static Finding waits(Report report, int version, int wanted, String cause) {

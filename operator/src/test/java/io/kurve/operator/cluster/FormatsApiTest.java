@@ -71,4 +71,23 @@ class FormatsApiTest extends WorldFixture {
     assertThat(world.engine.format).isEqualTo(3);
     assertThat(world.cluster().getStatus().message()).contains("can't be lowered to 1");
   }
+
+  @Test
+  void aManifestWithFormat2WorksOnANewCluster() {
+    world.apply("formatVersion: 2,");
+    world.settle();
+    assertThat(world.cluster().getStatus().formatVersion()).isEqualTo(3);
+    assertThat(world.condition(Formats.CONDITION).holds()).isTrue();
+  }
+
+  @Test
+  void anUpgradeToFormat2CompletesAndNamesWhatFormat3Adds() {
+    world.engine.format = 1;
+    ready();
+    world.change("{'formatVersion':2}");
+    world.settle();
+    assertThat(world.engine.format).isEqualTo(2);
+    assertThat(world.condition(Formats.CONDITION).holds()).isTrue();
+    assertThat(world.condition(Formats.CONDITION).message()).contains("format 2", "rate limits");
+  }
 }

@@ -130,4 +130,11 @@ class FormatUpgradeTest {
         .containsExactly("POOL_INCOMPLETE", "SOFTWARE_OUTDATED");
     assertThat(reasons().getLast().text()).contains("disk-3 on server-3");
   }
+
+  @Test
+  void anUpgradeToFormat2SucceedsAndLowersNothing() {
+    assertThat(cluster.await(formats().upgradeFormat(2)).version()).isEqualTo(2);
+    cluster.await(formats().upgradeFormat(3));
+    assertThat(cluster.await(formats().upgradeFormat(2)).version()).isEqualTo(3);
+  }
 }

@@ -7,9 +7,9 @@ public interface FormatUpgrade {
   CompletionStage<ClusterFormat> format();
 
   /**
-   * Raises the format permanently. Succeeds if the cluster has this format already. REFUSED names a
-   * disk that has not reported support for the format; INVALID_ARGUMENT is for a lower or unknown
-   * format.
+   * Raises the format permanently. Succeeds if the cluster has this format or a later one. REFUSED
+   * names a disk that has not reported support for the format; INVALID_ARGUMENT is for an unknown
+   * format or a return to format 1.
    */
   CompletionStage<ClusterFormat> upgradeFormat(int version);
 }

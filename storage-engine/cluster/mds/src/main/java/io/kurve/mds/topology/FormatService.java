@@ -45,7 +45,8 @@ public final class FormatService implements FormatUpgrade {
 
   private Decision<ClusterFormat> decide(int version) {
     int format = clusterTable.format();
-    if (version == format) {
+    // A caller that asks for format 2 wants its features, which later formats have too.
+    if (version == format || (version > ClusterFormat.FIRST && version < format)) {
       return Decision.reply(current());
     }
     if (version < format) {
