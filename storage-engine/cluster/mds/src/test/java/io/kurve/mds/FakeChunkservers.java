@@ -13,6 +13,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.Lineage.Origin;
@@ -47,6 +48,8 @@ final class FakeChunkservers implements ChunkserverCommands {
 
   /** So many changes of voters end when the learner has given its place up. */
   int cutOffChanges;
+
+  int formatInContents = ClusterFormat.FIRST;
 
   /** Changes of whose members happen and are not told. */
   Predicate<CopysetId> unheard = _ -> false;
@@ -320,7 +323,8 @@ final class FakeChunkservers implements ChunkserverCommands {
                 List.copyOf(found.chunks),
                 found.purged.keySet(),
                 found.forgotPurged,
-                found.layers.lineages()));
+                found.layers.lineages(),
+                formatInContents));
       } catch (KurveException refusal) {
         answer.completeExceptionally(refusal);
       }

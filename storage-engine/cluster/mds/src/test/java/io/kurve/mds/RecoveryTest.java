@@ -106,6 +106,23 @@ class RecoveryTest {
   }
 
   @Test
+  void format3ComesBackFromTheCopysets() {
+    cluster = TestCluster.startedInFormatOne(3, 4);
+    cluster.await(cluster.mds.services().formatUpgrade().upgradeFormat(2));
+    Volume volume = cluster.create("v", GIB);
+    MetadataCopy copy = cluster.exportMetadata();
+    cluster.await(cluster.mds.services().formatUpgrade().upgradeFormat(3));
+    cluster.chunkservers.formatInContents = 3;
+    write(volume, cluster.open("v", "host"), 0);
+    goBackTo(copy);
+
+    cluster.recoverMetadata();
+
+    assertThat(cluster.await(cluster.mds.services().formatUpgrade().format()).version())
+        .isEqualTo(3);
+  }
+
+  @Test
   void rule50ARecoveryDoesNotUpgradeAClusterOfFormatOne() {
     cluster = TestCluster.startedInFormatOne(3, 4);
     Volume volume = cluster.create("v", GIB);

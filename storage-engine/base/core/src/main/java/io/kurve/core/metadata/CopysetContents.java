@@ -13,13 +13,15 @@ import java.util.Set;
  * @param deleted volumes that are gone for ever
  * @param forgotDeleted whether more are, that it does not remember one by one
  * @param lineages of the volumes that have been told one, as the copyset knows them now
+ * @param format the cluster has had at least this {@link ClusterFormat}
  */
 public record CopysetContents(
     List<Admission> admissions,
     List<ChunkAddress> chunks,
     Set<VolumeId> deleted,
     boolean forgotDeleted,
-    List<Lineage> lineages) {
+    List<Lineage> lineages,
+    int format) {
   public CopysetContents {
     admissions = List.copyOf(admissions);
     chunks = List.copyOf(chunks);
@@ -33,6 +35,15 @@ public record CopysetContents(
       Set<VolumeId> deleted,
       boolean forgotDeleted) {
     this(admissions, chunks, deleted, forgotDeleted, List.of());
+  }
+
+  public CopysetContents(
+      List<Admission> admissions,
+      List<ChunkAddress> chunks,
+      Set<VolumeId> deleted,
+      boolean forgotDeleted,
+      List<Lineage> lineages) {
+    this(admissions, chunks, deleted, forgotDeleted, lineages, ClusterFormat.FIRST);
   }
 
   /** Who may use a volume there; maybe nobody. */

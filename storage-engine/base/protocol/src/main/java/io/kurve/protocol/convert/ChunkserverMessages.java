@@ -391,6 +391,9 @@ public final class ChunkserverMessages {
   public static ContentsRecord contents(CopysetContents contents) {
     ContentsRecord.Builder record =
         ContentsRecord.newBuilder().setForgotDeleted(contents.forgotDeleted());
+    if (contents.format() != ClusterFormat.FIRST) {
+      record.setFormat(contents.format());
+    }
     for (CopysetContents.Admission admission : contents.admissions()) {
       record.addAdmissions(
           ContentsRecord.Admission.newBuilder()
@@ -423,7 +426,8 @@ public final class ChunkserverMessages {
                 .map(VolumeId::new)
                 .collect(Collectors.toSet()),
             record.getForgotDeleted(),
-            record.getLineagesList().stream().map(LineageMessages::lineage).toList()));
+            record.getLineagesList().stream().map(LineageMessages::lineage).toList(),
+            Math.max(ClusterFormat.FIRST, record.getFormat())));
   }
 
   static ContentsRecord.Chunk chunk(ChunkAddress chunk) {

@@ -284,6 +284,12 @@ class SnapshotCallsTest extends ControlFixture {
   }
 
   @Test
+  void contentsCarryTheFormat() {
+    CopysetContents sent = new CopysetContents(List.of(), List.of(), Set.of(), false, List.of(), 3);
+    assertThat(ChunkserverMessages.contents(ChunkserverMessages.contents(sent))).isEqualTo(sent);
+  }
+
+  @Test
   void heartbeatsCarryTheFormatAndTheSlots() {
     assertThat(ChunkserverMessages.report(ChunkserverMessages.report(REPORT))).isEqualTo(REPORT);
     assertThat(ChunkserverMessages.report(ChunkserverMessages.report(WITH_LAYERS)))

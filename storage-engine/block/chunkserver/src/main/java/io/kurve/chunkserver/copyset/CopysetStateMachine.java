@@ -598,6 +598,10 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
 
   /** As of the last entry applied. */
   public CopysetContents contents() {
+    // The log can be ahead of the heartbeat that tells the store.
+    boolean dense = withLayers(Layers::isDense);
+    int format =
+        Math.max(store.format(), dense ? ClusterFormat.WITH_DENSE_EXTENTS : ClusterFormat.FIRST);
     return lock(
         controlLock,
         () ->
@@ -606,7 +610,8 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
                 chunksAmong(slots.inUse()),
                 control.deleted().keySet(),
                 control.forgottenUpTo() > 0,
-                control.layers().lineages()));
+                control.layers().lineages(),
+                format));
   }
 
   /** Blocks as volumes show them, for reads. */

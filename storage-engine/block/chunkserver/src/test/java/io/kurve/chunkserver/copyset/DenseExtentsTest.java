@@ -284,4 +284,12 @@ class DenseExtentsTest {
     }
     new GoldenFile(getClass(), "copyset-dense-v1.hex").assertWrites(written.toByteArray());
   }
+
+  @Test
+  void contentsNameTheFormatOfTheStoreOrTheLog() {
+    replica.store.format = ClusterFormat.WITH_SNAPSHOTS;
+    assertThat(replica.machine.contents().format()).isEqualTo(2);
+    layers.useDenseExtents();
+    assertThat(replica.machine.contents().format()).isEqualTo(3);
+  }
 }

@@ -426,17 +426,19 @@ public final class Recovery {
         .write(() -> new Decision<>(LostPools.records(topologyTable, replicas), () -> survey));
   }
 
-  /** Lineages and further pools exist only in a cluster that has been upgraded. */
+  /** Older chunkservers report no format, but lineages and further pools prove format 2. */
   private CompletionStage<Survey> restoreFormat(Survey survey) {
     boolean upgraded =
         disks().anyMatch(disk -> !disk.pool().equals(Pool.DEFAULT))
             || !survey.volumes(held -> !held.lineages.isEmpty()).isEmpty();
+    int format =
+        Math.max(survey.format(), upgraded ? ClusterFormat.WITH_SNAPSHOTS : ClusterFormat.FIRST);
     return context
         .gate()
         .write(() ->
-            upgraded && clusterTable.format() < ClusterFormat.WITH_SNAPSHOTS
+            clusterTable.format() < format
                 ? new Decision<>(
-                    List.of(new Change.Put(new FormatRecord(ClusterFormat.WITH_SNAPSHOTS))),
+                    List.of(new Change.Put(new FormatRecord(format))),
                     () -> survey)
                 : Decision.reply(survey));
   }

@@ -5,6 +5,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.SegmentMap;
@@ -39,6 +40,7 @@ final class Survey {
   private final NavigableMap<VolumeId, Held> volumes = new TreeMap<>();
   private final Set<CopysetId> forgetful = new HashSet<>();
   private long keptChunks;
+  private int format = ClusterFormat.FIRST;
 
   Survey(VolumeTable volumeTable, long heapBytes) {
     this.volumeTable = volumeTable;
@@ -97,6 +99,7 @@ final class Survey {
   void add(CopysetId copyset, CopysetContents contents) {
     int number = copysets.size();
     copysets.add(copyset);
+    format = Math.max(format, contents.format());
     for (CopysetContents.Admission admission : contents.admissions()) {
       Held held = enter(admission.volume());
       held.knownBy.set(number);
@@ -163,5 +166,10 @@ final class Survey {
   /** Whether the copyset has destroyed more volumes than it remembers. */
   boolean isForgetful(CopysetId copyset) {
     return forgetful.contains(copyset);
+  }
+
+  /** The highest that a copyset has reported. */
+  int format() {
+    return format;
   }
 }
