@@ -6,6 +6,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.unit.Geometry;
 import java.util.BitSet;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -34,6 +35,12 @@ public final class ExtentSlots {
 
   /** By number, for the slots that are not full. Derived from the extents at a start. */
   private final NavigableMap<Integer, FreeBlocks> free = new TreeMap<>();
+
+  /**
+   * By length: no slot with a lower number has a free range that long. Without this, each write
+   * would pass all slots with small holes. It only saves searches, so replicas may differ in it.
+   */
+  private final Map<Integer, Integer> searchFrom = new HashMap<>();
 
   private long takenBlocks;
 
@@ -91,19 +98,28 @@ public final class ExtentSlots {
     all.release(0, BLOCKS);
     slots.put(numberOf(slot), slot);
     free.put(numberOf(slot), all);
+    noteFreeRange(numberOf(slot), BLOCKS);
+  }
+
+  private void noteFreeRange(int number, int length) {
+    searchFrom.replaceAll((count, from) -> Math.min(from, count <= length ? number : Integer.MAX_VALUE));
   }
 
   /**
    * The lowest place with so many adjacent free blocks in one slot, so that the highest slots drain
-   * first; {@link Extent#NO_PLACE} if there is none.
+   * first; {@link Extent#NO_PLACE} if there is none. Within that slot, a whole piece prefers an
+   * aligned range.
    */
   long lowestFit(int count) {
-    for (Map.Entry<Integer, FreeBlocks> slot : free.entrySet()) {
+    int from = searchFrom.getOrDefault(count, 0);
+    for (Map.Entry<Integer, FreeBlocks> slot : free.tailMap(from).entrySet()) {
       int block = slot.getValue().lowestFit(count);
       if (block >= 0) {
+        searchFrom.put(count, slot.getKey());
         return slot.getKey().longValue() * BLOCKS + block;
       }
     }
+    searchFrom.put(count, Integer.MAX_VALUE);
     return Extent.NO_PLACE;
   }
 
@@ -134,6 +150,7 @@ public final class ExtentSlots {
     FreeBlocks blocks = free.computeIfAbsent(number, _ -> new FreeBlocks());
     blocks.release(firstBlockOf(place), count);
     takenBlocks -= count;
+    noteFreeRange(number, blocks.longest());
     if (blocks.freeFrom(0) == BLOCKS) {
       free.remove(number);
       edits.drop(Objects.requireNonNull(slots.remove(number)));

@@ -10,7 +10,7 @@ final class FreeBlocks {
   /** No free range is longer. It only saves searches, so replicas may differ in it (rule D7). */
   private int longest;
 
-  /** The start of the first range of at least so many blocks; -1 if there is none. */
+  /** See {@link ExtentSlots#lowestFit}; -1 if no range fits. */
   int lowestFit(int count) {
     if (count > longest) {
       return -1;
@@ -20,13 +20,26 @@ final class FreeBlocks {
     while (first >= 0) {
       int length = freeFrom(first);
       if (length >= count) {
-        return first;
+        return count == Pieces.BLOCKS ? alignedPieceOr(first) : first;
       }
       longestSeen = Math.max(longestSeen, length);
       first = free.nextSetBit(first + length);
     }
     longest = longestSeen;
     return -1;
+  }
+
+  private int alignedPieceOr(int first) {
+    for (int piece = Math.ceilDiv(first, Pieces.BLOCKS); piece < Pieces.PER_CHUNK; piece++) {
+      if (freeFrom(piece * Pieces.BLOCKS) >= Pieces.BLOCKS) {
+        return piece * Pieces.BLOCKS;
+      }
+    }
+    return first;
+  }
+
+  int longest() {
+    return longest;
   }
 
   int freeFrom(int first) {
