@@ -20,6 +20,9 @@ final class ChunkLayers {
   /** Oldest first. Only {@link VolumeLayers} replaces them, because it counts their bytes. */
   StoredLayers stored;
 
+  /** Null once the layers or the base have changed, or a snapshot was deleted. */
+  @Nullable SnapshotCharges charges;
+
   ChunkLayers(ChunkAddress address, long birth, BaseMasks base) {
     this.address = address;
     this.birth = birth;
@@ -27,10 +30,14 @@ final class ChunkLayers {
     this.stored = StoredLayers.none(address.chunk().value());
   }
 
-  /** Later changes do not affect the copy. */
+  /** Later changes do not affect the copy. Until then, both share their charges. */
   ChunkLayers copy() {
+    if (charges == null) {
+      charges = new SnapshotCharges();
+    }
     ChunkLayers copy = new ChunkLayers(address, birth, base.copy());
     copy.stored = stored;
+    copy.charges = charges;
     return copy;
   }
 

@@ -5,10 +5,10 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.VolumeUsage;
 import io.kurve.core.unit.Geometry;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -21,7 +21,7 @@ public final class LayerUsage {
   private LayerUsage() {}
 
   /**
-   * Each supplier walks all extents of a volume, and needs no lock for that.
+   * Each supplier walks the extents of a volume's changed chunks, and needs no lock for that.
    *
    * @param slots all slots of the copyset; in format 1, each counts as full
    */
@@ -52,51 +52,9 @@ public final class LayerUsage {
     Placement placement = volume.placement();
     return () -> {
       Map<Long, Long> snapshotBytes = new TreeMap<>();
-      chunks.forEach(chunk -> addSnapshotBytes(chunk, snapshots, placement, snapshotBytes));
+      chunks.forEach(chunk -> Objects.requireNonNull(chunk.charges).addBytes(chunk, snapshots, placement, snapshotBytes));
       return new VolumeUsage(volume.id, heldBytes, allocatedBytes, snapshotBytes);
     };
-  }
-
-  /** A snapshot is charged with what the folds free that it alone prevents. */
-  private static void addSnapshotBytes(
-      ChunkLayers chunk, NavigableSet<Long> snapshots, Placement placement, Map<Long, Long> bytes) {
-    Map<Integer, PieceLayer> below = new HashMap<>();
-    for (int position = 0; position < chunk.layers(); position++) {
-      Layer layer = chunk.layer(position);
-      long snapshot = snapshotBefore(snapshots, layer.birth());
-      long previous = snapshotBefore(snapshots, snapshot);
-      long blocks = 0;
-      for (PieceLayer upper : layer.pieces()) {
-        PieceLayer lower = below.put(upper.piece(), upper);
-        long birthBelow = lower == null ? chunk.birth : lower.birth();
-        if (previous < birthBelow && birthBelow <= snapshot) {
-          blocks +=
-              lower == null
-                  ? freedAboveBase(upper, chunk.base.get(upper.piece()), placement)
-                  : placement.freedByMerge(upper, lower);
-        }
-      }
-      if (blocks > 0) {
-        bytes.merge(snapshot, blocks * Geometry.BLOCK_BYTES, Long::sum);
-      }
-    }
-  }
-
-  private static long snapshotBefore(NavigableSet<Long> snapshots, long epoch) {
-    Long snapshot = snapshots.lower(epoch);
-    return snapshot == null ? -1 : snapshot;
-  }
-
-  private static int freedAboveBase(PieceLayer upper, long base, Placement placement) {
-    if (base == 0) {
-      return 0;
-    }
-    if (upper.data() == 0) {
-      return (base & ~upper.mask()) == 0 ? Pieces.BLOCKS : 0;
-    }
-    int[] owned = {0};
-    placement.forEachOwned(upper, (_, _, count) -> owned[0] += count);
-    return owned[0];
   }
 
   /** At 100, the layers must not grow. With dense extents, only the disk has a limit. */

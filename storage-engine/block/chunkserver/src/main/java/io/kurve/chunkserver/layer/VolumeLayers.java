@@ -117,6 +117,7 @@ final class VolumeLayers {
     }
     if (snapshots.remove(snapshot)) {
       chunks.values().forEach(this::markUnfolded);
+      chunks.values().forEach(chunk -> chunk.charges = null);
     }
   }
 
@@ -153,6 +154,7 @@ final class VolumeLayers {
   void setBase(ChunkLayers chunk, int piece, long mask) {
     partialPieces -= chunk.base.partialPieces();
     chunk.base.set(piece, mask);
+    chunk.charges = null;
     partialPieces += chunk.base.partialPieces();
   }
 
@@ -186,6 +188,7 @@ final class VolumeLayers {
     storedBytes += (long) layers.entryBytes() - chunk.stored.entryBytes();
     heapBytes += layers.heapBytes() - chunk.stored.heapBytes();
     chunk.stored = layers;
+    chunk.charges = null;
   }
 
   void releasePlaces(PieceLayer layer, SlotEdits edits) {

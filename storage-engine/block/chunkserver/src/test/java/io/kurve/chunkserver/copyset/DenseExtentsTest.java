@@ -292,4 +292,21 @@ class DenseExtentsTest {
     layers.useDenseExtents();
     assertThat(replica.machine.contents().format()).isEqualTo(3);
   }
+
+  @Test
+  void theSpaceOfSnapshotsFollowsWritesAndDeletions() {
+    long first = denseSnapshot();
+    layers.write(volume, 0, 0, 1, 20);
+    assertThat(layers.usage(volume).snapshotBytes()).isEqualTo(Map.of(first, BLOCK));
+    layers.write(volume, 0, 1, 1, 20);
+    long second = layers.snapshot(volume);
+    long third = layers.snapshot(volume);
+    layers.write(volume, 0, 0, 1, 30);
+    assertThat(layers.usage(volume).snapshotBytes()).isEqualTo(Map.of(first, 2 * BLOCK));
+
+    layers.drop(volume, second);
+
+    assertThat(layers.usage(volume).snapshotBytes())
+        .isEqualTo(Map.of(first, 2 * BLOCK, third, BLOCK));
+  }
 }
