@@ -6,9 +6,7 @@ import io.kurve.chunkserver.copyset.CommandReply;
 import io.kurve.chunkserver.copyset.CopysetStateMachine.ControlWriter;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.chunkserver.store.SlotStore.CopysetControl;
-import io.kurve.core.id.ReplicaId;
 import io.kurve.core.log.LogPosition;
-import io.kurve.core.log.Membership;
 import io.kurve.core.log.ReplicatedStateMachine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -45,12 +43,7 @@ final class EarlyFence {
   }
 
   ReplicatedStateMachine<CommandReply> machine(ReplicatedStateMachine<CommandReply> machine) {
-    return new ReplicatedStateMachine<>() {
-      @Override
-      public Checkpoint restored() {
-        return machine.restored();
-      }
-
+    return new ForwardedMachine(machine) {
       @Override
       public CommandReply apply(LogPosition at, ByteBuffer command) {
         boolean grants = isGrant(command.duplicate());
@@ -66,42 +59,6 @@ final class EarlyFence {
           }
         }
         return reply;
-      }
-
-      @Override
-      public void advance(LogPosition at, Membership membership) {
-        machine.advance(at, membership);
-      }
-
-      @Override
-      public void leading(long term) {
-        machine.leading(term);
-      }
-
-      @Override
-      public void notLeading() {
-        machine.notLeading();
-      }
-
-      @Override
-      public CheckpointImage capture(Membership membership) {
-        return machine.capture(membership);
-      }
-
-      @Override
-      public Checkpoint install(ReplicaId source, Checkpoint wanted)
-          throws IOException, InterruptedException {
-        return machine.install(source, wanted);
-      }
-
-      @Override
-      public boolean isInstalling() {
-        return machine.isInstalling();
-      }
-
-      @Override
-      public boolean mayVote() {
-        return machine.mayVote();
       }
     };
   }

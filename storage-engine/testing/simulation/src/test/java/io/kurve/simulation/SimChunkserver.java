@@ -41,6 +41,7 @@ import io.kurve.testkit.raft.SimReplicatedLogs;
 import io.kurve.testkit.time.SeededRandom;
 import io.kurve.testkit.world.SimProcess;
 import io.prometheus.client.CollectorRegistry;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -311,7 +312,7 @@ final class SimChunkserver {
       ReplicaId self = new ReplicaId(id, storeId);
       SimReplicatedLogs simLogs =
           new SimReplicatedLogs(cluster.raft(), self, process, loop, () -> true, () -> logIsFull);
-      AdaptedLogs logs = new AdaptedLogs(simLogs, adapters);
+      AdaptedLogs logs = new AdaptedLogs(simLogs, adapters, this::beforeApply);
       ServiceMetrics metrics = new ServiceMetrics(new CollectorRegistry());
       ServiceLimits limits = ServiceLimits.defaults();
       Executor repairs = task -> process.fiber(loop, "repair", task);
@@ -349,6 +350,12 @@ final class SimChunkserver {
       checkpointSoon(opened);
     }
 
+    private void beforeApply(CopysetKey copyset, ByteBuffer entry) {
+      copysets()
+          .find(copyset)
+          .ifPresent(replica -> cluster.dense().beforeApply(replica.machine(), entry));
+    }
+
     private ReplicaService peer(ReplicaId replica) {
       return new RemoteReplica(cluster, process, cluster.chunkserver(replica.store()));
     }
@@ -370,13 +377,13 @@ final class SimChunkserver {
     private void obey(HeartbeatReply reply, Copysets opened) {
       if (memory.answered(reply.authority())) {
         memory.save();
-        // The store learns format 3 late, so that extents of format 2 migrate under faults.
+        // Most stores learn format 3 late, so that extents of format 2 migrate under faults.
         boolean learns =
             opened.all().stream()
                     .anyMatch(replica -> replica.machine().withLayers(Layers::usesSparseExtents))
                 && random.chance(2);
         memory.raiseFormat(
-            learns ? reply.format() : Math.min(reply.format(), ClusterFormat.WITH_SNAPSHOTS));
+            learns || cluster.startsDense() ? reply.format() : Math.min(reply.format(), ClusterFormat.WITH_SNAPSHOTS));
         opened.extents().allow(reply.spareSlots());
         reply.founding().forEach(opened::open);
       }

@@ -42,6 +42,7 @@ final class SimCluster {
   private final SimRaft raft;
   private final InMemoryMetaStore store;
   private final MoveCounts moves;
+  private final DenseCounts dense = new DenseCounts();
   private final Supplier<Adapters> planted;
   private final SeededRandom supervisor;
   private final long checkpointMillis;
@@ -92,6 +93,15 @@ final class SimCluster {
   /** In a quarter of all runs a majority is asked. */
   ReadMode reads() {
     return checkpointMillis % 4 == 0 ? ReadMode.QUORUM : ReadMode.LEASE;
+  }
+
+  /** In a third of all runs, the stores learn format 3 at once. */
+  boolean startsDense() {
+    return checkpointMillis % 3 == 0;
+  }
+
+  DenseCounts dense() {
+    return dense;
   }
 
   void start() {

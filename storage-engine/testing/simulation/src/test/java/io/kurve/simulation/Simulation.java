@@ -62,7 +62,7 @@ final class Simulation {
   private Optional<ScrubUser> scrub = Optional.empty();
 
   /** What a run leaves: equal for equal seeds. */
-  record Trace(long digest, long events, long entries, long installs, MoveCounts.Counts moves) {}
+  record Trace(long digest, long events, long entries, long installs, MoveCounts.Counts moves, long migrations, long repacks) {}
 
   private Simulation(
       long seed, FormattedDisks disks, Supplier<Adapters> planted, boolean withSnapshots) {
@@ -178,7 +178,9 @@ final class Simulation {
         world.events(),
         entries,
         cluster.raft().installs(),
-        cluster.moves().counts());
+        cluster.moves().counts(),
+        cluster.dense().migrations(),
+        cluster.dense().repacks());
   }
 
   /** Once none comes late that says otherwise. */

@@ -2,6 +2,8 @@ package io.kurve.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -30,14 +32,14 @@ class SimulationTest {
 
   @Test
   void rule37And40SnapshotsAndClonesMatchTheirModelWhateverGoesWrong() throws Exception {
-    runSeeds(SNAPSHOT_SEEDS, Simulation::runWithSnapshots);
+    runWithSnapshots(SNAPSHOT_SEEDS);
   }
 
   @Test
   @Tag("long")
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void manySeedsWithSnapshotsMatchTheirModel() throws Exception {
-    runSeeds(10 * SNAPSHOT_SEEDS, Simulation::runWithSnapshots);
+    runWithSnapshots(10 * SNAPSHOT_SEEDS);
   }
 
   @Test
@@ -59,7 +61,15 @@ class SimulationTest {
     runSeeds(10 * SCRUB_SEEDS, Simulation::runWithScrub);
   }
 
-  private static void runSeeds(
+  private static void runWithSnapshots(int defaultCount) throws Exception {
+    List<Simulation.Trace> traces = runSeeds(defaultCount, Simulation::runWithSnapshots);
+    if (traces.size() >= SNAPSHOT_SEEDS) {
+      assertThat(traces).as("migrations of extents").anyMatch(trace -> trace.migrations() > 0);
+      assertThat(traces).as("repacks").anyMatch(trace -> trace.repacks() > 0);
+    }
+  }
+
+  private static List<Simulation.Trace> runSeeds(
       int defaultCount, BiFunction<Long, FormattedDisks, Simulation.Trace> simulation)
       throws Exception {
     FormattedDisks disks = new FormattedDisks();
@@ -67,6 +77,7 @@ class SimulationTest {
     Long named = Long.getLong("kurve.simulation.seed");
     long first = named == null ? 1 : named;
     long count = Integer.getInteger("kurve.simulation.seeds", named == null ? defaultCount : 1);
+    List<Simulation.Trace> traces = new ArrayList<>();
     long events = 0;
     long entries = 0;
     long installs = 0;
@@ -77,6 +88,7 @@ class SimulationTest {
         Future<Simulation.Trace> again = beside.submit(() -> simulation.apply(seed, others));
         Simulation.Trace trace = simulation.apply(seed, disks);
         assertThat(again.get()).as("the other run of seed %d", seed).isEqualTo(trace);
+        traces.add(trace);
         events += trace.events();
         entries += trace.entries();
         installs += trace.installs();
@@ -90,5 +102,6 @@ class SimulationTest {
     System.out.printf(
         "simulation: %d seeds twice, %d events, %d entries, %d installs, %s each%n",
         count, events, entries, installs, moves);
+    return traces;
   }
 }
