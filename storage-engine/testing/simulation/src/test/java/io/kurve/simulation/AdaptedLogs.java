@@ -16,7 +16,8 @@ final class AdaptedLogs extends ForwardedLogs {
   private final Adapters adapters;
   private final BiConsumer<CopysetKey, ByteBuffer> beforeApply;
 
-  AdaptedLogs(ReplicatedLogs logs, Adapters adapters, BiConsumer<CopysetKey, ByteBuffer> beforeApply) {
+  AdaptedLogs(
+      ReplicatedLogs logs, Adapters adapters, BiConsumer<CopysetKey, ByteBuffer> beforeApply) {
     super(logs);
     this.adapters = adapters;
     this.beforeApply = beforeApply;

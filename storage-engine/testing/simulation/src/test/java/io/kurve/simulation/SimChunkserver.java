@@ -383,7 +383,9 @@ final class SimChunkserver {
                     .anyMatch(replica -> replica.machine().withLayers(Layers::usesSparseExtents))
                 && random.chance(2);
         memory.raiseFormat(
-            learns || cluster.startsDense() ? reply.format() : Math.min(reply.format(), ClusterFormat.WITH_SNAPSHOTS));
+            learns || cluster.startsDense()
+                ? reply.format()
+                : Math.min(reply.format(), ClusterFormat.WITH_SNAPSHOTS));
         opened.extents().allow(reply.spareSlots());
         reply.founding().forEach(opened::open);
       }

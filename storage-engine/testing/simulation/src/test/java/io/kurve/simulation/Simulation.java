@@ -62,7 +62,14 @@ final class Simulation {
   private Optional<ScrubUser> scrub = Optional.empty();
 
   /** What a run leaves: equal for equal seeds. */
-  record Trace(long digest, long events, long entries, long installs, MoveCounts.Counts moves, long migrations, long repacks) {}
+  record Trace(
+      long digest,
+      long events,
+      long entries,
+      long installs,
+      MoveCounts.Counts moves,
+      long migrations,
+      long repacks) {}
 
   private Simulation(
       long seed, FormattedDisks disks, Supplier<Adapters> planted, boolean withSnapshots) {

@@ -102,7 +102,8 @@ public final class ExtentSlots {
   }
 
   private void noteFreeRange(int number, int length) {
-    searchFrom.replaceAll((count, from) -> Math.min(from, count <= length ? number : Integer.MAX_VALUE));
+    searchFrom.replaceAll(
+        (count, from) -> Math.min(from, count <= length ? number : Integer.MAX_VALUE));
   }
 
   /**

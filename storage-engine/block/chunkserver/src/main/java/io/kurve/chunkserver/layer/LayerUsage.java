@@ -52,7 +52,9 @@ public final class LayerUsage {
     Placement placement = volume.placement();
     return () -> {
       Map<Long, Long> snapshotBytes = new TreeMap<>();
-      chunks.forEach(chunk -> Objects.requireNonNull(chunk.charges).addBytes(chunk, snapshots, placement, snapshotBytes));
+      chunks.forEach(chunk ->
+          Objects.requireNonNull(chunk.charges)
+              .addBytes(chunk, snapshots, placement, snapshotBytes));
       return new VolumeUsage(volume.id, heldBytes, allocatedBytes, snapshotBytes);
     };
   }

@@ -437,9 +437,7 @@ public final class Recovery {
         .gate()
         .write(() ->
             clusterTable.format() < format
-                ? new Decision<>(
-                    List.of(new Change.Put(new FormatRecord(format))),
-                    () -> survey)
+                ? new Decision<>(List.of(new Change.Put(new FormatRecord(format))), () -> survey)
                 : Decision.reply(survey));
   }
 
