@@ -82,6 +82,7 @@ final class Heartbeat {
     if (beats++ % REPAIRED_AGAIN_EACH == 0) {
       copysets.all().forEach(CopysetReplica::repairAgain);
     }
+    copysets.all().forEach(CopysetReplica::releaseIdleCheckpoint);
     rebuilds.findNewLearners(copysets.all());
     ChunkserverReport report =
         reporter

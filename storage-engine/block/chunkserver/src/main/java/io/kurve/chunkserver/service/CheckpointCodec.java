@@ -97,7 +97,7 @@ final class CheckpointCodec {
   }
 
   /**
-   * @throws IOException also if the source takes a checkpoint between two pages
+   * @throws IOException also if two pages come from different checkpoints
    */
   static Manifest fetch(Pages pages) throws IOException, InterruptedException {
     CheckpointManifest first = pages.get(new CheckpointQuery(1));

@@ -22,6 +22,7 @@ public final class CopysetReplica {
 
   private final LeaderCopies copies;
   private final ReplicaScrub scrub;
+  private final OutgoingCheckpoint outgoing;
   private final UnappliedChanges unapplied;
 
   /** What the own log held at the start: up to there it may write blocks again that are torn. */
@@ -35,7 +36,8 @@ public final class CopysetReplica {
       LeaderChanges changes,
       LeaderReads reads,
       LeaderCopies copies,
-      ReplicaScrub scrub) {
+      ReplicaScrub scrub,
+      OutgoingCheckpoint outgoing) {
     this.machine = machine;
     this.observed = observed;
     this.log = log;
@@ -44,6 +46,7 @@ public final class CopysetReplica {
     this.reads = reads;
     this.copies = copies;
     this.scrub = scrub;
+    this.outgoing = outgoing;
     this.unapplied = new UnappliedChanges(log, () -> machine.applied().index());
     this.replayedAt = log.status().indexes().durable().index();
   }
@@ -108,6 +111,15 @@ public final class CopysetReplica {
   /** To be called now and then: tries again what no peer could help with. */
   public void repairAgain() {
     reads.repairAgain();
+  }
+
+  /** To be called regularly: frees the heap of a checkpoint that no install fetches any more. */
+  public void releaseIdleCheckpoint() {
+    outgoing.releaseIfIdle();
+  }
+
+  OutgoingCheckpoint outgoing() {
+    return outgoing;
   }
 
   LeaderChanges changes() {

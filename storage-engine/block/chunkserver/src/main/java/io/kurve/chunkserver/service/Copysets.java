@@ -184,7 +184,8 @@ public final class Copysets {
                 slow -> others(replicated).forEach(other -> tell(other, copyset, slow))),
             reads,
             new LeaderCopies(machine, replicated, reads, shared),
-            new ReplicaScrub(machine, repair, pools, metrics, storage.disk()));
+            new ReplicaScrub(machine, repair, pools, metrics, storage.disk()),
+            new OutgoingCheckpoint(pools.nanoTime()));
     running.put(copyset, replica);
     return replica;
   }

@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,7 +76,12 @@ public final class ReplicaEndpoint implements ReplicaService {
 
   @Override
   public CompletionStage<CheckpointManifest> checkpoint(CopysetKey copyset, CheckpointQuery query) {
-    return answer(copyset, (blocks, _) -> CheckpointCodec.encode(blocks.manifest(), query));
+    return answerFrom(
+        copyset,
+        io,
+        replica ->
+            (blocks, _) ->
+                CheckpointCodec.encode(replica.outgoing().select(query, blocks.manifest()), query));
   }
 
   @Override
@@ -151,10 +157,15 @@ public final class ReplicaEndpoint implements ReplicaService {
   }
 
   private <T> CompletionStage<T> answer(CopysetKey copyset, Executor executor, OnBlocks<T> work) {
+    return answerFrom(copyset, executor, _ -> work);
+  }
+
+  private <T> CompletionStage<T> answerFrom(
+      CopysetKey copyset, Executor executor, Function<CopysetReplica, OnBlocks<T>> work) {
     Optional<CopysetReplica> replica = copysets.find(copyset);
     return replica.isEmpty()
         ? CompletableFuture.failedStage(notFound("no replica of " + copyset + " here"))
-        : new Question<>(replica.get(), executor, work).ask();
+        : new Question<>(replica.get(), executor, work.apply(replica.get())).ask();
   }
 
   /**
