@@ -1,0 +1,58 @@
+# shellcheck shell=bash
+# Sourced by the benchmarks. Each defines clean_up, which runs on exit before the playground is destroyed.
+shopt -s inherit_errexit
+root=$(dirname "${BASH_SOURCE[0]}")/..
+launcher=${KURVE:-$root/kurve}
+# shellcheck source=build/packages.sh
+. "$root/build/packages.sh"
+
+usage() {
+  sed -n '1d; /^#/!q; s/^# //p' "$0" >&2
+  exit 2
+}
+
+# begin_benchmark ALL-PARTS DIR [PART...]: sets `parts` and `work`.
+begin_benchmark() {
+  parts=${*:3}
+  if [ $# = 1 ] || [[ $2 == -* ]] || ! [[ " ${parts:=$1}" =~ ^(\ (${1// /|}))+$ ]]; then usage; fi
+  need_packages fio:fio
+  mkdir "$2"
+  work=$(readlink -f "$2")
+  : >"$work/log"
+  trap finish EXIT
+}
+
+kurve() { "$launcher" "$@" --dir "$work/playground" >>"$work/log" 2>&1; }
+
+finish() {
+  [ $? = 0 ] || tail "$work/log" >&2
+  clean_up
+  [ ! -d "$work/playground" ] || kurve playground destroy --yes
+  rm -rf "$work"
+}
+
+run_fio() { fio --name bench --filename "/dev/kurve/$1" --ioengine libaio --direct 1 --randrepeat 0 --minimal "${@:2}"; }
+
+# iops VOLUME PATTERN BLOCK-SIZE SECONDS [FIO-OPTION...]: fields 8 and 49 of fio's terse output are the rates of reads and writes.
+iops() {
+  run_fio "$1" --rw "$2" --bs "$3" --iodepth 32 --time_based --runtime "$4" "${@:5}" | awk -F';' '{ print $8 + $49 }'
+}
+
+# fill VOLUME SIZE, with bytes that cannot be compressed.
+fill() { run_fio "$1" --rw write --bs 1M --iodepth 8 --refill_buffers --size "$2" >/dev/null; }
+
+record() { printf '%s\t%s\n' "$1" "$2" | tee -a "$work/results" >&2; }
+
+record_ratio() { record "$1" "$(awk "BEGIN { printf \"%.2f\", $2 / $3 }")"; }
+
+add_volume() {
+  kurve volume create "$1" --size "$2"
+  kurve volume attach "$1"
+}
+
+print_medians() {
+  cut -f1 "$work/results" | awk '!seen[$0]++' | while read -r name; do
+    awk -F'\t' -v name="$name" '$1 == name { print $2 }' "$work/results" | sort -n |
+      awk -v name="$name" '{ all[NR] = $1; list = list " " $1 } END { printf "%-50s %6s  (%s )\n", name, all[int((NR + 1) / 2)], list }'
+  done
+}
