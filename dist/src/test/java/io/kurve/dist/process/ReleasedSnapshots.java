@@ -79,20 +79,19 @@ final class ReleasedSnapshots {
     assertHolds("demo", "demo@group");
   }
 
-  /** This build restores and extends the release's backups, and the release restores the result. */
+  /** Both builds restore the release's backups. This build's first backup is full (rule D6). */
   private void assertBackupsContinue() throws Exception {
     snapshot(Shell.ROOT, "demo@upgraded");
     for (String bucket : List.of(plain, encrypted)) {
       assertRestores(Shell.ROOT, "demo@full", bucket);
       JsonNode parent = run(Shell.ROOT, "backup verify demo@group" + bucket);
       assertThat(parent.get("parent").isNull()).as("the second backup is full").isFalse();
-      assertThat(run(Shell.ROOT, "backup create demo@upgraded" + bucket).get("parent"))
-          .isEqualTo(parent.get("id"));
+      assertThat(run(Shell.ROOT, "backup create demo@upgraded" + bucket).get("parent").isNull()).as("the first backup of format 2 is full").isTrue();
     }
     run(Shell.ROOT, "backup delete demo@full" + plain);
     for (String bucket : List.of(plain, encrypted)) {
       assertRestores(Shell.ROOT, "demo@group", bucket);
-      assertRestores(old, "demo@upgraded", bucket);
+      assertRestores(old, "demo@group", bucket);assertRestores(Shell.ROOT, "demo@upgraded", bucket);
     }
   }
 
