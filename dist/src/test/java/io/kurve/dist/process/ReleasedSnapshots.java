@@ -86,12 +86,15 @@ final class ReleasedSnapshots {
       assertRestores(Shell.ROOT, "demo@full", bucket);
       JsonNode parent = run(Shell.ROOT, "backup verify demo@group" + bucket);
       assertThat(parent.get("parent").isNull()).as("the second backup is full").isFalse();
-      assertThat(run(Shell.ROOT, "backup create demo@upgraded" + bucket).get("parent").isNull()).as("the first backup of format 2 is full").isTrue();
+      assertThat(run(Shell.ROOT, "backup create demo@upgraded" + bucket).get("parent").isNull())
+          .as("the first backup of format 2 is full")
+          .isTrue();
     }
     run(Shell.ROOT, "backup delete demo@full" + plain);
     for (String bucket : List.of(plain, encrypted)) {
       assertRestores(Shell.ROOT, "demo@group", bucket);
-      assertRestores(old, "demo@group", bucket);assertRestores(Shell.ROOT, "demo@upgraded", bucket);
+      assertRestores(old, "demo@group", bucket);
+      assertRestores(Shell.ROOT, "demo@upgraded", bucket);
     }
   }
 

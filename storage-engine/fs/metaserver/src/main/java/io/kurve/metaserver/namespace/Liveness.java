@@ -113,6 +113,12 @@ final class Liveness {
     return Math.max(session.getOpenedAt(), renewal == null ? 0 : renewal.seenPosition());
   }
 
+  /** An earlier renewal may list a file that was closed before its removal at this position. */
+  boolean wasOpenAfter(long inode, long position) {
+    return renewals.values().stream()
+        .anyMatch(one -> one.seenPosition() >= position && one.openInodes().contains(inode));
+  }
+
   boolean isOpen(long inode) {
     return isOpen(inode, _ -> true);
   }

@@ -64,7 +64,7 @@ record Orphans(Records records, Liveness liveness) {
   /** Whether the next renewals will probably free space. */
   boolean areAboutToGo() {
     return records.scan(Table.ORPHANS.key(), PER_STEP).stream()
-            .anyMatch(row -> !liveness.isOpen(row.key().number(1)))
+            .anyMatch(row -> !liveness.wasOpenAfter(row.key().number(1), row.key().number(0)))
         && records.sessions().stream().allMatch(session -> liveness.isResponsive(session.getId()));
   }
 }

@@ -96,6 +96,21 @@ final class HeldSpaceTest {
   }
 
   @Test
+  void aWriteWaitsForAFileThatWasOpenOnlyBeforeItsRemoval() {
+    long old = rig.make(Rig.ROOT, "old", Inode.REGULAR);
+    rig.write(old, 0, new byte[FILE_BYTES]);
+    hosts.renew(rig.session, old);
+    rig.call(rig.removing(Rig.ROOT, "old", false));
+    hosts.renew(hosts.paused);
+
+    var write =
+        rig.namespace.call(rig.committing(hosts.file, 0, rig.upload(new byte[FILE_BYTES])).build());
+    hosts.pass(6);
+
+    assertThat(write).isCompletedWithValueMatching(reply -> reply.getErrno() == 0);
+  }
+
+  @Test
   void creditIsReclaimed() {
     rig.call(
         rig.request()
