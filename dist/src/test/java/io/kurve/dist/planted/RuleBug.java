@@ -627,11 +627,11 @@ enum RuleBug {
       "d4RandomBackupsRestoreAndStayWithinTheirBounds",
       "the generations"),
 
-  FRAMES_SHARE_A_NONCE(
+  PACKS_SHARE_A_NONCE(
       "backup",
       "FrameCipher",
-      ".putInt(frame)",
-      ".putInt(0)",
+      ".putLong(id.firstBlock())",
+      ".putLong(0)",
       "FrameCipherTest",
       "d5NoNonceRepeatsForAnOwner",
       "the key streams"),
