@@ -64,9 +64,10 @@ public final class SnapshotCommand {
     SourceLookup lookup = new SourceLookup(servers);
     List<VolumeId> volumes = names.stream().map(one -> lookup.volume(one.volume())).toList();
     String requestId = UUID.randomUUID().toString();
-    sync.run(servers.snapshots(), requestId, volumes, session.console());
+    List<String> warnings = sync.run(servers.snapshots(), requestId, volumes);
     List<Snapshot> taken =
         call(servers.snapshots().createSnapshots(requestId, volumes, name, volumes.size() > 1));
+    warnings.forEach(session.console()::progress);
     session
         .console()
         .result(

@@ -1,6 +1,5 @@
 package io.kurve.cli.command;
 
-import io.kurve.cli.output.Console;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.VolumeSync;
@@ -14,9 +13,8 @@ final class SyncOption {
       description = "do not ask the source volume's host to write out its cached files first")
   private boolean skip;
 
-  void run(Snapshots mds, String requestId, List<VolumeId> volumes, Console console) {
-    if (!skip) {
-      VolumeSync.await(mds, requestId, volumes).forEach(console::progress);
-    }
+  /** Returns warnings, to be printed only on success: a command that fails prints one line. */
+  List<String> run(Snapshots mds, String requestId, List<VolumeId> volumes) {
+    return skip ? List.of() : VolumeSync.await(mds, requestId, volumes);
   }
 }

@@ -70,10 +70,13 @@ public final class VolumeCommand {
         options.toClone(() -> new SourceLookup(servers(cluster)), session.console());
     Volume volume;
     if (clone.isPresent()) {
-      if (clone.get().source() instanceof Snapshots.Source.OfVolume(var source)) {
-        sync.run(servers(cluster).snapshots(), requestId, List.of(source), session.console());
-      }
+      List<String> warnings =
+          clone.get().source() instanceof Snapshots.Source.OfVolume(var source)
+              ? sync.run(servers(cluster).snapshots(), requestId, List.of(source))
+              : List.of();
+
       volume = call(servers(cluster).snapshots().cloneVolume(requestId, clone.get()));
+      warnings.forEach(session.console()::progress);
     } else {
       NewVolume wanted = options.toRequest(session.console(), () -> servers(cluster));
       volume = call(volumes(cluster).create(requestId, wanted));
