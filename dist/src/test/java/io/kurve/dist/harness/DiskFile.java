@@ -1,5 +1,6 @@
 package io.kurve.dist.harness;
 
+import io.kurve.blockdev.fuse.VolatileWrites;
 import io.kurve.client.BlockVolume;
 import io.kurve.client.Flight;
 import io.kurve.core.disk.Disk;
@@ -17,7 +18,7 @@ import java.util.concurrent.CompletionStage;
  * Lets a disk of this process be mounted as a file, by what serves volumes. The kernel caches
  * nothing of it: a write of another process is a write here, its sync a sync.
  */
-final class DiskFile implements BlockVolume {
+final class DiskFile implements BlockVolume, VolatileWrites {
   private static final int ZEROS = 1 << 20;
 
   /** Linux' flag of a file: a write that has returned is durable. */

@@ -142,7 +142,11 @@ final class DataRequests {
       pending.fail(Errno.EIO);
       return;
     }
-    pending.succeed(); // rule D1
+    if (volume instanceof VolatileWrites) {
+      pending.follow(volume.flush());
+    } else {
+      pending.succeed(); // rule D1
+    }
   }
 
   /** Punching a hole and zeroing a range both leave zeros, durably, edges too. */
