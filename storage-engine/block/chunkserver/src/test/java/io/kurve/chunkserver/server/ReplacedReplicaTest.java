@@ -64,7 +64,12 @@ class ReplacedReplicaTest {
     world.change(COPYSET, new Membership(List.of(leader, old, stays), List.of(joins)));
     world.write(COPYSET, number + 1, 101, BLOCKS, Samples.filled(BLOCKS, 7));
     world.change(COPYSET, Membership.ofVoters(List.of(leader, stays, joins)));
-    assertThat(world.metric(4, "kurve_catch_up_bytes_total{kind=\"full\",}")).isPositive();
+    assertThat(world.metric(4, "kurve_catch_up_bytes_total{kind=\"full\",}"))
+        .as(
+            "bytes of a full install; %s came as a delta and %s from the log",
+            world.metric(4, "kurve_catch_up_bytes_total{kind=\"delta\",}"),
+            world.metric(4, "kurve_catch_up_bytes_total{kind=\"log\",}"))
+        .isPositive();
 
     world.stop(third);
     world.mds.forget(third);

@@ -95,16 +95,18 @@ final class JraftInstallTest extends ThreeReplicas {
   void anInstallThatIsAskedForAgainWaitsForTheOneThatRuns() throws Exception {
     ReplicaId leader = startAll();
     ReplicaId follower = others(leader).getFirst();
-    CompletableFuture<LoopbackNetwork.Arrival> asked = new CompletableFuture<>();
-    CompletableFuture<Boolean> first = new CompletableFuture<>();
+    record Request(LoopbackNetwork.Arrival arrival, CompletableFuture<Boolean> succeeded) {}
+    List<Request> requests = new CopyOnWriteArrayList<>();
     cluster
         .network()
         .intercept(
             follower,
             arrival -> {
-              if (arrival.message() instanceof InstallSnapshotRequest && asked.complete(arrival)) {
+              if (arrival.message() instanceof InstallSnapshotRequest) {
+                Request request = new Request(arrival, new CompletableFuture<>());
+                requests.add(request);
                 arrival.deliver(reply -> {
-                  first.complete(isSuccess(reply));
+                  request.succeeded().complete(isSuccess(reply));
                   arrival.responder().reply(reply);
                 });
               } else {
@@ -112,15 +114,17 @@ final class JraftInstallTest extends ThreeReplicas {
               }
             });
     CountDownLatch install = startInstall(leader, follower);
+    // A follower that is still starting may have refused earlier requests.
+    Request running = requests.getLast();
     CompletableFuture<Boolean> second = new CompletableFuture<>();
     CompletableFuture<Boolean> third = new CompletableFuture<>();
 
-    asked.join().deliver(reply -> second.complete(isSuccess(reply)));
-    asked.join().deliver(reply -> third.complete(isSuccess(reply)));
+    running.arrival().deliver(reply -> second.complete(isSuccess(reply)));
+    running.arrival().deliver(reply -> third.complete(isSuccess(reply)));
 
     assertThat(second).as("one waits at most").succeedsWithin(DEADLINE).isEqualTo(false);
     install.countDown();
-    assertThat(first).succeedsWithin(DEADLINE).isEqualTo(true);
+    assertThat(running.succeeded()).succeedsWithin(DEADLINE).isEqualTo(true);
     assertThat(third).succeedsWithin(DEADLINE).isEqualTo(true);
     assertThat(cluster.storage(follower).installs()).isEqualTo(1);
   }
