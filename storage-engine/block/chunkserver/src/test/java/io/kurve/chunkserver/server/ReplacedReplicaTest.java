@@ -63,6 +63,12 @@ class ReplacedReplicaTest {
                 world.commands().createCopyset(joins, FakeMds.AUTHORITY, COPYSET, learner)));
     world.change(COPYSET, new Membership(List.of(leader, old, stays), List.of(joins)));
     world.write(COPYSET, number + 1, 101, BLOCKS, Samples.filled(BLOCKS, 7));
+    // As the MDS does: an earlier promotion would restart the replication during the install.
+    ChunkserverWorld.await(
+        "the learner has installed",
+        () ->
+            world.mds.report(joins).orElseThrow().copysets().stream()
+                .anyMatch(copy -> !copy.installing() && copy.appliedIndex() > 0));
     world.change(COPYSET, Membership.ofVoters(List.of(leader, stays, joins)));
     assertThat(world.metric(4, "kurve_catch_up_bytes_total{kind=\"full\",}"))
         .as(
