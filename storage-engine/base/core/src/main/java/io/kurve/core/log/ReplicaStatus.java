@@ -31,11 +31,17 @@ public record ReplicaStatus(
   /**
    * @param next the index that it lacks
    * @param answers whether it has accepted a message of this leader's lately
+   * @param needsInstall whether the log cannot bring it up to date, however few entries it lacks
    */
-  public record Follower(long next, boolean answers) {
+  public record Follower(long next, boolean answers, boolean needsInstall) {
     /** The greatest is the one to hand the lead to. */
     public static final Comparator<Follower> FITNESS =
         Comparator.comparing(Follower::answers).thenComparingLong(Follower::next);
+
+    /** Whether it could make up a majority as soon as it has a few more entries. */
+    public boolean isWithin(long entries, long ofIndex) {
+      return answers && !needsInstall && ofIndex - next < entries;
+    }
   }
 
   /**

@@ -110,9 +110,8 @@ public final class Reporter {
 
   private static List<ReplicaId> caughtUp(ReplicaStatus status) {
     return status.followers().entrySet().stream()
-        .filter(follower -> follower.getValue().answers())
         .filter(follower ->
-            status.indexes().committed() - follower.getValue().next() < CAUGHT_UP_ENTRIES)
+            follower.getValue().isWithin(CAUGHT_UP_ENTRIES, status.indexes().committed()))
         .map(Map.Entry::getKey)
         .toList();
   }

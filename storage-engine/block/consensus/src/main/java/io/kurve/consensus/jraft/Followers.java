@@ -7,6 +7,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.rpc.impl.AbstractClientService;
 import com.alipay.sofa.jraft.util.ThreadId;
 import com.alipay.sofa.jraft.util.Utils;
+import io.kurve.consensus.wal.GroupLog;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.log.Membership;
 import io.kurve.core.log.ReplicaStatus;
@@ -76,12 +77,20 @@ final class Followers {
         replicators.getReplicator(names.computeIfAbsent(follower, PeerNames::peer)));
   }
 
-  Map<ReplicaId, ReplicaStatus.Follower> standings(long term, LeaderLease lease) {
+  Map<ReplicaId, ReplicaStatus.Follower> standings(long term, LeaderLease lease, GroupLog log) {
     Map<ReplicaId, ReplicaStatus.Follower> standings = new TreeMap<>();
     next()
         .forEach((member, next) ->
-            standings.put(member, new ReplicaStatus.Follower(next, lease.answers(term, member))));
+            standings.put(
+                member,
+                new ReplicaStatus.Follower(
+                    next, lease.answers(term, member), needsInstall(member, next, log))));
     return standings;
+  }
+
+  private boolean needsInstall(ReplicaId follower, Long next, GroupLog log) {
+    return next < log.firstIndex()
+        || (next <= log.lastIndex() && next.equals(stuckAt.get(follower)));
   }
 
   /**

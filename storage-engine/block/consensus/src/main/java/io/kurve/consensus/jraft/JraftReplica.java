@@ -235,7 +235,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
             lastDurable(),
             whileActive(node::getLastCommittedIndex),
             whileActive(node::getLastAppliedLogIndex)),
-        followers.standings(term(), lease));
+        followers.standings(term(), lease, log));
   }
 
   private LogPosition lastDurable() {
@@ -382,8 +382,10 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
   }
 
   private boolean hasCaughtUp(ReplicaId learner) {
-    Long next = followers.next().get(learner);
-    return next != null && log.lastIndex() - next < CAUGHT_UP_ENTRIES;
+    ReplicaStatus.Follower standing = followers.standings(term(), lease, log).get(learner);
+    return standing != null
+        && !standing.needsInstall()
+        && log.lastIndex() - standing.next() < CAUGHT_UP_ENTRIES;
   }
 
   private void endTransfer(@Nullable KurveException failure) {

@@ -218,7 +218,7 @@ final class JraftAdapterTest extends ThreeReplicas {
                 .log(awaitLeader())
                 .status()
                 .followers()
-                .getOrDefault(dead, new ReplicaStatus.Follower(0, false))
+                .getOrDefault(dead, new ReplicaStatus.Follower(0, false, false))
                 .answers());
     int before = readToBeSent();
     for (int n = 0; n < 20; n++) {

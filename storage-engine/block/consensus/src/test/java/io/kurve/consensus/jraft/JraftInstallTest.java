@@ -8,10 +8,12 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotResponse;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kurve.core.id.ReplicaId;
+import io.kurve.core.log.ReplicaStatus.Follower;
 import io.kurve.testkit.log.Conditions;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -44,6 +46,29 @@ final class JraftInstallTest extends ThreeReplicas {
           var unused = cluster.log(leader).checkpoint();
           return cluster.log(leader).status().indexes().first() > first;
         });
+  }
+
+  @Test
+  void rule35AFollowerThatIsBeingInstalledHasNotCaughtUpHoweverShortTheLog() throws Exception {
+    ReplicaId leader = startAll();
+    ReplicaId follower = others(leader).getFirst();
+    CountDownLatch install = startInstall(leader, follower);
+    Conditions.await(
+        "the leader knows of the install",
+        DEADLINE,
+        () -> standing(follower).filter(Follower::needsInstall).isPresent());
+    assertThat(standing(follower).filter(found -> found.isWithin(Long.MAX_VALUE, 0))).isEmpty();
+
+    install.countDown();
+
+    Conditions.await(
+        "the follower counts as caught up",
+        DEADLINE,
+        () -> standing(follower).filter(found -> found.isWithin(Long.MAX_VALUE, 0)).isPresent());
+  }
+
+  private Optional<Follower> standing(ReplicaId follower) {
+    return Optional.ofNullable(cluster.log(awaitLeader()).status().followers().get(follower));
   }
 
   @Test

@@ -224,7 +224,9 @@ public final class FakeReplicatedLog<R> implements ReplicatedLog<R> {
         new ReplicaStatus.Indexes(
             1, new LogPosition(term, Math.max(held, index)), Math.max(heard, index), index),
         answering.stream()
-            .collect(Collectors.toMap(id -> id, _ -> new ReplicaStatus.Follower(index + 1, true))));
+            .collect(
+                Collectors.toMap(
+                    id -> id, _ -> new ReplicaStatus.Follower(index + 1, true, false))));
   }
 
   @Override

@@ -98,7 +98,11 @@ final class Replication {
     Map<ReplicaId, ReplicaStatus.Follower> standings = new TreeMap<>();
     followers.forEach((member, follower) ->
         standings.put(
-            member, new ReplicaStatus.Follower(follower.next, follower.answeredSentNanos > since)));
+            member,
+            new ReplicaStatus.Follower(
+                follower.next,
+                follower.answeredSentNanos > since,
+                follower.next <= standing.log().base().index())));
     return standings;
   }
 
