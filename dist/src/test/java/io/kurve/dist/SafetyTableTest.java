@@ -124,9 +124,11 @@ final class SafetyTableTest {
   }
 
   private static List<MatchResult> rules() throws IOException {
-    List<MatchResult> rules =
-        RULE.matcher(Files.readString(ROOT.resolve("docs/internals/SAFETY.md"))).results().toList();
-    assertThat(rules).hasSize(55 + 24 + 16);
+    String page = Files.readString(ROOT.resolve("docs/internals/SAFETY.md"));
+    List<MatchResult> rules = RULE.matcher(page).results().toList();
+    assertThat(rules)
+        .hasSizeGreaterThanOrEqualTo(55 + 24 + 16)
+        .hasSameSizeAs(page.lines().filter(line -> line.startsWith("### Rule ")).toList());
     return rules;
   }
 

@@ -37,9 +37,14 @@ public final class ReplicaMessages {
 
   /**
    * @param page of the newest checkpoint, from 1; 0 asks for all of it in one message
+   * @param layersAt the log index of a checkpoint whose layers the caller has, or 0
    */
-  public record CheckpointQuery(int page) {
+  public record CheckpointQuery(int page, long layersAt) {
     public static final CheckpointQuery EVERYTHING = new CheckpointQuery(0);
+
+    public CheckpointQuery(int page) {
+      this(page, 0);
+    }
 
     public CheckpointQuery {
       if (page < 0) {

@@ -53,7 +53,10 @@ public final class ReplicaWire {
   }
 
   public static ReplicaRequestHeader.Checkpoint message(ReplicaMessages.CheckpointQuery query) {
-    return ReplicaRequestHeader.Checkpoint.newBuilder().setPage(query.page()).build();
+    return ReplicaRequestHeader.Checkpoint.newBuilder()
+        .setPage(query.page())
+        .setLayersAt(query.layersAt())
+        .build();
   }
 
   public static ReplicaRequestHeader.ChunkSums message(ReplicaMessages.ChunkSumsQuery query) {
@@ -134,7 +137,7 @@ public final class ReplicaWire {
   }
 
   static ReplicaMessages.CheckpointQuery checkpointQuery(ReplicaRequestHeader.Checkpoint message) {
-    return new ReplicaMessages.CheckpointQuery(message.getPage());
+    return new ReplicaMessages.CheckpointQuery(message.getPage(), message.getLayersAt());
   }
 
   static ReplicaMessages.FetchBlocks fetch(ReplicaRequestHeader.FetchBlocks message) {

@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -41,9 +42,9 @@ import java.util.stream.Stream;
  * say when its chunks changed, so none of them is skipped.
  *
  * <p>A pass can take longer than the source can keep its log under steady writes. The next pass
- * then follows at once, for the chunks that changed meanwhile. As soon as a pass has more than half
- * as many chunks as the one before, reading them is too slow to catch up. From then on, a chunk
- * that was read once is compared only by its tables, until an entry is applied.
+ * then follows at once, for the chunks and layers that changed meanwhile. As soon as a pass has
+ * more than half as many chunks as the one before, reading them is too slow to catch up. From then
+ * on, a chunk that was read once is compared only by its tables, until an entry is applied.
  *
  * <p>One thread at a time uses it, except for {@link #stop}: applying excludes installing.
  */
@@ -70,6 +71,9 @@ final class Installer {
 
   /** The numbers of the slots whose blocks were all read or fetched since the last entry. */
   private final BitSet compared = new BitSet();
+
+  /** The checkpoint of the last pass, if it has layers. The replica shares their arrays. */
+  private Optional<Manifest> previous = Optional.empty();
 
   private int chunksOfLastPass = Integer.MAX_VALUE;
   private boolean passesShrink = true;
@@ -128,13 +132,24 @@ final class Installer {
    */
   Pass prepare(ReplicaId source, LogPosition wanted, List<StoredLayers> own)
       throws IOException, InterruptedException {
-    Manifest manifest = peers.manifest(source, copyset);
+    Manifest manifest = peers.manifest(source, copyset, previous);
     if (manifest.at().index() < wanted.index()) {
       throw new IOException(
           "%s: %s only has a checkpoint at %d; the install needs %d"
               .formatted(copyset, source, manifest.at().index(), wanted.index()));
     }
     long[] lastChanges = lastChanges(source, manifest);
+    List<StoredLayers> layers = sharing(manifest.layers(), own);
+    previous =
+        layers.isEmpty()
+            ? Optional.empty()
+            : Optional.of(
+                new Manifest(
+                    manifest.at(),
+                    manifest.membership(),
+                    manifest.state(),
+                    manifest.chunks(),
+                    layers));
     if (lastChanges.length == 0) {
       lowerProgressTo(manifest.at().index());
     }
@@ -150,13 +165,7 @@ final class Installer {
     return new Pass(
         source,
         new CopysetControl(
-            copyset,
-            manifest.at(),
-            manifest.membership(),
-            false,
-            slots,
-            manifest.state(),
-            sharing(manifest.layers(), own)),
+            copyset, manifest.at(), manifest.membership(), false, slots, manifest.state(), layers),
         outdated,
         empty);
   }
@@ -233,6 +242,7 @@ final class Installer {
   /** The replica applies entries again: the next install is for another absence. */
   void caughtUp() {
     progress = NO_SLOTS;
+    previous = Optional.empty();
     compared.clear();
     chunksOfLastPass = Integer.MAX_VALUE;
     passesShrink = true;

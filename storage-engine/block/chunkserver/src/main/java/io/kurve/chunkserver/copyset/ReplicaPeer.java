@@ -21,8 +21,13 @@ import java.util.Optional;
  * itself installing, or can't read what is asked for.
  */
 public interface ReplicaPeer {
-  /** The newest durable checkpoint: what it decides by, and which chunks it has. */
-  Manifest manifest(ReplicaId source, CopysetKey copyset) throws IOException, InterruptedException;
+  /**
+   * The newest durable checkpoint: what it decides by, and which chunks it has.
+   *
+   * @param previous what an earlier call returned; its layers need not be transferred again
+   */
+  Manifest manifest(ReplicaId source, CopysetKey copyset, Optional<Manifest> previous)
+      throws IOException, InterruptedException;
 
   /** As of now; empty when the chunk is gone by now. */
   Optional<BlockTable> table(ReplicaId source, CopysetKey copyset, ChunkId chunk)

@@ -14,6 +14,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The opaque part of a checkpoint on its way to another replica. Numbers are big-endian.
@@ -24,6 +25,7 @@ import java.util.List;
  *                           i32 chunks of this page, each as above; the next part of the state
  *   version 3, with layers  as version 2, with i32 layer bytes of all pages after the state bytes;
  *                           where the state ends, the {@link LayerPages} continue
+ *   version 4, changes      as version 3; the entries change the layers that the query names
  * </pre>
  *
  * The control state has its own checksum and seals the list of chunks. Older software asks for
@@ -36,6 +38,7 @@ final class CheckpointCodec {
   private static final int EVERYTHING = 1;
   private static final int ONE_PAGE = 2;
   private static final int WITH_LAYERS = 3;
+  private static final int WITH_CHANGED_LAYERS = 4;
   private static final int ADDRESS_BYTES = 3 * Long.BYTES;
 
   /** The size of the largest control area. */
@@ -43,8 +46,13 @@ final class CheckpointCodec {
 
   private CheckpointCodec() {}
 
-  /** A page beyond the last one is empty. */
-  static CheckpointManifest encode(Manifest manifest, CheckpointQuery query) {
+  /**
+   * A page beyond the last one is empty.
+   *
+   * @param base a checkpoint whose layers the receiver has
+   */
+  static CheckpointManifest encode(
+      Manifest manifest, Optional<Manifest> base, CheckpointQuery query) {
     List<ChunkAddress> chunks = manifest.chunks();
     ByteBuffer state = manifest.state().view();
     int[] header = {EVERYTHING};
@@ -54,11 +62,13 @@ final class CheckpointCodec {
       int page = query.page();
       if (!manifest.layers().isEmpty()) {
         int stateBytes = state.remaining();
-        int layerBytes = manifest.layers().stream().mapToInt(StoredLayers::entryBytes).sum();
-        header = new int[] {WITH_LAYERS, chunks.size(), stateBytes, layerBytes};
+        List<LayerPages.Change> changes = LayerPages.changes(layersOf(base), manifest.layers());
+        int layerBytes = changes.stream().mapToInt(LayerPages.Change::bytes).sum();
+        int version = base.isPresent() ? WITH_CHANGED_LAYERS : WITH_LAYERS;
+        header = new int[] {version, chunks.size(), stateBytes, layerBytes};
         layers =
             LayerPages.slice(
-                manifest.layers(),
+                changes,
                 Math.max(0, end(page - 1, PAGE_STATE_BYTES, stateBytes + layerBytes) - stateBytes),
                 Math.max(0, end(page, PAGE_STATE_BYTES, stateBytes + layerBytes) - stateBytes));
       }
@@ -86,6 +96,10 @@ final class CheckpointCodec {
         manifest.at(), manifest.membership(), out.put(state).put(layers).flip());
   }
 
+  private static List<StoredLayers> layersOf(Optional<Manifest> manifest) {
+    return manifest.map(Manifest::layers).orElse(List.of());
+  }
+
   private static int end(int page, int pageSize, int total) {
     return (int) Math.min((long) page * pageSize, total);
   }
@@ -99,20 +113,24 @@ final class CheckpointCodec {
   /**
    * @throws IOException also if two pages come from different checkpoints
    */
-  static Manifest fetch(Pages pages) throws IOException, InterruptedException {
-    CheckpointManifest first = pages.get(new CheckpointQuery(1));
+  static Manifest fetch(Optional<Manifest> previous, Pages pages)
+      throws IOException, InterruptedException {
+    long layersAt = previous.map(manifest -> manifest.at().index()).orElse(0L);
+    CheckpointManifest first = pages.get(new CheckpointQuery(1, layersAt));
     ByteBuffer in = first.controlState().slice();
     List<ChunkAddress> chunks = new ArrayList<>();
-    LayerPages layers = new LayerPages();
     try {
       int version = in.getInt();
+      LayerPages layers =
+          new LayerPages(version == WITH_CHANGED_LAYERS ? layersOf(previous) : List.of());
       ByteBuffer state =
           switch (version) {
             case EVERYTHING -> readChunks(in, chunks);
-            case ONE_PAGE, WITH_LAYERS -> readPages(first, pages, chunks, layers);
+            case ONE_PAGE, WITH_LAYERS, WITH_CHANGED_LAYERS ->
+                readPages(first, pages, layersAt, chunks, layers);
             default ->
                 throw new IOException(
-                    "the checkpoint has version " + version + ", not " + WITH_LAYERS);
+                    "the checkpoint has version " + version + ", not " + WITH_CHANGED_LAYERS);
           };
       return new Manifest(
           first.at(), first.membership(), Bytes.copyOf(state), chunks, layers.finish());
@@ -123,7 +141,11 @@ final class CheckpointCodec {
 
   /** Returns the state. */
   private static ByteBuffer readPages(
-      CheckpointManifest first, Pages pages, List<ChunkAddress> chunks, LayerPages layers)
+      CheckpointManifest first,
+      Pages pages,
+      long layersAt,
+      List<ChunkAddress> chunks,
+      LayerPages layers)
       throws IOException, InterruptedException {
     Header header = Header.read(first.controlState().slice());
     ByteBuffer state = ByteBuffer.allocate(header.stateBytes());
@@ -132,7 +154,8 @@ final class CheckpointCodec {
             || state.hasRemaining()
             || layers.receivedBytes() < header.layerBytes();
         number++) {
-      CheckpointManifest page = number == 1 ? first : pages.get(new CheckpointQuery(number));
+      CheckpointManifest page =
+          number == 1 ? first : pages.get(new CheckpointQuery(number, layersAt));
       ByteBuffer in = page.controlState().slice();
       if (!page.at().equals(first.at()) || !Header.read(in).equals(header)) {
         throw new IOException(
@@ -160,7 +183,7 @@ final class CheckpointCodec {
     static Header read(ByteBuffer in) {
       int version = in.getInt();
       return new Header(
-          version, in.getInt(), in.getInt(), version == WITH_LAYERS ? in.getInt() : 0);
+          version, in.getInt(), in.getInt(), version >= WITH_LAYERS ? in.getInt() : 0);
     }
   }
 

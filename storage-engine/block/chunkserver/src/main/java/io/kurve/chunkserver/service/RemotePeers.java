@@ -37,11 +37,13 @@ final class RemotePeers implements ReplicaPeer {
   }
 
   @Override
-  public Manifest manifest(ReplicaId source, CopysetKey copyset)
+  public Manifest manifest(ReplicaId source, CopysetKey copyset, Optional<Manifest> previous)
       throws IOException, InterruptedException {
-    return CheckpointCodec.fetch(query ->
-        await(source, services.apply(source).checkpoint(copyset, query))
-            .orElseThrow(() -> noReplica(source, copyset)));
+    return CheckpointCodec.fetch(
+        previous,
+        query ->
+            await(source, services.apply(source).checkpoint(copyset, query))
+                .orElseThrow(() -> noReplica(source, copyset)));
   }
 
   @Override

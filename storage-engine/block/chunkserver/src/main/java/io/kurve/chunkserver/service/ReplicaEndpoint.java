@@ -77,11 +77,7 @@ public final class ReplicaEndpoint implements ReplicaService {
   @Override
   public CompletionStage<CheckpointManifest> checkpoint(CopysetKey copyset, CheckpointQuery query) {
     return answerFrom(
-        copyset,
-        io,
-        replica ->
-            (blocks, _) ->
-                CheckpointCodec.encode(replica.outgoing().select(query, blocks.manifest()), query));
+        copyset, io, replica -> (blocks, _) -> replica.outgoing().page(query, blocks.manifest()));
   }
 
   @Override

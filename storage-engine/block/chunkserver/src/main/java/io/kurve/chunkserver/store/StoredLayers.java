@@ -115,7 +115,15 @@ public final class StoredLayers {
     return entrySince(none(chunk));
   }
 
-  byte[] entrySince(StoredLayers old) {
+  public int entryBytesSince(StoredLayers old) {
+    Unchanged unchanged = unchangedSince(old);
+    return sizeOfEntry(layers, unchanged.front(), count() - unchanged.back());
+  }
+
+  /** The numbers of layers at each end that an earlier version has too. */
+  private record Unchanged(int front, int back) {}
+
+  private Unchanged unchangedSince(StoredLayers old) {
     int common = Math.min(count(), old.count());
     int front = 0;
     while (front < common && Arrays.equals(get(front), old.get(front))) {
@@ -126,6 +134,13 @@ public final class StoredLayers {
         && Arrays.equals(get(count() - 1 - back), old.get(old.count() - 1 - back))) {
       back++;
     }
+    return new Unchanged(front, back);
+  }
+
+  public byte[] entrySince(StoredLayers old) {
+    Unchanged unchanged = unchangedSince(old);
+    int front = unchanged.front();
+    int back = unchanged.back();
     ByteBuffer out = ByteBuffer.allocate(sizeOfEntry(layers, front, count() - back));
     out.putInt(out.capacity() - Integer.BYTES)
         .putInt(MARKER)

@@ -216,7 +216,7 @@ class LargeInstallTest {
     }
 
     @Override
-    public Manifest manifest(ReplicaId source, CopysetKey copyset)
+    public Manifest manifest(ReplicaId source, CopysetKey copyset, Optional<Manifest> previous)
         throws IOException, InterruptedException {
       calls++;
       Manifest manifest = manifest(new VolumeId(copyset.id().value()));

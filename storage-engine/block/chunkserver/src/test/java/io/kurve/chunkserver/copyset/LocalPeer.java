@@ -38,7 +38,8 @@ final class LocalPeer implements ReplicaPeer {
   }
 
   @Override
-  public Manifest manifest(ReplicaId from, CopysetKey copyset) throws IOException {
+  public Manifest manifest(ReplicaId from, CopysetKey copyset, Optional<Manifest> previous)
+      throws IOException {
     Manifest whole = source().manifest();
     return forgetsChunks
         ? new Manifest(whole.at(), whole.membership(), whole.state(), List.of())
