@@ -35,6 +35,9 @@ public final class Session {
   private static final Set<ErrorCode> FINAL = Set.of(ErrorCode.FENCED, ErrorCode.NOT_FOUND);
   private static final Set<ErrorCode> DAMAGE = Set.of(ErrorCode.BAD_STORE, ErrorCode.DATA_LOST);
 
+  /** The features that this release declares in every request (F21). */
+  private static final List<Feature> DECLARED = List.of();
+
   private final long id;
   private final FileMetadata metadata;
   private final Ledger ledger;
@@ -57,7 +60,9 @@ public final class Session {
     OpenSession.Builder open =
         OpenSession.newBuilder().setHost(host).setBootId(bootId).setMountId(mountId);
     FileReply reply =
-        Stages.await(metadata.call(FileRequest.newBuilder().setOpenSession(open).build()));
+        Stages.await(
+            metadata.call(
+                FileRequest.newBuilder().addAllFeatures(DECLARED).setOpenSession(open).build()));
     if (reply.getErrno() == Errno.EACCES.number()) {
       throw new KurveException(
           ErrorCode.FENCED,
@@ -119,7 +124,11 @@ public final class Session {
   public FileReply call(FileRequest.Builder request) {
     lifetime.check();
     try {
-      FileReply reply = lifetime.await("metaserver", metadata.call(request.setSession(id).build()));
+      FileReply reply =
+          lifetime.await(
+              "metaserver",
+              metadata.call(
+                  request.setSession(id).clearFeatures().addAllFeatures(DECLARED).build()));
       seenPosition.accumulateAndGet(reply.getPosition(), Math::max);
       features = reply.getFeaturesList();
       return reply;

@@ -9,7 +9,6 @@ import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.RandomSource;
 import io.kurve.fsprotocol.FileMetadata;
-import io.kurve.fsprotocol.v1.Feature;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.metaserver.records.Block;
@@ -19,7 +18,6 @@ import io.kurve.metaserver.records.Table;
 import io.kurve.metaserver.store.KeyValueStore;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -31,7 +29,6 @@ import java.util.function.Function;
  * be called from any thread, the other methods only on the store's event loop.
  */
 public final class Namespace implements FileMetadata, AutoCloseable {
-  private static final List<Feature> FEATURES = List.of(Feature.APPENDS, Feature.ACCESS_TIMES);
   private static final Duration RETRY = Duration.ofMillis(25);
   private static final long LONGEST_WAIT_NANOS = Duration.ofSeconds(10).toNanos();
 
@@ -83,6 +80,11 @@ public final class Namespace implements FileMetadata, AutoCloseable {
   /** Below the used bytes, only credit that was granted earlier can still be spent. */
   public void setQuota(long bytes) {
     quotaBytes = bytes;
+  }
+
+  /** Gives the records format 2. Completes with whether they had format 1. */
+  public CompletionStage<Boolean> upgrade() {
+    return transact(Records::upgrade);
   }
 
   public void listen(Listener listener) {
@@ -137,18 +139,7 @@ public final class Namespace implements FileMetadata, AutoCloseable {
   private void attempt(
       FileRequest request, long since, Attempt.Space space, CompletableFuture<FileReply> answer) {
     var _ =
-        transact(records ->
-                absences.update(records, request)
-                    ? Attempt.Unanswered.PARTLY_DONE
-                    : new Attempt(
-                            request,
-                            space,
-                            new Quota(records, quotaBytes),
-                            new Admission(records, liveness, this::orphansMayGo),
-                            mode,
-                            random,
-                            listener::cannotBeCompacted)
-                        .run())
+        transact(records -> run(records, request, space))
             .whenComplete((outcome, failure) -> {
               if (failure == null) {
                 proceed(request, since, outcome, answer);
@@ -161,6 +152,29 @@ public final class Namespace implements FileMetadata, AutoCloseable {
             });
   }
 
+  private Attempt.Outcome run(Records records, FileRequest request, Attempt.Space space) {
+    Features features = new Features(records);
+    features.admit(request);
+    if (absences.update(records, request)) {
+      return Attempt.Unanswered.PARTLY_DONE;
+    }
+    Attempt.Outcome outcome =
+        new Attempt(
+                request,
+                space,
+                new Quota(records, quotaBytes),
+                new Admission(records, liveness, this::orphansMayGo),
+                mode,
+                random,
+                listener::cannotBeCompacted)
+            .run();
+    if (!(outcome instanceof Attempt.Answered(FileReply reply))) {
+      return outcome;
+    }
+    features.agree(request, reply);
+    return new Attempt.Answered(features.announce(reply));
+  }
+
   private void proceed(
       FileRequest request,
       long since,
@@ -170,8 +184,7 @@ public final class Namespace implements FileMetadata, AutoCloseable {
     Attempt.Space space = waitedEnough ? Attempt.Space.WAITED_ENOUGH : Attempt.Space.MAY_WAIT;
     Runnable again = () -> attempt(request, since, space, answer);
     switch (outcome) {
-      case Attempt.Answered(FileReply reply) ->
-          answer.complete(reply.toBuilder().addAllFeatures(FEATURES).build());
+      case Attempt.Answered(FileReply reply) -> answer.complete(reply);
       case Attempt.Unanswered.PARTLY_DONE -> loop.execute(again);
       case Attempt.Unanswered.AWAITS_DELETIONS -> loop.schedule(RETRY, again);
       case Attempt.Unanswered.AWAITS_COMPACTION -> {

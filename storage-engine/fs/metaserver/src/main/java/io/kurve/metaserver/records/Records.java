@@ -6,6 +6,7 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.fsprotocol.v1.Feature;
 import io.kurve.metaserver.records.v1.Header;
 import io.kurve.metaserver.records.v1.InodeRecord;
 import io.kurve.metaserver.records.v1.SessionRecord;
@@ -18,7 +19,8 @@ import java.util.function.Function;
 
 /** A file system's records within one transaction. Keeps the header's totals up to date. */
 public final class Records {
-  private static final int FORMAT = 1;
+  private static final int FIRST_FORMAT = 1;
+  private static final int FORMAT = 2;
   private static final int PART_BYTES = KeyValueStore.MAX_VALUE_BYTES;
 
   /** Leaves space for the largest single deletion that may follow. */
@@ -64,20 +66,43 @@ public final class Records {
 
   private void open() {
     if (header.getFormat() == 0) {
-      header.setFormat(FORMAT);
+      header.setFormat(FIRST_FORMAT);
       Inode root = newInode(Inode.DIRECTORY | 0755);
       root.record().setParent(root.id());
       save(root);
       saveHeader();
-    } else if (header.getFormat() != FORMAT) {
+    } else if (header.getFormat() != FIRST_FORMAT && header.getFormat() != FORMAT) {
       throw new KurveException(
           ErrorCode.BAD_STORE,
           "the file system's records have format "
               + header.getFormat()
-              + ", and this metaserver reads format "
+              + ", and this metaserver reads formats up to "
               + FORMAT,
           "upgrade the metaserver");
+    } else if (isEnabled(Feature.UNRECOGNIZED)) {
+      throw new KurveException(
+          ErrorCode.BAD_STORE,
+          "the file system uses a feature that this metaserver lacks",
+          "upgrade the metaserver");
     }
+  }
+
+  /** Whether the records have format 2, which earlier releases refuse. */
+  public boolean isUpgraded() {
+    return header.getFormat() == FORMAT;
+  }
+
+  /** Format 2 only adds fields and tables. Returns whether the format has changed. */
+  public boolean upgrade() {
+    boolean changes = !isUpgraded();
+    transaction.useReserve();
+    header.setFormat(FORMAT);
+    return changes;
+  }
+
+  /** Whether every present and future mount has the feature (F21). */
+  public boolean isEnabled(Feature feature) {
+    return header.getEnabledList().contains(feature);
   }
 
   private void saveHeader() {

@@ -15,6 +15,7 @@ import io.kurve.fsprotocol.v1.ChunkMap;
 import io.kurve.fsprotocol.v1.Commit;
 import io.kurve.fsprotocol.v1.Empty;
 import io.kurve.fsprotocol.v1.Extent;
+import io.kurve.fsprotocol.v1.Feature;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Lookup;
@@ -66,6 +67,9 @@ final class Rig {
   final Ownership ownership;
   final Maintenance maintenance;
   long session;
+
+  /** The features that every request declares. */
+  List<Feature> declared = List.of();
 
   /** Compaction's puts are stored at once, but not answered before this ends. */
   CompletableFuture<Boolean> putsAnswered = CompletableFuture.completedFuture(true);
@@ -149,10 +153,15 @@ final class Rig {
             .setBootId("b")
             .setMountId("c" + store.entries().size());
     usedIds = 0;
-    session =
-        await(maintenance.call(FileRequest.newBuilder().setOpenSession(mount).build()))
-            .getSession();
+    session = call(FileRequest.newBuilder().setOpenSession(mount)).getSession();
     ids = call(request().setAllocateSliceIds(Empty.getDefaultInstance())).getSliceIds();
+  }
+
+  /** Moves to record format 2, and enables the features. */
+  void upgrade(Feature... features) {
+    declared = List.of(features);
+    await(namespace.upgrade());
+    call(request().setRenew(Renew.getDefaultInstance()));
   }
 
   long openSession(String host) {
@@ -164,11 +173,13 @@ final class Rig {
   FileRequest.Builder request() {
     return FileRequest.newBuilder()
         .setSession(session)
+        .addAllFeatures(declared)
         .setSlot(Slot.newBuilder().setSequence(++sequence));
   }
 
   FileReply call(FileRequest.Builder request) {
-    FileReply reply = await(maintenance.call(request.build()));
+    FileReply reply =
+        await(maintenance.call(request.clearFeatures().addAllFeatures(declared).build()));
     position = Math.max(position, reply.getPosition());
     return reply;
   }
