@@ -46,6 +46,9 @@ public interface FileOperations {
   /** Size and times include the writes that are not committed yet. */
   Attributes getAttributes(long inode);
 
+  /** FORGET. Never waits for a server, and never fails. */
+  void forget(long inode);
+
   /** The root and the files that are open. */
   List<Long> inodesInUse();
 

@@ -1,5 +1,7 @@
 package io.kurve.fsclient;
 
+import java.util.function.LongConsumer;
+
 /** One session with a file system, and its part of the disk cache. */
 public interface Mount {
   FileOperations files();
@@ -13,10 +15,10 @@ public interface Mount {
    * Fetches a file, or all files below a directory, into the read cache.
    *
    * @param path relative to the file system's root; symbolic links are not followed
-   * @return the bytes of those files' slices
+   * @param progress gets the length of each cached slice, on any thread
    * @throws ErrnoException if the path does not exist, or a slice cannot be read
    */
-  long warm(String path);
+  void warm(String path, LongConsumer progress);
 
   /**
    * Stops at once, and leaves the session and the folder to {@link Mounts#resume}. Calls that wait

@@ -44,6 +44,9 @@ public final class DiskCache {
   /** What a mount needs to have pending for its uploads to run side by side. */
   private static final long PARALLEL_UPLOAD_BYTES = 8L * BLOCK_BYTES;
 
+  private static final long MIN_READ_AHEAD_BYTES = 4L * BLOCK_BYTES;
+  private static final long MAX_READ_AHEAD_BYTES = 16L * BLOCK_BYTES;
+
   private record Cached(long parts, long bytes) {}
 
   private record Found(String name, BasicFileAttributes file) {}
@@ -52,6 +55,8 @@ public final class DiskCache {
   private final long limitBytes;
   private final Supplier<DiskSpace> disk;
   private final ReadAheadMemory memory;
+  private final FetchBudget fetches;
+  private final OpenFiles openFiles;
   private final ClientMetrics metrics;
   // The least recently used comes first.
   private final SequencedMap<String, Cached> files = new LinkedHashMap<>();
@@ -66,11 +71,14 @@ public final class DiskCache {
       long limitBytes,
       Supplier<DiskSpace> disk,
       ReadAheadMemory memory,
+      FetchBudget fetches,
       ClientMetrics metrics) {
     this.folder = folder;
     this.limitBytes = limitBytes;
     this.disk = disk;
     this.memory = memory;
+    this.fetches = fetches;
+    this.openFiles = new OpenFiles(folder);
     this.metrics = metrics;
   }
 
@@ -139,11 +147,22 @@ public final class DiskCache {
     return memory;
   }
 
+  public FetchBudget fetches() {
+    return fetches;
+  }
+
+  /** How far to fetch ahead of one reader, so that several readers do not evict each other. */
+  public synchronized long readAheadBytes() {
+    long space = suitsReadAhead() ? budgetBytes - pendingBytes : memory.limitBytes();
+    return Math.clamp(space / 16, MIN_READ_AHEAD_BYTES, MAX_READ_AHEAD_BYTES);
+  }
+
   public synchronized void addMounts(int count) {
     mounts += count;
     // Only mounts call refresh.
     if (mounts == 0) {
       memory.dropUnusedFor(Duration.ZERO);
+      openFiles.closeAll();
     }
   }
 
@@ -178,18 +197,20 @@ public final class DiskCache {
     return true;
   }
 
-  public Optional<ByteBuffer> read(SliceParts parts) {
+  /** As {@link SliceParts#read(FileChannel, int, ByteBuffer)}; returns false for a miss. */
+  public boolean read(SliceParts parts, int offset, ByteBuffer into) {
     if (!has(parts)) {
-      return Optional.empty();
+      return false;
     }
     String name = name(parts.slice());
-    try (FileChannel file = FileChannel.open(folder.resolve(name))) {
-      return Optional.of(parts.read(file));
+    try {
+      openFiles.read(name, file -> parts.read(file, offset, into));
+      return true;
     } catch (IOException e) {
       LOG.debug("The cached slice {} is incomplete or damaged", name, e);
       forget(name);
       delete(name);
-      return Optional.empty();
+      return false;
     }
   }
 
@@ -267,6 +288,7 @@ public final class DiskCache {
     } catch (IOException e) {
       LOG.warn("{}", Folders.failure(folder, e).oneLine());
     }
+    openFiles.close(name);
   }
 
   private static long onDisk(long bytes) {

@@ -39,6 +39,10 @@ public final class ReadAheadMemory {
     this.nanoTime = nanoTime;
   }
 
+  long limitBytes() {
+    return limitBytes;
+  }
+
   /** Fetches and keeps the slice, unless it is here already or there is no space. */
   public void load(Slice slice, Supplier<Optional<ByteBuffer>> fetch) {
     if (!reserve(slice)) {

@@ -59,6 +59,32 @@ public record SliceParts(Slice slice, int from, int to) {
   /** Reads the parts from a local copy of the slice, and fails if they are damaged. */
   public ByteBuffer read(FileChannel file) throws IOException {
     ByteBuffer content = ByteBuffer.allocate(length());
+    fill(file, content);
+    return content;
+  }
+
+  /**
+   * The same for the slice's bytes from the offset on, up to the buffer's limit. Complete parts are
+   * read and verified in the buffer itself, so its content is undefined after a failure.
+   */
+  public void read(FileChannel file, int offset, ByteBuffer into) throws IOException {
+    int end = offset + into.limit();
+    int endOfComplete = end == to ? end : end - end % CHECKSUM_BYTES;
+    for (int at = offset; at < end; ) {
+      if (at % CHECKSUM_BYTES == 0 && at < endOfComplete) {
+        new SliceParts(slice, at, endOfComplete)
+            .fill(file, into.slice(at - offset, endOfComplete - at));
+        at = endOfComplete;
+      } else {
+        SliceParts part = covering(slice, at, 1);
+        int length = Math.min(end, part.to) - at;
+        into.put(at - offset, part.read(file), at - part.from, length);
+        at += length;
+      }
+    }
+  }
+
+  private void fill(FileChannel file, ByteBuffer content) throws IOException {
     while (content.hasRemaining()) {
       if (file.read(content, (long) from + content.position()) < 0) {
         break;
@@ -67,6 +93,5 @@ public record SliceParts(Slice slice, int from, int to) {
     if (!matches(content.flip())) {
       throw new IOException("bytes " + from + " to " + to + " do not match their checksums");
     }
-    return content;
   }
 }

@@ -1,8 +1,5 @@
 package io.kurve.fsclient.mount;
 
-import static io.kurve.fsprotocol.FileLimits.ROOT_INODE;
-
-import com.google.protobuf.ByteString;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.time.EventLoop;
 import io.kurve.fsclient.ErrnoException;
@@ -12,7 +9,6 @@ import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.Mount;
 import io.kurve.fsclient.MountSettings;
 import io.kurve.fsclient.MountStatus;
-import io.kurve.fsclient.Posix;
 import io.kurve.fsclient.cache.Folders;
 import io.kurve.fsclient.cache.LoggedSlice;
 import io.kurve.fsclient.read.Reads;
@@ -26,19 +22,14 @@ import io.kurve.fsclient.write.SliceIds;
 import io.kurve.fsclient.write.Uploads;
 import io.kurve.fsclient.write.Writes;
 import io.kurve.fsprotocol.FileMetadata;
-import io.kurve.fsprotocol.v1.Attributes;
-import io.kurve.fsprotocol.v1.DirectoryEntry;
-import io.kurve.fsprotocol.v1.DirectoryPage;
 import io.kurve.fsprotocol.v1.FileRequest;
-import io.kurve.fsprotocol.v1.ReadDirectory;
 import io.kurve.fsprotocol.v1.Renew;
 import io.kurve.fsprotocol.v1.Usage;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,7 +40,6 @@ final class CachedMount implements Mount {
   private static final Duration SEAL_AGE = Duration.ofSeconds(5);
   private static final Duration RENEWAL = Duration.ofSeconds(3);
   private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(2);
-  private static final int DIRECTORY_PAGE = 256;
 
   private final MountContext mount;
   private final Lifetime lifetime;
@@ -131,40 +121,8 @@ final class CachedMount implements Mount {
   }
 
   @Override
-  public long warm(String path) {
-    Attributes start = files.getAttributes(ROOT_INODE);
-    for (String name : path.split("/")) {
-      if (!name.isEmpty() && !name.equals(".")) {
-        start = files.lookup(start.getInode(), ByteString.copyFromUtf8(name));
-      }
-    }
-    long bytes = 0;
-    Deque<Long> directories = new ArrayDeque<>();
-    bytes += warm(start, directories);
-    while (!directories.isEmpty()) {
-      // "." and ".." have the first two cookies.
-      ReadDirectory.Builder next =
-          ReadDirectory.newBuilder()
-              .setInode(directories.pop())
-              .setAfterCookie(2)
-              .setLimit(DIRECTORY_PAGE);
-      DirectoryPage page;
-      do {
-        page = files.readDirectory(next.build());
-        for (DirectoryEntry entry : page.getEntriesList()) {
-          bytes += warm(entry.getAttributes(), directories);
-          next.setAfterCookie(entry.getCookie());
-        }
-      } while (!page.getLast());
-    }
-    return bytes;
-  }
-
-  private long warm(Attributes inode, Deque<Long> directories) {
-    if (Posix.isDirectory(inode)) {
-      directories.push(inode.getInode());
-    }
-    return Posix.isRegular(inode) ? inodes.with(inode.getInode(), reads::warm) : 0;
+  public void warm(String path, LongConsumer progress) {
+    reads.warm(files, path, progress);
   }
 
   @Override

@@ -16,6 +16,7 @@ import io.kurve.fsclient.MountSettings;
 import io.kurve.fsclient.MountStatus;
 import io.kurve.fsclient.Mounts;
 import io.kurve.fsclient.cache.DiskCache;
+import io.kurve.fsclient.cache.FetchBudget;
 import io.kurve.fsclient.cache.Folders;
 import io.kurve.fsclient.cache.Ledger;
 import io.kurve.fsclient.cache.LoggedSlice;
@@ -109,11 +110,13 @@ public final class CachedMounts implements Mounts {
     this.metrics = new ClientMetrics(registry);
     ReadAheadMemory memory =
         new ReadAheadMemory(Runtime.getRuntime().maxMemory(), timers::nanoTime);
+    FetchBudget fetches = new FetchBudget(Runtime.getRuntime().maxMemory());
     try {
       Folders.create(MountFolder.mounts(root));
       Folders.create(MountFolder.lost(root));
       cache =
-          new DiskCache(Folders.create(root.resolve("read")), limitBytes, disk, memory, metrics);
+          new DiskCache(
+              Folders.create(root.resolve("read")), limitBytes, disk, memory, fetches, metrics);
     } catch (IOException e) {
       throw Folders.failure(root, e);
     }

@@ -94,6 +94,11 @@ final class MountedFiles implements FileOperations {
   }
 
   @Override
+  public void forget(long inode) {
+    inodes.forgetPages(inode);
+  }
+
+  @Override
   public List<Long> inodesInUse() {
     return Stream.concat(Stream.of(FileLimits.ROOT_INODE), inodes.pinned().stream()).toList();
   }
@@ -138,7 +143,10 @@ final class MountedFiles implements FileOperations {
 
   @Override
   public DirectoryPage readDirectory(ReadDirectory page) {
-    return call("readdir", () -> askDirectory(request().setReadDirectory(page)).getDirectory());
+    DirectoryPage listed =
+        call("readdir", () -> askDirectory(request().setReadDirectory(page)).getDirectory());
+    reads.noteListing(listed);
+    return listed;
   }
 
   @Override
@@ -193,6 +201,7 @@ final class MountedFiles implements FileOperations {
 
   @Override
   public Attributes setAttributes(long request, SetAttributes change) {
+    showTrueMtime(change.getInode());
     if (change.hasAtime() || change.getAtimeNow()) {
       accessTimes.cancel(change.getInode());
     }
@@ -262,6 +271,7 @@ final class MountedFiles implements FileOperations {
 
   @Override
   public void flush(long inode, long handle, long lockOwner) {
+    showTrueMtime(inode);
     runOnFile(
         "flush",
         inode,
@@ -326,6 +336,14 @@ final class MountedFiles implements FileOperations {
   @Override
   public void resendEnded() {
     mount.session().forgetInheritedRequests();
+  }
+
+  private void showTrueMtime(long inode) {
+    synchronized (mount.ledger()) {
+      FileState file = inodes.pin(inode);
+      file.pages.mtime.release();
+      inodes.unpin(file);
+    }
   }
 
   private void sync(FileState file, long handle) {

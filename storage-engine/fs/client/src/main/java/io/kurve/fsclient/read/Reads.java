@@ -1,57 +1,65 @@
 package io.kurve.fsclient.read;
 
-import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.CHECKSUM_BYTES;
 import static io.kurve.fsprotocol.FileLimits.CHUNK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.PAGE_BYTES;
 
-import io.kurve.core.failure.Errno;
-import io.kurve.fsclient.ErrnoException;
+import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.cache.Ledger;
 import io.kurve.fsclient.cache.SliceParts;
+import io.kurve.fsclient.read.ReadPlan.Piece;
 import io.kurve.fsclient.session.FileState;
 import io.kurve.fsclient.session.Inodes;
 import io.kurve.fsclient.session.MountContext;
 import io.kurve.fsclient.write.Uploads;
 import io.kurve.fsprotocol.v1.ChunkMap;
-import io.kurve.fsprotocol.v1.FileRequest;
-import io.kurve.fsprotocol.v1.ReadMap;
-import io.kurve.fsprotocol.v1.Slice;
+import io.kurve.fsprotocol.v1.DirectoryPage;
 import io.kurve.fsprotocol.v1.SliceId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
 
-/** Reads file ranges: pending slices lie over the committed map. Fetches ahead for a long run. */
+/** Reads file ranges: pending slices lie over the committed map. */
 public final class Reads {
-  private static final Logger LOG = LoggerFactory.getLogger(Reads.class);
-  private static final int BLOCKS_AHEAD_AT_ONCE = 8;
+  private static final int MAX_FETCHES_FOR_A_READ = 16;
 
-  private final MountContext mount;
+  /** The parts that hold a piece. */
+  private record Origin(SliceParts parts, Optional<FileChannel> pending) {
+    static Origin of(Piece piece) {
+      return new Origin(
+          SliceParts.covering(piece.source().slice(), piece.sliceOffset(), piece.length()),
+          piece.source().pending());
+    }
+  }
+
   private final Ledger ledger;
   private final Inodes inodes;
   private final Uploads uploads;
   private final SliceReader slices;
-  private final Semaphore ahead = new Semaphore(BLOCKS_AHEAD_AT_ONCE);
+  private final Planner planner;
+  private final ReadAhead ahead;
+  private final Warmup warmup;
   private final ByteBuffer zeros = ByteBuffer.allocate(CHECKSUM_BYTES);
 
   public Reads(MountContext mount, Inodes inodes, Uploads uploads) {
-    this.mount = mount;
     this.ledger = mount.ledger();
     this.inodes = inodes;
     this.uploads = uploads;
     this.slices = new SliceReader(mount);
+    this.planner = new Planner(ledger, inodes);
+    this.ahead = new ReadAhead(mount, inodes, planner, slices);
+    this.warmup = new Warmup(planner, slices);
   }
 
   /**
@@ -82,10 +90,11 @@ public final class Reads {
   private void readPlaced(FileState file, long offset, ByteBuffer into) {
     // A handle that bypasses the kernel's pages would otherwise never see other mounts' writes.
     inodes.attributes(file.inode);
-    readAhead(file, offset, into.remaining());
+    Optional<ChunkMap> first = ahead.noteRead(file, offset, into.remaining());
     for (long at = offset; into.hasRemaining(); ) {
       int length = (int) Math.min(into.remaining(), CHUNK_BYTES - at % CHUNK_BYTES);
-      int read = readInChunk(file, at, into.slice(into.position(), length));
+      Optional<ChunkMap> map = at == offset ? first : Optional.empty();
+      int read = readInChunk(file, at, into.slice(into.position(), length), map);
       into.position(into.position() + read);
       if (read < length) {
         return;
@@ -94,148 +103,99 @@ public final class Reads {
     }
   }
 
-  /** Brings the file's committed slices into the cache, and returns their bytes. */
-  public long warm(FileState file) {
-    long size = inodes.attributes(file.inode).getSize();
-    long bytes = 0;
-    for (long chunk = 0; chunk * CHUNK_BYTES < size; chunk++) {
-      Set<SliceId> missing = new HashSet<>();
-      List<Slice> wanted;
-      do {
-        wanted = fetchMap(file, chunk).getSlicesList();
-      } while (!wanted.stream()
-          .allMatch(slice -> readStored(file, SliceParts.all(slice), missing).isPresent()));
-      bytes += wanted.stream().mapToLong(Slice::getLength).sum();
-    }
-    return bytes;
+  /** The listed files may be read next. */
+  public void noteListing(DirectoryPage page) {
+    ahead.noteListing(page.getEntriesList());
   }
 
-  private int readInChunk(FileState file, long offset, ByteBuffer into) {
-    Set<SliceId> missing = new HashSet<>();
-    Optional<ChunkMap> fetched = Optional.empty();
+  /** As {@link io.kurve.fsclient.Mount#warm}. */
+  public void warm(FileOperations files, String path, LongConsumer progress) {
+    warmup.run(files, path, progress);
+  }
+
+  private int readInChunk(FileState file, long offset, ByteBuffer into, Optional<ChunkMap> map) {
+    Set<SliceId> missedBefore = new HashSet<>();
+    Optional<ChunkMap> fetched = map;
     while (true) {
-      ReadPlan plan = plan(file, offset, offset + into.remaining(), fetched);
-      if (copy(file, plan, offset, into, missing)) {
+      ReadPlan plan = planner.plan(file, offset, offset + into.remaining(), fetched);
+      List<Origin> gone = copy(plan, offset, into);
+      if (gone.isEmpty()) {
         plan.gaps().forEach((from, to) -> zero(into, (int) (from - offset), (int) (to - offset)));
         return (int) Math.max(0, plan.end() - offset);
       }
+      Set<SliceId> missing =
+          gone.stream()
+              .filter(origin -> origin.pending().isEmpty())
+              .map(origin -> origin.parts().slice().getId())
+              .collect(Collectors.toSet());
+      slices.noteMissing(file.inode, missing, missedBefore);
       // Not from the cache: a slower reader may put a map there that is older than a compaction.
-      fetched = Optional.of(fetchMap(file, offset / CHUNK_BYTES));
+      fetched = Optional.of(planner.fetchMap(file.inode, offset / CHUNK_BYTES));
     }
   }
 
-  /** Pending slices and the map are taken at one moment, so no commit falls between them. */
-  private ReadPlan plan(FileState file, long from, long to, Optional<ChunkMap> latest) {
-    long chunk = from / CHUNK_BYTES;
-    Optional<ChunkMap> fetched = latest;
-    while (true) {
-      synchronized (ledger) {
-        fetched.ifPresent(map -> file.offerMap(chunk, map));
-        ReadPlan plan = new ReadPlan(from, Math.min(to, file.placedSize()));
-        file.pending.reversed().forEach(plan::offer);
-        if (!plan.hasGapBelow(file.committedSize())) {
-          return plan;
-        }
-        Optional<ChunkMap> map = file.map(chunk);
-        if (map.isPresent()) {
-          plan.offer(map.get());
-          return plan;
-        }
-      }
-      fetched = Optional.of(fetchMap(file, chunk));
-    }
-  }
-
-  private ChunkMap fetchMap(FileState file, long chunk) {
-    ReadMap.Builder map = ReadMap.newBuilder().setInode(file.inode).setChunk(chunk);
-    return inodes.ask(FileRequest.newBuilder().setReadMap(map)).getMap();
-  }
-
-  /** Returns false if the plan is out of date. */
-  private boolean copy(
-      FileState file, ReadPlan plan, long offset, ByteBuffer into, Set<SliceId> missing) {
+  /** Returns the origins that no longer exist. If there are any, the plan is out of date. */
+  private List<Origin> copy(ReadPlan plan, long offset, ByteBuffer into) {
     // Small extents often share their parts.
-    Map<SliceParts, ByteBuffer> loaded = new HashMap<>();
-    for (ReadPlan.Piece piece : plan.pieces()) {
-      ReadPlan.Source source = piece.source();
-      SliceParts parts = SliceParts.covering(source.slice(), piece.sliceOffset(), piece.length());
-      Optional<ByteBuffer> content =
-          Optional.ofNullable(loaded.get(parts))
-              .or(() ->
-                  source.pending().isPresent()
-                      ? readPending(parts, source.pending().get())
-                      : readStored(file, parts, missing));
-      if (content.isEmpty()) {
-        return false;
-      }
-      if (loaded.size() < BLOCK_BYTES / CHECKSUM_BYTES) {
-        loaded.put(parts, content.get());
-      }
+    Map<Origin, List<Piece>> pieces =
+        plan.pieces().stream().collect(Collectors.groupingBy(Origin::of));
+    Queue<Origin> gone = new ConcurrentLinkedQueue<>();
+    ParallelTasks.run(
+        MAX_FETCHES_FOR_A_READ,
+        tasks ->
+            pieces.forEach((origin, shared) -> {
+              Runnable copy =
+                  () -> {
+                    if (!copy(origin, shared, offset, into)) {
+                      gone.add(origin);
+                    }
+                  };
+              if (pieces.size() == 1
+                  || origin.pending().isPresent()
+                  || slices.isCached(origin.parts())) {
+                copy.run();
+              } else {
+                tasks.start(1, copy);
+              }
+            }));
+    return List.copyOf(gone);
+  }
+
+  private boolean copy(Origin origin, List<Piece> pieces, long offset, ByteBuffer into) {
+    if (pieces.size() == 1) {
+      Piece only = pieces.getFirst();
+      ByteBuffer target = into.slice((int) (only.fileOffset() - offset), only.length());
+      return load(origin, only.sliceOffset(), target);
+    }
+    SliceParts parts = origin.parts();
+    ByteBuffer content = ByteBuffer.allocate(parts.length());
+    if (!load(origin, parts.from(), content)) {
+      return false;
+    }
+    for (Piece piece : pieces) {
       int at = (int) (piece.fileOffset() - offset);
-      into.put(at, content.get(), piece.sliceOffset() - parts.from(), piece.length());
+      into.put(at, content, piece.sliceOffset() - parts.from(), piece.length());
     }
     return true;
   }
 
-  private static Optional<ByteBuffer> readPending(SliceParts parts, FileChannel content) {
+  private boolean load(Origin origin, int sliceOffset, ByteBuffer into) {
+    if (origin.pending().isEmpty()) {
+      return slices.read(origin.parts(), sliceOffset, into);
+    }
     try {
-      return Optional.of(parts.read(content));
+      origin.parts().read(origin.pending().get(), sliceOffset, into);
+      return true;
     } catch (ClosedChannelException settledMeanwhile) {
-      return Optional.empty();
+      return false;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** A slice that is missing again after the map was fetched anew is lost. */
-  private Optional<ByteBuffer> readStored(FileState file, SliceParts parts, Set<SliceId> missing) {
-    Optional<ByteBuffer> content = slices.read(parts);
-    if (content.isEmpty() && !missing.add(parts.slice().getId())) {
-      mount.metrics().storeError("get");
-      LOG.error(
-          "Slice {} of inode {} in {} is missing from the store; restore the file from a backup",
-          parts.slice().getId().getId(),
-          file.inode,
-          mount.settings().fileSystem());
-      throw new ErrnoException(Errno.EIO);
-    }
-    return content;
-  }
-
   private void zero(ByteBuffer into, int from, int to) {
     for (int at = from; at < to; at += zeros.capacity()) {
       into.put(at, zeros, 0, Math.min(zeros.capacity(), to - at));
-    }
-  }
-
-  private void readAhead(FileState file, long offset, int length) {
-    synchronized (ledger) {
-      file.reads.note(offset, length);
-      while (file.reads.wantsBlock(file.committedSize()) && ahead.tryAcquire()) {
-
-        long block = file.reads.takeBlock();
-        mount.lifetime().spawn("read-ahead", () -> prefetch(file.inode, block));
-      }
-    }
-  }
-
-  private void prefetch(long inode, long block) {
-    try {
-      inodes
-          .with(
-              inode,
-              file -> plan(file, block * BLOCK_BYTES, (block + 1) * BLOCK_BYTES, Optional.empty()))
-          .pieces()
-          .stream()
-          .map(ReadPlan.Piece::source)
-          .filter(source -> source.pending().isEmpty())
-          .map(ReadPlan.Source::slice)
-          .distinct()
-          .forEach(slices::prefetch);
-    } catch (ErrnoException e) {
-      LOG.debug("Reading ahead in inode {} has ended with errno {}", inode, e.errno());
-    } finally {
-      ahead.release();
     }
   }
 }

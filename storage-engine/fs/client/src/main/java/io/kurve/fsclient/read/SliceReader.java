@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -34,16 +35,44 @@ final class SliceReader {
     this.lifetime = mount.lifetime();
   }
 
-  /** Is empty if the store does not have the slice, as after a compaction. */
-  Optional<ByteBuffer> read(SliceParts parts) {
+  /**
+   * Fills the buffer with the slice's bytes from the offset on, which must lie in the parts.
+   *
+   * @return false if the store does not have the slice, as after a compaction
+   */
+  boolean read(SliceParts parts, int offset, ByteBuffer into) {
     CompletableFuture<Boolean> prefetch = prefetching.get(parts.slice().getId());
     if (prefetch != null && !mount.cache().has(parts)) {
       lifetime.await("read-ahead", prefetch);
     }
-    Optional<ByteBuffer> cached =
-        mount.cache().memory().read(parts).or(() -> mount.cache().read(parts));
-    mount.metrics().dataLookup(cached.isPresent());
-    return cached.or(() -> fetch(parts, Retries.STORE_TIMEOUT));
+    Optional<ByteBuffer> held = mount.cache().memory().read(parts);
+    boolean onDisk = held.isEmpty() && mount.cache().read(parts, offset, into);
+    mount.metrics().dataLookup(onDisk || held.isPresent());
+    if (onDisk) {
+      return true;
+    }
+    Optional<ByteBuffer> content = held.or(() -> fetch(parts, Retries.STORE_TIMEOUT));
+    content.ifPresent(bytes -> into.put(0, bytes, offset - parts.from(), into.limit()));
+    return content.isPresent();
+  }
+
+  boolean isCached(SliceParts parts) {
+    return mount.cache().has(parts);
+  }
+
+  /** A slice that is missing again after the map was fetched anew is lost. */
+  void noteMissing(long inode, Set<SliceId> missing, Set<SliceId> missedBefore) {
+    for (SliceId slice : missing) {
+      if (!missedBefore.add(slice)) {
+        mount.metrics().storeError("get");
+        LOG.error(
+            "Slice {} of inode {} in {} is missing from the store; restore the file from a backup",
+            slice.getId(),
+            inode,
+            mount.settings().fileSystem());
+        throw new ErrnoException(Errno.EIO);
+      }
+    }
   }
 
   /** Tries once to fetch a whole slice ahead. The reader reports what is wrong with it. */

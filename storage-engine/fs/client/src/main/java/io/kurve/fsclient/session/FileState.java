@@ -19,7 +19,7 @@ import java.util.concurrent.locks.ReentrantLock;
 /** What a mount knows about the data of one file. Guarded by the ledger. */
 public final class FileState {
   private static final int MOST_MAPS = 256;
-  private static final long NO_VERSION = -1;
+  static final long NO_VERSION = -1;
 
   public final long inode;
 
@@ -53,7 +53,11 @@ public final class FileState {
   private Attributes committed = Attributes.newBuilder().setDataVersion(NO_VERSION).build();
   private final long session;
 
-  FileState(long inode, long session) {
+  /** That of the kernel's pages when an earlier state of this file was dropped. */
+  private final long rememberedVersion;
+
+  FileState(long inode, long session, long rememberedVersion) {
+    this.rememberedVersion = rememberedVersion;
     this.session = session;
     this.inode = inode;
   }
@@ -117,9 +121,11 @@ public final class FileState {
           isKnown()
               && (attributes.getDataVersion() > dataVersion() + 1
                   || attributes.getLastWriter().getSession() != session);
+      if (isKnown() || attributes.getDataVersion() != rememberedVersion) {
+        pages.invalidate();
+      }
       committed = attributes;
       maps.clear();
-      pages.invalidate();
     }
   }
 
@@ -134,6 +140,26 @@ public final class FileState {
     } else {
       observe(attributes);
     }
+  }
+
+  /** The data version of the kernel's pages, or NO_VERSION if they are stale. */
+  long versionOfPages() {
+    if (!pages.areValid()) {
+      return NO_VERSION;
+    }
+    return isKnown() ? dataVersion() : rememberedVersion;
+  }
+
+  /** The attributes that the kernel is to see. */
+  Attributes show(Attributes reply, long nowNanos) {
+    Attributes complete = complete(reply);
+    boolean timeWasSet =
+        reply.getDataVersion() == dataVersion() && !reply.getMtime().equals(committed.getMtime());
+    if (timeWasSet || !cacheUse.isWrittenAndCached()) {
+      pages.mtime.release();
+      return complete;
+    }
+    return complete.toBuilder().setMtime(pages.mtime.show(complete.getMtime(), nowNanos)).build();
   }
 
   /** Adds to a reply what is newer: later commits, and pending slices. */

@@ -26,16 +26,19 @@ public final class Inodes {
 
   private final Session session;
   private final Ledger ledger;
+  private final Lifetime lifetime;
   private final AttributeCache cache;
   private final RemovedInodes removed = new RemovedInodes();
   private final ClientMetrics metrics;
   // Guarded by the ledger. An idle file still knows whether the kernel's pages are valid.
   private final Map<Long, FileState> used = new HashMap<>();
   private final SequencedMap<Long, FileState> idle = new LinkedHashMap<>();
+  private final PageVersions displaced = new PageVersions();
 
   public Inodes(Session session, Ledger ledger, Lifetime lifetime, ClientMetrics metrics) {
     this.session = session;
     this.ledger = ledger;
+    this.lifetime = lifetime;
     this.cache = new AttributeCache(lifetime);
     this.metrics = metrics;
   }
@@ -48,7 +51,8 @@ public final class Inodes {
               inode,
               _ ->
                   Objects.requireNonNullElseGet(
-                      idle.remove(inode), () -> new FileState(inode, session.id())));
+                      idle.remove(inode),
+                      () -> new FileState(inode, session.id(), displaced.remove(inode))));
       file.users++;
       return file;
     }
@@ -59,10 +63,25 @@ public final class Inodes {
       if (--file.users == 0) {
         used.remove(file.inode);
         file.forgetMaps();
+        file.reads.clear();
         idle.putLast(file.inode, file);
         if (idle.size() > MOST_IDLE) {
-          idle.pollFirstEntry();
+          FileState oldest = idle.pollFirstEntry().getValue();
+          if (oldest.versionOfPages() != FileState.NO_VERSION) {
+            displaced.put(oldest.inode, oldest.versionOfPages());
+          }
         }
+      }
+    }
+  }
+
+  /** The kernel has dropped the inode, and with it the pages. */
+  public void forgetPages(long inode) {
+    synchronized (ledger) {
+      var _ = displaced.remove(inode);
+      FileState file = idle.get(inode);
+      if (file != null) {
+        file.pages.invalidate();
       }
     }
   }
@@ -137,7 +156,7 @@ public final class Inodes {
         return reply;
       }
       file.observe(reply);
-      return file.complete(reply);
+      return file.show(reply, lifetime.nanoTime());
     }
   }
 

@@ -18,14 +18,21 @@ public final class KernelPages {
   private long invalidationsAtOpen;
   private int falseRepliesLeft;
 
+  public final ShownMtime mtime = new ShownMtime();
+
   public void invalidate() {
     invalidations++;
     falseRepliesLeft = FALSE_REPLIES;
+    mtime.release();
+  }
+
+  boolean areValid() {
+    return invalidationsAtOpen == invalidations;
   }
 
   /** For an open: returns whether the pages are still valid. If not, the kernel drops them. */
   boolean revalidate() {
-    boolean valid = invalidationsAtOpen == invalidations;
+    boolean valid = areValid();
     invalidationsAtOpen = invalidations;
     falseRepliesLeft = 0;
     return valid;

@@ -18,6 +18,11 @@ final class PageCacheUse {
 
   private int directAppenders;
   private int cachedReaders;
+  private int writers;
+
+  boolean isWrittenAndCached() {
+    return writers > 0 && cachedReaders > 0;
+  }
 
   boolean opensDirect(int flags, Attributes file, Instant now) {
     if ((flags & FileOperations.NEEDS_PAGES) != 0) {
@@ -39,6 +44,7 @@ final class PageCacheUse {
    * @param change 1 for an open, and -1 for a release
    */
   void count(Handle handle, int change) {
+    writers += handle.getWritable() ? change : 0;
     if (handle.getDirect() && handle.getAppends()) {
       directAppenders += change;
     } else if (!handle.getDirect() && !handle.getWriteOnly()) {

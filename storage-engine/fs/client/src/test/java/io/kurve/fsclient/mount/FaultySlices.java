@@ -35,6 +35,8 @@ final class FaultySlices implements ManagedSlices {
   volatile BooleanSupplier fails = () -> false;
   volatile UnaryOperator<byte[]> damage = UnaryOperator.identity();
 
+  volatile CompletableFuture<Boolean> getsMayEnd = CompletableFuture.completedFuture(true);
+
   /** What a put waits for, by its number. */
   volatile Function<Integer, CompletableFuture<Boolean>> delay =
       _ -> CompletableFuture.completedFuture(true);
@@ -66,8 +68,8 @@ final class FaultySlices implements ManagedSlices {
     }
     byte[] served = damage.apply(stored.clone());
     int from = Math.min(offset, served.length);
-    return CompletableFuture.completedFuture(
-        ByteBuffer.wrap(served, from, Math.min(length, served.length - from)));
+    return getsMayEnd.thenApply(
+        _ -> ByteBuffer.wrap(served, from, Math.min(length, served.length - from)));
   }
 
   @Override

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,13 +75,19 @@ final class ReadingTest {
       writer.save("f", bytes(2, 1000));
 
       TestHost host = fs.mount("b");
-      assertThat(host.mount().warm("d/inner")).isEqualTo(20);
-      assertThat(host.mount().warm("/")).isEqualTo(1020);
-      assertThat(errno(() -> host.mount().warm("missing"))).isEqualTo(Errno.ENOENT.number());
+      assertThat(warm(host, "d/inner")).isEqualTo(20);
+      assertThat(warm(host, "/")).isEqualTo(1020);
+      assertThat(errno(() -> warm(host, "missing"))).isEqualTo(Errno.ENOENT.number());
       fs.slices.objects.clear();
       assertThat(host.load("f")).isEqualTo(bytes(2, 1000));
       assertThat(host.read(inner, CHUNK_BYTES - 10, 50)).isEqualTo(bytes(1, 20));
     }
+  }
+
+  private static long warm(TestHost host, String path) {
+    AtomicLong bytes = new AtomicLong();
+    host.mount().warm(path, bytes::addAndGet);
+    return bytes.get();
   }
 
   @Test

@@ -95,9 +95,11 @@ final class FileRequests {
    */
   boolean dispatch(RequestBuffer buffer) {
     if (!FuseWire.needsReply(buffer.request())) {
-      // FORGET needs nothing, since there is no table of nodes.
-      if (FuseWire.opcode(buffer.request()) == FuseWire.INTERRUPT) {
-        interrupt(FuseWire.requestNumber(KernelRequest.copyOf(buffer).u64(0)));
+      KernelRequest notice = KernelRequest.copyOf(buffer);
+      if (notice.opcode() == FuseWire.INTERRUPT) {
+        interrupt(FuseWire.requestNumber(notice.u64(0)));
+      } else {
+        notice.forgottenInodes().forEach(files::forget);
       }
       buffer.clear();
       return true;

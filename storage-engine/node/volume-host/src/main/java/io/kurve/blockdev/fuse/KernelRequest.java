@@ -6,6 +6,8 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 
 import com.google.protobuf.ByteString;
 import java.lang.foreign.MemorySegment;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /**
  * A copy of a FUSE request on the heap, without a WRITE's payload. Offsets count from the start of
@@ -38,6 +40,13 @@ record KernelRequest(MemorySegment bytes) {
 
   long node() {
     return FuseWire.node(bytes);
+  }
+
+  /** For FORGET and BATCH_FORGET, whose body is a count and then pairs of node and lookups. */
+  LongStream forgottenInodes() {
+    return opcode() == FuseWire.FORGET
+        ? LongStream.of(inode())
+        : IntStream.range(0, u32(0)).mapToLong(i -> DirectoryNodes.inodeOf(u64(8 + 16 * i)));
   }
 
   /** The owner of a new inode. With ALLOW_IDMAP, all other requests carry -1 as uid and gid. */

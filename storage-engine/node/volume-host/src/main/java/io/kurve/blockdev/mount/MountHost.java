@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,8 +39,11 @@ public final class MountHost implements MountService {
   /** The kernel ends the connection within umount(2), unless another mount of it exists. */
   private static final Duration DISCONNECT = Duration.ofSeconds(2);
 
-  /** How long one call waits for uploads or a warm-up, which then continue. */
+  /** How long one call waits for uploads, which then continue. */
   private static final Duration CALL = Duration.ofSeconds(8);
+
+  /** How long one call waits for a warm-up before it reports the progress. */
+  private static final Duration PROGRESS = Duration.ofSeconds(2);
 
   private static final Duration FORCED_DRAIN = Duration.ofSeconds(3);
   private static final Duration SHUT_DOWN = Duration.ofSeconds(20);
@@ -50,13 +54,15 @@ public final class MountHost implements MountService {
   /** Where the kernel can't resend, a downgrade keeps a mount only if all is answered. */
   private static final Duration PATIENT_HAND_OVER = Duration.ofSeconds(1);
 
+  private record Warmup(CompletableFuture<?> end, AtomicLong bytes) {}
+
   private final Mounter mounter;
   private final MountPoints points;
   private final Path cache;
   private final List<HostedMount> mounts = new CopyOnWriteArrayList<>();
   private final Set<Path> changing = ConcurrentHashMap.newKeySet();
   private final Salvages salvages;
-  private final Map<Path, CompletableFuture<Long>> warmups = new ConcurrentHashMap<>();
+  private final Map<Path, Warmup> warmups = new ConcurrentHashMap<>();
 
   /**
    * @param cache the cache's folder, without links; nothing is mounted in it
@@ -287,23 +293,36 @@ public final class MountHost implements MountService {
         "warming " + path,
         () -> {
           Path real = MountPoints.resolve(path);
-          CompletableFuture<Long> bytes =
-              warmups.computeIfAbsent(
-                  real, _ -> Waiting.start("warming " + real, () -> warm(real)));
-          if (!Waiting.ends(bytes, CALL)) {
-            return new Warmed(false, 0);
+          Warmup warmup = warmups.computeIfAbsent(real, this::startWarmup);
+          boolean done = Waiting.ends(warmup.end(), PROGRESS);
+          if (done) {
+            warmups.remove(real, warmup);
+            var _ = warmup.end().join();
           }
-          warmups.remove(real, bytes);
-          return new Warmed(true, bytes.join());
+          return new Warmed(done, warmup.bytes().get());
         });
   }
 
-  private long warm(Path path) throws IOException {
+  private Warmup startWarmup(Path path) {
+    AtomicLong bytes = new AtomicLong();
+    return new Warmup(
+        Waiting.start(
+            "warming " + path,
+            () -> {
+              warm(path, bytes);
+              return true;
+            }),
+        bytes);
+  }
+
+  private void warm(Path path, AtomicLong bytes) throws IOException {
     MountTable.Mount holder =
         MountTable.own().holding(path).orElseThrow(() -> notMounted("above " + path));
     HostedMount mount = serving(holder).orElseThrow(() -> notMounted("above " + path));
     try {
-      return mount.client().warm(holder.root() + "/" + Path.of(holder.point()).relativize(path));
+      mount
+          .client()
+          .warm(holder.root() + "/" + Path.of(holder.point()).relativize(path), bytes::addAndGet);
     } catch (ErrnoException e) {
       boolean absent = e.errno() == Errno.ENOENT.number() || e.errno() == Errno.ENOTDIR.number();
       throw new KurveException(

@@ -135,6 +135,7 @@ public final class Mounter {
             .orTimeout(NEGOTIATION_DEADLINE.toMillis(), TimeUnit.MILLISECONDS)
             .join();
     String device = points().at(Path.of(place.path())).orElseThrow().device();
+    KernelReadAhead.raise(device);
     MountDeposit deposit =
         MountDeposit.make(
             store,

@@ -170,10 +170,13 @@ final class FsMountCommands {
     public Integer call() throws IOException {
       Path real = real(path);
       MountService host = namedHost().orElseGet(() -> playground().hostOf(real));
+      session.console().progress("reading " + real + " ...");
       Warmed warmed;
       do {
-        session.console().progress("reading " + real + " ...");
         warmed = Connections.await(host.warmup(real.toString()), Unmounting.LIMIT, HOST);
+        if (!warmed.done() && warmed.bytes() > 0) {
+          session.console().progress("read " + new ByteSize(warmed.bytes()).toHuman() + " so far");
+        }
       } while (!warmed.done());
       long bytes = warmed.bytes();
       session
