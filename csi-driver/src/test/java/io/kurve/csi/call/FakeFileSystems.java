@@ -4,6 +4,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.ClusterInspection.Health;
 import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.FileSystemAccess;
@@ -173,6 +174,8 @@ public final class FakeFileSystems {
         Optional.empty(),
         Optional.empty(),
         Optional.empty(),
-        one.asked.pool());
+        one.asked.pool(),
+        SharedFileSystem.FIRST_FORMAT,
+        Ancestry.NONE);
   }
 }

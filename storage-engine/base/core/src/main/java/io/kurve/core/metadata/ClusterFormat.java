@@ -28,5 +28,8 @@ public record ClusterFormat(int version, int supported) {
   /** Also adds a pool's snapshot reserve. */
   public static final int WITH_SNAPSHOT_RESERVE = 3;
 
+  /** Also adds file systems of format 2, and their snapshots. */
+  public static final int WITH_FILE_SYSTEM_SNAPSHOTS = 3;
+
   public static final int NEWEST = WITH_DENSE_EXTENTS;
 }

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
  * What people and programs ask of the MDS about shared file systems. Every call may be repeated.
  * Stages end exceptionally with a {@link io.kurve.core.failure.KurveException}.
  */
-public interface FileSystems {
+public interface FileSystems extends FileSystemSnapshots {
   /**
    * Ends when the file system is READY. UNAVAILABLE while no metaserver has formatted it: repeat
    * the call to wait longer, or delete the file system. INVALID_ARGUMENT with the metaserver's
@@ -28,7 +28,7 @@ public interface FileSystems {
   /** NOT_FOUND unless a file system that is CREATING or READY has the name. */
   CompletionStage<SharedFileSystem> fileSystemByName(String name);
 
-  /** In any state; NOT_FOUND once it has been destroyed. */
+  /** In any state; NOT_FOUND once it has been destroyed, or replaced by a rollback. */
   CompletionStage<SharedFileSystem> fileSystemById(long id);
 
   /** In all states, by id. */

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletionStage;
  * <pre>
  *   CREATING   probe the bucket, format the volumes, then call creationSucceeded or
  *              creationFailed; accept no session before that, since a successor formats again
+ *              (if it is cloned: never format, and drop the inherited sessions and pins instead)
  *   READY      serve it; never format
  *   PURGING    serve nobody, empty its prefix in the bucket, then call prefixEmptied
  * </pre>
@@ -50,6 +51,29 @@ public interface MetaserverRegistry {
   /** The bucket holds nothing of the file system any more: its volumes can be destroyed. */
   CompletionStage<Void> prefixEmptied(AssignmentId assignment);
 
+  /** The order's effect is durable. Until this call, each heartbeat's reply repeats the order. */
+  CompletionStage<Void> pinOrderDone(AssignmentId assignment, PinOrder order);
+
+  /**
+   * All inherited objects that are live or held are in the file system's own prefix now, so its
+   * ancestors may delete theirs.
+   */
+  CompletionStage<Void> flattened(AssignmentId assignment);
+
+  /**
+   * One step in the life of a pin, which keeps a snapshot's objects in S3. Only an order releases a
+   * pin, because a restored MDS may have forgotten the snapshot (rule F25).
+   */
+  record PinOrder(long pin, Step step) {
+    public enum Step {
+      /** Before the cut: hold every slice that dies from now on. Reopens a closed pin. */
+      OPEN,
+      /** After the cut: do not hold slices that are committed from now on. */
+      CLOSE,
+      RELEASE
+    }
+  }
+
   /**
    * @param epoch rises with each assignment of the file system. A metaserver that sees a new epoch
    *     has been fenced in between, and must open the volumes again
@@ -57,9 +81,15 @@ public interface MetaserverRegistry {
   record AssignmentId(long fileSystem, long epoch) {}
 
   /**
-   * @param fileSystem its quota, state and volume sizes can change during the assignment
+   * @param fileSystem its quota, state, format, ancestry and volume sizes can change during the
+   *     assignment
+   * @param pinOrders at most one for each pin
    */
-  record Assignment(long epoch, SharedFileSystem fileSystem) {
+  record Assignment(long epoch, SharedFileSystem fileSystem, List<PinOrder> pinOrders) {
+    public Assignment {
+      pinOrders = List.copyOf(pinOrders);
+    }
+
     public AssignmentId id() {
       return new AssignmentId(fileSystem.id(), epoch);
     }
@@ -69,14 +99,24 @@ public interface MetaserverRegistry {
    * @param reports one for each assignment that the metaserver works on
    * @param stopping the metaserver gets no new assignment, and each one without a report is handed
    *     over at once
+   * @param newestFormat the metaserver gets no file system of a newer format (rule F21)
    */
   record Heartbeat(
       SharedFileSystem.Metaserver metaserver,
       Map<AssignmentId, SharedFileSystem.Report> reports,
-      boolean stopping) {
+      boolean stopping,
+      int newestFormat) {
 
     public Heartbeat {
       reports = Map.copyOf(reports);
+    }
+
+    /** Of a metaserver that knows only the first format. */
+    public Heartbeat(
+        SharedFileSystem.Metaserver metaserver,
+        Map<AssignmentId, SharedFileSystem.Report> reports,
+        boolean stopping) {
+      this(metaserver, reports, stopping, SharedFileSystem.FIRST_FORMAT);
     }
   }
 }

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -19,6 +20,7 @@ import java.util.UUID;
  * @param bin present in the state DELETED only
  * @param metaserver to which the file system is assigned
  * @param report the latest of that metaserver; empty until the leading MDS has received one
+ * @param format of the records in its metadata volume
  */
 public record SharedFileSystem(
     long id,
@@ -34,7 +36,14 @@ public record SharedFileSystem(
     Optional<VolumeAdmin.InBin> bin,
     Optional<Metaserver> metaserver,
     Optional<Report> report,
-    String pool) {
+    String pool,
+    int format,
+    Ancestry ancestry) {
+
+  public static final int FIRST_FORMAT = 1;
+
+  /** Adds snapshots and clones, among other things. */
+  public static final int NEWEST_FORMAT = 2;
 
   public static final long SMALLEST_QUOTA_BYTES = 1L << 20;
   public static final long LARGEST_QUOTA_BYTES = 1L << 50;
@@ -47,7 +56,7 @@ public record SharedFileSystem(
   /** Beyond a quarter of the quota: for uncommitted slices and for compaction. */
   public static final long DATA_SLACK_BYTES = 64L << 20;
 
-  /** With its volumes in the default pool. */
+  /** Of the first format, with its volumes in the default pool. */
   public SharedFileSystem(
       long id,
       UUID uuid,
@@ -76,7 +85,14 @@ public record SharedFileSystem(
         bin,
         metaserver,
         report,
-        Pool.DEFAULT);
+        Pool.DEFAULT,
+        FIRST_FORMAT,
+        Ancestry.NONE);
+  }
+
+  /** The id with which it was created, for a {@link FileSystemHandle}; no rollback changes it. */
+  public long firstId() {
+    return ancestry.formerIds().isEmpty() ? id : ancestry.formerIds().getFirst();
   }
 
   /** The largest quota, in whole MiB, that a data volume of this size supports; 0 if none. */
@@ -129,6 +145,7 @@ public record SharedFileSystem(
    * @param problem what keeps the file system from working fully, in one line
    * @param bucketFault present if the problem is one; an earlier release reports none
    * @param notices about harmful settings of its bucket
+   * @param format that its metadata volume has durably
    */
   public record Report(
       boolean serving,
@@ -137,7 +154,9 @@ public record SharedFileSystem(
       List<Session> sessions,
       Optional<String> problem,
       Optional<BucketFault> bucketFault,
-      List<Reason> notices) {
+      List<Reason> notices,
+      int format,
+      Pins pins) {
 
     public Report {
       sessions = List.copyOf(sessions);
@@ -150,11 +169,26 @@ public record SharedFileSystem(
         long inodes,
         List<Session> sessions,
         Optional<String> problem) {
-      this(serving, usedBytes, inodes, sessions, problem, Optional.empty(), List.of());
+      this(
+          serving,
+          usedBytes,
+          inodes,
+          sessions,
+          problem,
+          Optional.empty(),
+          List.of(),
+          FIRST_FORMAT,
+          Pins.NONE);
+    }
+
+    public Report withFormat(int stored, Pins held) {
+      return new Report(
+          serving, usedBytes, inodes, sessions, problem, bucketFault, notices, stored, held);
     }
 
     public Report withNotices(List<Reason> found) {
-      return new Report(serving, usedBytes, inodes, sessions, problem, bucketFault, found);
+      return new Report(
+          serving, usedBytes, inodes, sessions, problem, bucketFault, found, format, pins);
     }
 
     public Report withProblem(Problem found) {
@@ -165,7 +199,9 @@ public record SharedFileSystem(
           sessions,
           Optional.of(found.line()),
           found.bucketFault(),
-          notices);
+          notices,
+          format,
+          pins);
     }
 
     public static Report failed(KurveException failure) {
@@ -175,6 +211,19 @@ public record SharedFileSystem(
     /** Of a file system that is being formatted, opened or purged, or that cannot be opened. */
     public static Report notServing(Optional<String> problem) {
       return new Report(false, 0, 0, List.of(), problem);
+    }
+  }
+
+  /**
+   * The pins of a file system in S3.
+   *
+   * @param heldBytes of the objects that only pins keep; they do not count against the quota
+   */
+  public record Pins(Set<Long> ids, long heldBytes) {
+    public static final Pins NONE = new Pins(Set.of(), 0);
+
+    public Pins {
+      ids = Set.copyOf(ids);
     }
   }
 

@@ -24,9 +24,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 
 /** The methods of {@link FileSystems} on the wire, and their client stub. */
-record FileSystemMethods(Caller mds) implements FileSystems {
+record FileSystemMethods(Caller mds) implements FileSystems, FileSystemSnapshotMethods {
   private static final Rpc<FileSystems, CreateFileSystemRequest, SharedFileSystem>
       CREATE_FILE_SYSTEM =
           Rpc.of(
@@ -195,17 +196,20 @@ record FileSystemMethods(Caller mds) implements FileSystems {
           FileSystems.class,
           FileSystemsGrpc.getServiceDescriptor(),
           MdsServices::fileSystems,
-          List.of(
-              CREATE_FILE_SYSTEM.requires(Precondition.READY),
-              FILE_SYSTEM_BY_NAME.requires(Precondition.READY),
-              FILE_SYSTEM_BY_ID.requires(Precondition.READY),
-              LIST_FILE_SYSTEMS.requires(Precondition.READY),
-              RESIZE_FILE_SYSTEM.requires(Precondition.READY),
-              DELETE_FILE_SYSTEM.requires(Precondition.READY),
-              RESTORE_FILE_SYSTEM.requires(Precondition.READY),
-              PURGE_FILE_SYSTEM.requires(Precondition.READY),
-              LOCATE.requires(Precondition.READY),
-              REPORT_HOST.requires(Precondition.LEADER),
-              FILE_SYSTEM_NOTICES.requires(Precondition.LEADER),
-              RECOVER_FILE_SYSTEM.requires(Precondition.READY)));
+          Stream.concat(
+                  ROWS.stream(),
+                  Stream.of(
+                      CREATE_FILE_SYSTEM.requires(Precondition.READY),
+                      FILE_SYSTEM_BY_NAME.requires(Precondition.READY),
+                      FILE_SYSTEM_BY_ID.requires(Precondition.READY),
+                      LIST_FILE_SYSTEMS.requires(Precondition.READY),
+                      RESIZE_FILE_SYSTEM.requires(Precondition.READY),
+                      DELETE_FILE_SYSTEM.requires(Precondition.READY),
+                      RESTORE_FILE_SYSTEM.requires(Precondition.READY),
+                      PURGE_FILE_SYSTEM.requires(Precondition.READY),
+                      LOCATE.requires(Precondition.READY),
+                      REPORT_HOST.requires(Precondition.LEADER),
+                      FILE_SYSTEM_NOTICES.requires(Precondition.LEADER),
+                      RECOVER_FILE_SYSTEM.requires(Precondition.READY)))
+              .toList());
 }

@@ -8,6 +8,7 @@ import io.kurve.protocol.v1.GrowMetadataVolumeReply;
 import io.kurve.protocol.v1.GrowMetadataVolumeRequest;
 import io.kurve.protocol.v1.MetaserverHeartbeatRequest;
 import io.kurve.protocol.v1.MetaserverRegistryGrpc;
+import io.kurve.protocol.v1.PinOrderDoneRequest;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -85,6 +86,34 @@ record MetaserverMethods(Caller mds) implements MetaserverRegistry {
     return PREFIX_EMPTIED.call(mds, FileSystemMessages.assignment(assignment));
   }
 
+  private static final Rpc<MetaserverRegistry, PinOrderDoneRequest, Void> PIN_ORDER_DONE =
+      Rpc.withoutResult(
+          MetaserverRegistryGrpc.getPinOrderDoneMethod(),
+          (service, request) ->
+              service.pinOrderDone(
+                  FileSystemMessages.assignment(request.getAssignment()),
+                  FileSystemMessages.pinOrder(request.getOrder())));
+
+  @Override
+  public CompletionStage<Void> pinOrderDone(AssignmentId assignment, PinOrder order) {
+    return PIN_ORDER_DONE.call(
+        mds,
+        PinOrderDoneRequest.newBuilder()
+            .setAssignment(FileSystemMessages.assignment(assignment))
+            .setOrder(FileSystemMessages.pinOrder(order))
+            .build());
+  }
+
+  private static final Rpc<MetaserverRegistry, AssignmentRef, Void> FLATTENED =
+      Rpc.withoutResult(
+          MetaserverRegistryGrpc.getFlattenedMethod(),
+          (service, request) -> service.flattened(FileSystemMessages.assignment(request)));
+
+  @Override
+  public CompletionStage<Void> flattened(AssignmentId assignment) {
+    return FLATTENED.call(mds, FileSystemMessages.assignment(assignment));
+  }
+
   static final MdsMethods.Service<MetaserverRegistry> TABLE =
       new MdsMethods.Service<>(
           MetaserverRegistry.class,
@@ -95,5 +124,7 @@ record MetaserverMethods(Caller mds) implements MetaserverRegistry {
               CREATION_SUCCEEDED.requires(Precondition.READY),
               CREATION_FAILED.requires(Precondition.READY),
               GROW_METADATA_VOLUME.requires(Precondition.READY),
+              PIN_ORDER_DONE.requires(Precondition.READY),
+              FLATTENED.requires(Precondition.READY),
               PREFIX_EMPTIED.requires(Precondition.READY)));
 }

@@ -1,10 +1,12 @@
 package io.kurve.protocol.convert;
 
 import io.kurve.core.failure.BucketFault;
+import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.FileSystems.NewFileSystem;
 import io.kurve.core.metadata.MetaserverRegistry.Assignment;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.MetaserverRegistry.Heartbeat;
+import io.kurve.core.metadata.MetaserverRegistry.PinOrder;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.BackingVolume;
 import io.kurve.core.metadata.SharedFileSystem.Metaserver;
@@ -25,6 +27,7 @@ import io.kurve.protocol.v1.FileSystemState;
 import io.kurve.protocol.v1.MetaserverHeartbeatRequest;
 import io.kurve.protocol.v1.MetaserverRecord;
 import io.kurve.protocol.v1.MountSession;
+import io.kurve.protocol.v1.PinOrderRecord;
 import io.kurve.protocol.v1.ServingReport;
 import io.kurve.protocol.v1.SharedFileSystemRecord;
 import java.time.Duration;
@@ -32,6 +35,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Shared file systems, and what metaservers and the MDS tell each other. */
 public final class FileSystemMessages {
@@ -49,6 +53,10 @@ public final class FileSystemMessages {
             .setMetadataVolume(volume(fileSystem.metadataVolume()))
             .setState(state(fileSystem.state()))
             .setCreated(PlaceMessages.moment(fileSystem.created()));
+    record.setFormat(formatField(fileSystem.format()));
+    if (!fileSystem.ancestry().equals(Ancestry.NONE)) {
+      record.setAncestry(FileSystemSnapshotMessages.ancestry(fileSystem.ancestry()));
+    }
     fileSystem.bucket().map(Bucket::url).ifPresent(record::setBucketUrl);
     fileSystem.dataVolume().ifPresent(volume -> record.setDataVolume(volume(volume)));
     fileSystem.bin().ifPresent(bin -> record.setBin(VolumeMessages.bin(bin)));
@@ -73,7 +81,9 @@ public final class FileSystemMessages {
         optional(record.hasMetaserver(), record.getMetaserver())
             .map(FileSystemMessages::metaserver),
         optional(record.hasReport(), record.getReport()).map(FileSystemMessages::report),
-        PoolMessages.poolOf(record.getPool()));
+        PoolMessages.poolOf(record.getPool()),
+        formatOf(record.getFormat()),
+        FileSystemSnapshotMessages.ancestry(record.getAncestry()));
   }
 
   public static FileSystemList fileSystems(List<SharedFileSystem> all) {
@@ -127,7 +137,8 @@ public final class FileSystemMessages {
     MetaserverHeartbeatRequest.Builder request =
         MetaserverHeartbeatRequest.newBuilder()
             .setMetaserver(metaserver(heartbeat.metaserver()))
-            .setStopping(heartbeat.stopping());
+            .setStopping(heartbeat.stopping())
+            .setNewestFormat(formatField(heartbeat.newestFormat()));
     heartbeat
         .reports()
         .forEach((id, report) ->
@@ -143,7 +154,11 @@ public final class FileSystemMessages {
     request
         .getReportsList()
         .forEach(one -> reports.put(assignment(one.getAssignment()), report(one.getReport())));
-    return new Heartbeat(metaserver(request.getMetaserver()), reports, request.getStopping());
+    return new Heartbeat(
+        metaserver(request.getMetaserver()),
+        reports,
+        request.getStopping(),
+        formatOf(request.getNewestFormat()));
   }
 
   public static AssignmentList assignments(List<Assignment> assignments) {
@@ -152,6 +167,7 @@ public final class FileSystemMessages {
       list.addAssignments(
           AssignmentRecord.newBuilder()
               .setEpoch(one.epoch())
+              .addAllPinOrders(one.pinOrders().stream().map(FileSystemMessages::pinOrder).toList())
               .setFileSystem(fileSystem(one.fileSystem())));
     }
     return list.build();
@@ -159,7 +175,11 @@ public final class FileSystemMessages {
 
   public static List<Assignment> assignments(AssignmentList list) {
     return list.getAssignmentsList().stream()
-        .map(one -> new Assignment(one.getEpoch(), fileSystem(one.getFileSystem())))
+        .map(one ->
+            new Assignment(
+                one.getEpoch(),
+                fileSystem(one.getFileSystem()),
+                one.getPinOrdersList().stream().map(FileSystemMessages::pinOrder).toList()))
         .toList();
   }
 
@@ -169,6 +189,38 @@ public final class FileSystemMessages {
 
   public static AssignmentId assignment(AssignmentRef ref) {
     return new AssignmentId(ref.getFileSystem(), ref.getEpoch());
+  }
+
+  public static PinOrderRecord pinOrder(PinOrder order) {
+    return PinOrderRecord.newBuilder()
+        .setPin(order.pin())
+        .setStep(
+            switch (order.step()) {
+              case OPEN -> PinOrderRecord.Step.OPEN;
+              case CLOSE -> PinOrderRecord.Step.CLOSE;
+              case RELEASE -> PinOrderRecord.Step.RELEASE;
+            })
+        .build();
+  }
+
+  public static PinOrder pinOrder(PinOrderRecord record) {
+    return new PinOrder(
+        record.getPin(),
+        switch (record.getStep()) {
+          case OPEN -> PinOrder.Step.OPEN;
+          case CLOSE -> PinOrder.Step.CLOSE;
+          case RELEASE -> PinOrder.Step.RELEASE;
+          case STEP_UNSPECIFIED, UNRECOGNIZED -> throw new BadMessage("unknown step of a pin");
+        });
+  }
+
+  /** The first format is left out, so that its record is the one that earlier releases wrote. */
+  private static int formatField(int format) {
+    return format == SharedFileSystem.FIRST_FORMAT ? 0 : format;
+  }
+
+  private static int formatOf(int field) {
+    return Math.max(field, SharedFileSystem.FIRST_FORMAT);
   }
 
   private static BackingVolumeRecord volume(BackingVolume volume) {
@@ -199,7 +251,10 @@ public final class FileSystemMessages {
         ServingReport.newBuilder()
             .setServing(report.serving())
             .setUsedBytes(report.usedBytes())
-            .setInodes(report.inodes());
+            .setInodes(report.inodes())
+            .setFormat(formatField(report.format()))
+            .addAllPins(report.pins().ids().stream().sorted().toList())
+            .setHeldBytes(report.pins().heldBytes());
     for (Session session : report.sessions()) {
       record.addSessions(
           MountSession.newBuilder()
@@ -229,17 +284,19 @@ public final class FileSystemMessages {
         optional(record.hasProblem(), record.getProblem()),
         optional(record.getBucketUnavailable(), BucketFault.UNAVAILABLE)
             .or(() -> optional(record.getBucketDenied(), BucketFault.DENIED)),
-        HostReportMessages.notices(record.getNotices()));
+        HostReportMessages.notices(record.getNotices()),
+        formatOf(record.getFormat()),
+        new SharedFileSystem.Pins(Set.copyOf(record.getPinsList()), record.getHeldBytes()));
   }
 
-  private static CacheMode cacheMode(SharedFileSystem.CacheMode mode) {
+  static CacheMode cacheMode(SharedFileSystem.CacheMode mode) {
     return switch (mode) {
       case THROUGH -> CacheMode.CACHE_THROUGH;
       case BACK -> CacheMode.CACHE_BACK;
     };
   }
 
-  private static SharedFileSystem.CacheMode cacheMode(CacheMode mode) {
+  static SharedFileSystem.CacheMode cacheMode(CacheMode mode) {
     return switch (mode) {
       case CACHE_THROUGH -> SharedFileSystem.CacheMode.THROUGH;
       case CACHE_BACK -> SharedFileSystem.CacheMode.BACK;
@@ -267,7 +324,7 @@ public final class FileSystemMessages {
     };
   }
 
-  private static <T> Optional<T> optional(boolean present, T value) {
+  static <T> Optional<T> optional(boolean present, T value) {
     return present ? Optional.of(value) : Optional.empty();
   }
 }

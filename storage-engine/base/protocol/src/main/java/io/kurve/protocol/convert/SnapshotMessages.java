@@ -52,11 +52,11 @@ public final class SnapshotMessages {
             ifSet(message.hasSyncProblem(), message.getSyncProblem()).map(VolumeSync.Result::new)));
   }
 
-  private static SnapshotInfo.Group group(Snapshot.Group group) {
+  static SnapshotInfo.Group group(Snapshot.Group group) {
     return SnapshotInfo.Group.newBuilder().setId(group.id().value()).setName(group.name()).build();
   }
 
-  private static Snapshot.Group group(SnapshotInfo.Group group) {
+  static Snapshot.Group group(SnapshotInfo.Group group) {
     return new Snapshot.Group(Ids.snapshot(group.getId()), group.getName());
   }
 

@@ -124,7 +124,8 @@ class FileSystemCallsTest extends ControlFixture {
     assertAnswers(SERVED, () -> files.recoverFileSystem(SERVED, "new"));
     assertAnswers(SERVER.address(), () -> files.locate(40));
     assertAnswers(
-        List.of(new Assignment(3, SERVED)), () -> registry.metaserverHeartbeat(HEARTBEAT));
+        List.of(new Assignment(3, SERVED, List.of())),
+        () -> registry.metaserverHeartbeat(HEARTBEAT));
     assertAnswers(9L, () -> registry.growMetadataVolume(ASSIGNMENT, 8));
     fake.fileSystems.answer = null;
     get(files.deleteFileSystem(40, NO_RETENTION, true));
@@ -194,7 +195,9 @@ class FileSystemCallsTest extends ControlFixture {
         golden("host-report", HostReportMessages.report(HOST_REPORT)),
         golden("metaserver-heartbeat", FileSystemMessages.heartbeat(HEARTBEAT)),
         golden("bucket-notices", FileSystemMessages.heartbeat(WITH_NOTICE)),
-        golden("assignments", FileSystemMessages.assignments(List.of(new Assignment(3, SERVED)))));
+        golden(
+            "assignments",
+            FileSystemMessages.assignments(List.of(new Assignment(3, SERVED, List.of())))));
   }
 
   private <T> void assertAnswers(T answer, Supplier<CompletionStage<T>> call) throws Exception {

@@ -37,7 +37,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /** The life of file systems: create, grow, delete, restore, purge. See {@link Phase}. */
-public final class FileSystemService implements FileSystems {
+public final class FileSystemService implements FileSystems, NoSnapshots {
   /** Below the time that a client gives one MDS, so that the client hears why it must wait. */
   private static final Duration LONGEST_WAIT = Duration.ofSeconds(3);
 

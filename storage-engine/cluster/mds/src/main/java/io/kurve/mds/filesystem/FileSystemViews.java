@@ -1,6 +1,7 @@
 package io.kurve.mds.filesystem;
 
 import io.kurve.core.failure.ExceptionNames;
+import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
@@ -32,7 +33,9 @@ public record FileSystemViews(
             : Optional.empty(),
         assignments.heard(record).map(known -> known.last().metaserver()),
         assignments.report(record).map(last -> shown(record, last)),
-        volumes.poolOf(origin.metadataVolume()));
+        volumes.poolOf(origin.metadataVolume()),
+        SharedFileSystem.FIRST_FORMAT,
+        Ancestry.NONE);
   }
 
   /**
@@ -46,7 +49,9 @@ public record FileSystemViews(
         last.sessions(),
         problem(record, last).map(ExceptionNames::toWords),
         last.bucketFault(),
-        last.notices());
+        last.notices(),
+        last.format(),
+        last.pins());
   }
 
   /** File systems that share a bucket share its notices. */

@@ -43,7 +43,8 @@ public final class MetaserverService implements MetaserverRegistry {
                 .filter(record -> record.phase().needsMetaserver())
                 .flatMap(record ->
                     assignments.holder(record).filter(holder -> holder.host().equals(name)).stream()
-                        .map(holder -> new Assignment(holder.id(), views.describe(record))))
+                        .map(holder ->
+                            new Assignment(holder.id(), views.describe(record), List.of())))
                 .toList());
   }
 
@@ -61,6 +62,16 @@ public final class MetaserverService implements MetaserverRegistry {
   @Override
   public CompletionStage<Void> prefixEmptied(AssignmentId assignment) {
     return advance(assignment, Phase.Emptying.class, new Phase.Destroying(Optional.empty()));
+  }
+
+  @Override
+  public CompletionStage<Void> pinOrderDone(AssignmentId assignment, PinOrder order) {
+    return NoSnapshots.unsupported();
+  }
+
+  @Override
+  public CompletionStage<Void> flattened(AssignmentId assignment) {
+    return NoSnapshots.unsupported();
   }
 
   @Override
