@@ -60,7 +60,17 @@ final class FakeMetaserver {
     open.keySet()
         .forEach(id ->
             reports.put(
-                id, new Report(true, 4096, 1, sessions, bucketFailure, bucketFault, List.of())));
+                id,
+                new Report(
+                    true,
+                    4096,
+                    1,
+                    sessions,
+                    bucketFailure,
+                    bucketFault,
+                    List.of(),
+                    SharedFileSystem.FIRST_FORMAT,
+                    SharedFileSystem.Pins.NONE)));
     var _ =
         registry()
             .metaserverHeartbeat(new Heartbeat(new Metaserver(name, address), reports, stopping))

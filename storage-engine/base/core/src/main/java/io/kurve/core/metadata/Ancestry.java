@@ -32,6 +32,10 @@ public record Ancestry(
     formerIds = List.copyOf(formerIds);
   }
 
-  /** Names a prefix under the same S3 URL. */
-  public record Ancestor(ClusterId cluster, UUID uuid) {}
+  /**
+   * Names a prefix under the same S3 URL.
+   *
+   * @param pin of that file system's snapshot from which the next generation was made
+   */
+  public record Ancestor(ClusterId cluster, UUID uuid, long pin) {}
 }

@@ -177,14 +177,16 @@ public final class FileSystemSnapshotMessages {
             AncestorRecord.newBuilder()
                 .setCluster(Ids.uuid(one.cluster().value()))
                 .setUuid(Ids.uuid(one.uuid()))
+                .setPin(one.pin())
                 .build())
         .toList();
   }
 
   private static List<Ancestor> ancestors(List<AncestorRecord> records) {
     return records.stream()
-        .map(
-            one -> new Ancestor(new ClusterId(Ids.uuid(one.getCluster())), Ids.uuid(one.getUuid())))
+        .map(one ->
+            new Ancestor(
+                new ClusterId(Ids.uuid(one.getCluster())), Ids.uuid(one.getUuid()), one.getPin()))
         .toList();
   }
 
