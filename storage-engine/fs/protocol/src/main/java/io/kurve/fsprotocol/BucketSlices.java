@@ -32,7 +32,12 @@ public final class BucketSlices implements ManagedSlices {
 
   /** The start of all keys of one file system. It ends in a slash. */
   public static String prefix(Bucket bucket, ClusterId cluster, UUID fileSystem) {
-    return bucket.prefix() + cluster.value() + "/" + fileSystem + "/";
+    return bucket.prefix() + folder(cluster, fileSystem);
+  }
+
+  /** The part of the prefix that follows the S3 URL. */
+  public static String folder(ClusterId cluster, UUID fileSystem) {
+    return cluster.value() + "/" + fileSystem + "/";
   }
 
   @Override

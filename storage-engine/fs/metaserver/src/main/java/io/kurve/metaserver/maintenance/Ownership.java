@@ -72,7 +72,7 @@ public final class Ownership {
   }
 
   /** Must precede each batch of deletions. Fails with REFUSED if another cluster is the owner. */
-  CompletionStage<Boolean> confirm() {
+  public CompletionStage<Boolean> confirm() {
     return inTurn(() ->
         read()
             .thenComposeAsync(

@@ -11,6 +11,7 @@ import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Slot;
 import io.kurve.metaserver.records.Block;
 import io.kurve.metaserver.records.Key;
+import io.kurve.metaserver.records.Lineage;
 import io.kurve.metaserver.records.Records;
 import io.kurve.metaserver.records.SliceIds;
 import io.kurve.metaserver.records.Table;
@@ -208,6 +209,7 @@ final class Attempt {
           ADOPT,
           PUBLISH,
           UNPUBLISH,
+          LIST_ANCESTORS,
           OPERATION_NOT_SET ->
           Kind.ADMINISTRATION;
       case RENEW,
@@ -293,6 +295,8 @@ final class Attempt {
       case EVICT -> Optional.of(admission.evict(request.getEvict()));
       case PUBLISH -> Optional.of(admission.publish(request.getPublish()));
       case UNPUBLISH -> Optional.of(admission.unpublish(request.getUnpublish()));
+      case LIST_ANCESTORS ->
+          Optional.of(FileReply.newBuilder().setAncestors(new Lineage(records).ancestors()));
       // These need the slices, and are answered by the maintenance package.
       case CHECK, ADOPT, OPERATION_NOT_SET -> Optional.of(Refusals.reply(Errno.ENOSYS));
     };

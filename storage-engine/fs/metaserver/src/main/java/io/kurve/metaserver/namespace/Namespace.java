@@ -18,7 +18,9 @@ import io.kurve.metaserver.records.Table;
 import io.kurve.metaserver.store.KeyValueStore;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -85,6 +87,18 @@ public final class Namespace implements FileMetadata, AutoCloseable {
   /** Gives the records format 2. Completes with whether they had format 1. */
   public CompletionStage<Boolean> upgrade() {
     return transact(Records::upgrade);
+  }
+
+  /**
+   * Makes a copy of another file system's records those of a clone. Must precede all other work,
+   * and does nothing when it is repeated.
+   *
+   * @param ancestors the folders in the bucket that hold inherited objects, with the parent last
+   */
+  public CompletionStage<Boolean> inherit(UUID clone, List<String> ancestors) {
+    return transact(records ->
+        new Inheritance(new Admission(records, liveness, this::orphansMayGo))
+            .take(clone, ancestors));
   }
 
   public void listen(Listener listener) {

@@ -62,15 +62,18 @@ public final class Blocks {
         after.extents().isEmpty() ? ByteString.EMPTY : after.record().toByteString());
     for (Slice slice : before.slices()) {
       if (!after.slices().contains(slice)) {
-        records.delete(Table.SLICES.key(slice.getId().getId()));
-        doom(slice.getId());
+        doomUsed(slice);
       }
     }
     for (Slice slice : after.slices()) {
       if (!before.slices().contains(slice)) {
         records.put(
             Table.SLICES.key(slice.getId().getId()),
-            SliceRecord.newBuilder().setInode(after.inode()).setBlock(after.index()).build());
+            SliceRecord.newBuilder()
+                .setInode(after.inode())
+                .setBlock(after.index())
+                .setBornAt(Pins.exist(records) ? records.nextPosition() : 0)
+                .build());
       }
     }
     candidateKey(before).ifPresent(records::delete);
@@ -78,6 +81,34 @@ public final class Blocks {
     inode.addAllocated(after.allocated() - before.allocated());
   }
 
+  /** The slice that a row of {@link Table#SLICES} stands for. */
+  public Slice storedSlice(Records.Row row) {
+    long id = row.key().number(0);
+    SliceRecord use = row.as(SliceRecord.parser());
+    return get(use.getInode(), use.getBlock()).slices().stream()
+        .filter(slice -> slice.getId().getId() == id)
+        .findFirst()
+        .orElseThrow(() -> Records.damaged("no block uses the recorded slice " + id));
+  }
+
+  /** The collector judges by its birth and death whether a pin needs the slice (F25). */
+  private void doomUsed(Slice slice) {
+    Key use = Table.SLICES.key(slice.getId().getId());
+    if (Pins.exist(records)) {
+      records.put(
+          Table.DOOMED.key(slice.getId().getId()),
+          DeadSlices.of(slice)
+              .setBornAt(
+                  records.get(use, SliceRecord.parser()).map(SliceRecord::getBornAt).orElse(0L))
+              .setDiedAt(records.nextPosition())
+              .build());
+    } else {
+      doom(slice.getId());
+    }
+    records.delete(use);
+  }
+
+  /** For a slice that no snapshot can need. */
   public void doom(SliceId slice) {
     records.put(Table.DOOMED.key(slice.getId()), slice);
   }

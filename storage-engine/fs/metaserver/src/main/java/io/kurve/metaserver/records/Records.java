@@ -87,6 +87,10 @@ public final class Records {
     }
   }
 
+  public int format() {
+    return header.getFormat();
+  }
+
   /** Whether the records have format 2, which earlier releases refuse. */
   public boolean isUpgraded() {
     return header.getFormat() == FORMAT;

@@ -40,9 +40,10 @@ public final class SliceIds {
         .map(IdRangeRecord::getSession);
   }
 
-  /** Whether the slice is committed or waits for collection. */
+  /** Whether the slice is committed, held or waiting for collection. */
   public static boolean isRecorded(Records records, SliceId slice) {
     return records.has(Table.SLICES.key(slice.getId()))
-        || records.has(Table.DOOMED.key(slice.getId()));
+        || records.has(Table.DOOMED.key(slice.getId()))
+        || records.has(Table.HELD.key(slice.getId()));
   }
 }

@@ -17,6 +17,10 @@ public enum Table {
   SWEEP(0x05),
   /** No numbers: OwnerRecord. */
   OWNER(0x06),
+  /** Journal position of the opening: PinRecord. */
+  PINS(0x07),
+  /** No numbers: LineageRecord, split. */
+  LINEAGE(0x08),
   /** Inode: InodeRecord. */
   INODES(0x10),
   /** Directory, name: EntryRecord without the name. */
@@ -39,10 +43,14 @@ public enum Table {
   BLOCKS(0x20),
   /** Slice id: SliceRecord. */
   SLICES(0x21),
-  /** Slice id: SliceId. */
+  /** Slice id: DeadSlice. */
   DOOMED(0x22),
   /** Slice id divided by the size of a range: IdRangeRecord. */
   ID_RANGES(0x23),
+  /** Slice id: DeadSlice. */
+  HELD(0x28),
+  /** Journal position of the pin's opening, slice id: empty. */
+  HELD_BY_PIN(0x29),
   /** Urgency, complement of the wasted bytes, inode, block: empty. */
   CANDIDATES(0x24);
 

@@ -67,13 +67,14 @@ final class AssignedFileSystem {
     return served;
   }
 
-  void update(SharedFileSystem latest) {
+  void update(Assignment assignment) {
+    SharedFileSystem latest = assignment.fileSystem();
     boolean purgeBegins = latest.state() == State.PURGING && record.state() != State.PURGING;
     record = latest;
     if (purgeBegins) {
       attemptOver.complete(true);
     } else {
-      served.ifPresent(open -> open.update(latest));
+      served.ifPresent(open -> open.update(assignment));
     }
   }
 

@@ -47,7 +47,7 @@ final class Assignments implements MetaserverEndpoint.Served {
     for (Assignment assignment : assigned) {
       all.computeIfAbsent(
               assignment.fileSystem().id(), _ -> AssignedFileSystem.start(resources, assignment))
-          .update(assignment.fileSystem());
+          .update(assignment);
     }
   }
 

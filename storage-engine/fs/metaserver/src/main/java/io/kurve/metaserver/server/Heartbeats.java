@@ -56,7 +56,10 @@ final class Heartbeats {
   private void beat(boolean last) {
     try {
       var assigned =
-          Stages.await(mds.metaserverHeartbeat(new Heartbeat(self, assignments.reports(), last)));
+          Stages.await(
+              mds.metaserverHeartbeat(
+                  new Heartbeat(
+                      self, assignments.reports(), last, SharedFileSystem.NEWEST_FORMAT)));
       if (!stopping.isDone()) {
         assignments.follow(assigned);
       }

@@ -5,6 +5,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.MetadataService.AccessMode;
+import io.kurve.core.metadata.MetaserverRegistry.Assignment;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.BackingVolume;
@@ -12,13 +13,16 @@ import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.fsprotocol.BucketSlices;
+import io.kurve.fsprotocol.CloneSlices;
 import io.kurve.fsprotocol.FileMetadata;
+import io.kurve.fsprotocol.ManagedSlices;
 import io.kurve.fsprotocol.SliceStore;
 import io.kurve.fsprotocol.v1.Empty;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.metaserver.maintenance.Maintenance;
 import io.kurve.metaserver.maintenance.Ownership;
+import io.kurve.metaserver.maintenance.SnapshotChores;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.slices.VolumeSlices;
 import io.kurve.metaserver.tree.TreeStore;
@@ -50,6 +54,7 @@ final class OpenFileSystem implements AutoCloseable {
       TreeStore tree,
       Namespace namespace,
       Maintenance maintenance,
+      Orders orders,
       SliceStore slices,
       Optional<BlockVolume> dataVolume,
       Optional<BucketPrefix> bucket) {}
@@ -63,7 +68,7 @@ final class OpenFileSystem implements AutoCloseable {
   private CompletableFuture<Report> report =
       CompletableFuture.completedFuture(Report.notServing(Optional.empty()));
   private CompletableFuture<?> refresh = CompletableFuture.completedFuture(true);
-  private long quotaBytes;
+  private SharedFileSystem copied;
 
   private OpenFileSystem(
       EventLoop loop, Parts parts, Deque<Runnable> closers, SharedFileSystem opened) {
@@ -71,10 +76,10 @@ final class OpenFileSystem implements AutoCloseable {
     this.parts = parts;
     this.closers = closers;
     this.opened = opened;
-    this.quotaBytes = opened.quotaBytes();
+    this.copied = opened;
   }
 
-  /** Formats a blank metadata volume only while the file system is being created. */
+  /** Formats a blank metadata volume only while a file system that is no clone is being created. */
   static OpenFileSystem open(
       Resources resources, AssignmentId id, SharedFileSystem record, Attempt attempt) {
     Deque<Runnable> closers = new ArrayDeque<>();
@@ -114,16 +119,27 @@ final class OpenFileSystem implements AutoCloseable {
       Optional<BlockVolume> data = record.dataVolume().map(this::volume);
       TreeStore tree = tree(metadata);
       Namespace namespace = namespace(tree);
+      prepare(namespace);
       if (data.isPresent()) {
         VolumeSlices slices = attempt.await(VolumeSlices.open(loop, data.get(), tree));
         Maintenance maintenance =
             Maintenance.onVolume(
                 namespace, slices, loop, new SystemRandom(), resources.volumeCompactions());
         closers.push(maintenance::close);
-        return new Parts(tree, namespace, maintenance, slices, data, Optional.empty());
+        return new Parts(
+            tree,
+            namespace,
+            maintenance,
+            new Orders(resources.mds(), namespace, Optional.empty(), loop),
+            slices,
+            data,
+            Optional.empty());
       }
       BucketPrefix bucket = bucket();
-      BucketSlices slices = new BucketSlices(bucket.objects(), bucket.prefix());
+      ManagedSlices slices =
+          record.ancestry().ancestors().isEmpty()
+              ? new BucketSlices(bucket.objects(), bucket.prefix())
+              : CloneSlices.servedBy(bucket.objects(), bucket.prefix(), namespace);
       Maintenance maintenance =
           Maintenance.onBucket(
               namespace,
@@ -133,7 +149,31 @@ final class OpenFileSystem implements AutoCloseable {
               new SystemRandom(),
               resources.bucketCompactions());
       closers.push(maintenance::close);
-      return new Parts(tree, namespace, maintenance, slices, data, Optional.of(bucket));
+      SnapshotChores snapshots =
+          SnapshotChores.start(
+              namespace, slices, _ -> CompletableFuture.completedStage(true), loop);
+      closers.push(() -> loop.execute(snapshots::stop));
+      Orders orders = new Orders(resources.mds(), namespace, Optional.of(snapshots), loop);
+      return new Parts(tree, namespace, maintenance, orders, slices, data, Optional.of(bucket));
+    }
+
+    private boolean isCloning() {
+      return record.ancestry().cloned() && record.state() == SharedFileSystem.State.CREATING;
+    }
+
+    /** Before maintenance starts, which would act on the origin's records. */
+    private void prepare(Namespace namespace) {
+      if (isCloning()) {
+        List<String> ancestors =
+            record.ancestry().ancestors().stream()
+                .map(one -> BucketSlices.folder(one.cluster(), one.uuid()))
+                .toList();
+        var _ =
+            attempt.await(
+                onLoop(resources.loop(), () -> namespace.inherit(record.uuid(), ancestors)));
+      } else if (record.format() > SharedFileSystem.FIRST_FORMAT) {
+        var _ = attempt.await(onLoop(resources.loop(), namespace::upgrade));
+      }
     }
 
     private Namespace namespace(TreeStore tree) {
@@ -176,7 +216,7 @@ final class OpenFileSystem implements AutoCloseable {
 
     private TreeStore tree(BlockVolume volume) {
       EventLoop loop = resources.loop();
-      if (record.state() == SharedFileSystem.State.READY
+      if ((record.state() == SharedFileSystem.State.READY || isCloning())
           && attempt.await(onLoop(loop, () -> TreeStore.readRecord(loop, volume))).isEmpty()) {
         throw new KurveException(
             ErrorCode.BAD_STORE,
@@ -229,7 +269,9 @@ final class OpenFileSystem implements AutoCloseable {
   }
 
   /** A larger quota takes effect once the data volume is known to have grown. */
-  void update(SharedFileSystem latest) {
+  void update(Assignment assignment) {
+    SharedFileSystem latest = assignment.fileSystem();
+    loop.execute(() -> parts.orders().follow(assignment));
     long wantedBytes = latest.dataVolume().map(BackingVolume::sizeBytes).orElse(0L);
     Optional<BlockVolume> small =
         parts.dataVolume().filter(volume -> volume.volume().sizeBytes() < wantedBytes);
@@ -237,9 +279,11 @@ final class OpenFileSystem implements AutoCloseable {
       if (refresh.isDone()) {
         refresh = small.get().refresh().toCompletableFuture();
       }
-    } else if (latest.quotaBytes() != quotaBytes) {
-      quotaBytes = latest.quotaBytes();
-      parts.namespace().setQuota(quotaBytes);
+    } else if (latest.quotaBytes() != copied.quotaBytes()
+        || latest.format() != copied.format()
+        || !latest.ancestry().equals(copied.ancestry())) {
+      copied = latest;
+      parts.namespace().setQuota(latest.quotaBytes());
       loop.execute(() -> parts.tree().updateRecord(RecordCopy.of(latest)));
     }
   }
@@ -252,6 +296,7 @@ final class OpenFileSystem implements AutoCloseable {
           ask(FileRequest.newBuilder().setGetUsage(empty))
               .thenCombineAsync(
                   ask(FileRequest.newBuilder().setListSessions(empty)), this::reportOf, loop)
+              .thenComposeAsync(parts.orders()::complete, loop)
               .exceptionally(failure -> Report.failed(Namespace.explained(failure)))
               .toCompletableFuture();
     }

@@ -40,6 +40,14 @@ public final class MemoryStore implements KeyValueStore {
     return new MemoryStore(loop, true);
   }
 
+  /** A store on another loop with what this one holds now, as after a crash or in a snapshot. */
+  public MemoryStore copyOn(EventLoop other) {
+    MemoryStore copy = new MemoryStore(other, rerun);
+    copy.entries.putAll(entries);
+    copy.position = position;
+    return copy;
+  }
+
   /** A live view of everything stored. */
   public NavigableMap<byte[], byte[]> entries() {
     return Collections.unmodifiableNavigableMap(entries);

@@ -29,6 +29,12 @@ final class Recovery {
         .thenCompose(found -> found.superblock().write(volume).thenApply(_ -> found));
   }
 
+  /** Writes nothing. */
+  CompletionStage<Found> read() {
+    return newestSuperblock()
+        .thenCompose(newest -> load(newest.orElseThrow(() -> Damage.of(volume, "it is blank"))));
+  }
+
   /** Empty only if both copies are blank. */
   CompletionStage<Optional<Superblock>> newestSuperblock() {
     return volume

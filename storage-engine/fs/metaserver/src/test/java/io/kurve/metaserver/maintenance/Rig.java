@@ -8,6 +8,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.object.ObjectStore;
 import io.kurve.fsprotocol.BucketSlices;
+import io.kurve.fsprotocol.CloneSlices;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.ManagedSlices;
 import io.kurve.fsprotocol.v1.CheckReport;
@@ -48,8 +49,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -60,12 +61,16 @@ final class Rig {
 
   private final StoreRig volumes = new StoreRig();
   final ManualEventLoop loop = volumes.loop;
-  private final MemoryStore store = MemoryStore.rerunning(loop);
+  private final MemoryStore store;
+  private final Start start;
   private final ObjectStore objects;
   final ManagedSlices slices;
   final Namespace namespace;
   final Ownership ownership;
   final Maintenance maintenance;
+  final SnapshotChores snapshots;
+
+  ReleaseGuard guard = _ -> CompletableFuture.completedStage(true);
   long session;
 
   /** The features that every request declares. */
@@ -83,34 +88,54 @@ final class Rig {
   private long sequence;
   private long position;
 
+  /**
+   * @param records absent for a new file system
+   * @param ancestors present for a clone
+   */
+  record Start(String prefix, Optional<MemoryStore> records, Optional<List<String>> ancestors) {
+    static final Start EMPTY = new Start("fs/", Optional.empty(), Optional.empty());
+  }
+
   private Rig(
-      ObjectStore objects,
-      Optional<SimulatedVolume> data,
-      long seed,
-      Map<byte[], byte[]> records,
-      CacheMode mode) {
-    await(
-        store.run(transaction -> {
-          records.forEach(transaction::put);
-          return true;
-        }));
+      ObjectStore objects, Optional<SimulatedVolume> data, long seed, Start start, CacheMode mode) {
+    this.start = start;
+    store = start.records().map(old -> old.copyOn(loop)).orElse(MemoryStore.rerunning(loop));
     SeededRandom random = new SeededRandom(seed);
     InstantSource clock = () -> Instant.ofEpochSecond(clockSeconds, loop.nanoTime());
     namespace = new Namespace(new FillingStore(), loop, clock, random, 1L << 30, mode);
     this.objects = objects;
+    UUID uuid = UUID.nameUUIDFromBytes(name(start.prefix()).toByteArray());
+    if (start.ancestors().isPresent()) {
+      await(namespace.inherit(uuid, start.ancestors().get()));
+    }
     ownership =
-        new Ownership(namespace, new Ownership.Prefix("files", objects, "fs/"), loop, random);
+        new Ownership(
+            namespace, new Ownership.Prefix("files", objects, start.prefix()), loop, random);
     if (data.isPresent()) {
       volumes.attach(data.get());
       VolumeSlices onVolume = await(VolumeSlices.open(loop, data.get(), new FillingStore()));
       slices = onVolume;
       maintenance = Maintenance.onVolume(namespace, onVolume, loop, random, new TaskLimit(loop));
     } else {
-      slices = new BucketSlices(objects, "fs/");
+      slices =
+          start.ancestors().isPresent()
+              ? CloneSlices.servedBy(objects, start.prefix(), namespace)
+              : new BucketSlices(objects, start.prefix());
       maintenance =
           Maintenance.onBucket(
               namespace, new HeldPuts(), ownership, loop, random, new TaskLimit(loop));
     }
+    snapshots = SnapshotChores.start(namespace, slices, pin -> guard.mayRelease(pin), loop);
+  }
+
+  /** Without a session. */
+  static Rig start(ObjectStore objects, Start start, long seed) {
+    return new Rig(objects, Optional.empty(), seed, start, CacheMode.THROUGH);
+  }
+
+  /** The records as a snapshot of the metadata volume has them. */
+  MemoryStore cut() {
+    return store.copyOn(loop);
   }
 
   Rig() {
@@ -118,12 +143,12 @@ final class Rig {
   }
 
   Rig(CacheMode mode) {
-    this(new InMemoryObjectStore(), Optional.empty(), 1, Map.of(), mode);
+    this(new InMemoryObjectStore(), Optional.empty(), 1, Start.EMPTY, mode);
     mount();
   }
 
   static Rig onBucket(ObjectStore objects) {
-    Rig rig = new Rig(objects, Optional.empty(), 1, Map.of(), CacheMode.THROUGH);
+    Rig rig = new Rig(objects, Optional.empty(), 1, Start.EMPTY, CacheMode.THROUGH);
     rig.mount();
     return rig;
   }
@@ -134,7 +159,7 @@ final class Rig {
             new InMemoryObjectStore(),
             Optional.of(new SimulatedVolume(bytes)),
             1,
-            Map.of(),
+            Start.EMPTY,
             CacheMode.THROUGH);
     rig.mount();
     return rig;
@@ -142,7 +167,7 @@ final class Rig {
 
   /** Another metaserver, without a session, on the bucket and a copy of the records. */
   Rig restarted(long seed) {
-    return new Rig(objects, Optional.empty(), seed, store.entries(), CacheMode.THROUGH);
+    return start(objects, new Start(start.prefix(), Optional.of(store), start.ancestors()), seed);
   }
 
   /** Opens a new session. */

@@ -6,6 +6,7 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
 import io.kurve.fsclient.CacheMode;
 import io.kurve.fsprotocol.BucketSlices;
+import io.kurve.fsprotocol.CloneSlices;
 import io.kurve.fsprotocol.net.MetaserverClient;
 import io.kurve.fsprotocol.net.MetaserverConnection;
 import io.kurve.objectstore.S3ObjectStore;
@@ -20,6 +21,7 @@ public record ClusterBackends(ClusterId cluster, FileSystems mds, MetaserverClie
   private static final String ID = "id";
   private static final String BUCKET = "bucket";
   private static final String PREFIX = "prefix";
+  private static final String HAS_ANCESTORS = "ancestors";
 
   @Override
   public CompletionStage<Found> find(String fileSystem) {
@@ -34,6 +36,9 @@ public record ClusterBackends(ClusterId cluster, FileSystems mds, MetaserverClie
         .ifPresent(bucket -> {
           address.put(BUCKET, bucket.url());
           address.put(PREFIX, BucketSlices.prefix(bucket, cluster, fileSystem.uuid()));
+          if (!fileSystem.ancestry().ancestors().isEmpty()) {
+            address.put(HAS_ANCESTORS, "true");
+          }
         });
     CacheMode mode =
         switch (fileSystem.cacheMode()) {
@@ -52,9 +57,12 @@ public record ClusterBackends(ClusterId cluster, FileSystems mds, MetaserverClie
       return new Backend(metaserver, metaserver, metaserver::close);
     }
     S3ObjectStore objects = new S3ObjectStore(Bucket.parse(bucket));
+    String prefix = Objects.requireNonNull(address.get(PREFIX));
     return new Backend(
         metaserver,
-        new BucketSlices(objects, Objects.requireNonNull(address.get(PREFIX))),
+        address.containsKey(HAS_ANCESTORS)
+            ? CloneSlices.servedBy(objects, prefix, metaserver)
+            : new BucketSlices(objects, prefix),
         () -> {
           metaserver.close();
           objects.close();
