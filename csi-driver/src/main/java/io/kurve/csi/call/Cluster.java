@@ -103,7 +103,7 @@ public record Cluster(
      * @throws KurveException NOT_FOUND unless it can be mounted
      */
     public SharedFileSystem ready(FileSystemHandle handle) {
-      SharedFileSystem found = Stages.await(mds.fileSystemById(handle.id()));
+      SharedFileSystem found = handle.resolve(mds);
       if (found.state() != SharedFileSystem.State.READY) {
         throw new KurveException(
             ErrorCode.NOT_FOUND,

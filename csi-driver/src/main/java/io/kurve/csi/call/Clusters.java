@@ -2,9 +2,8 @@ package io.kurve.csi.call;
 
 import io.grpc.Status;
 import io.kurve.core.id.ClusterId;
-import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.SnapshotHandle;
-import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.metadata.StorageHandle;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -15,11 +14,7 @@ public interface Clusters {
   /** By id. */
   List<Cluster> all() throws IOException;
 
-  default Cluster of(VolumeHandle handle) throws IOException {
-    return owning(handle.cluster(), "volume " + handle);
-  }
-
-  default Cluster of(FileSystemHandle handle) throws IOException {
+  default Cluster of(StorageHandle handle) throws IOException {
     return owning(handle.cluster(), "volume " + handle);
   }
 

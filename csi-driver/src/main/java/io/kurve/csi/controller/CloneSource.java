@@ -3,9 +3,12 @@ package io.kurve.csi.controller;
 import io.grpc.Status;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.FileSystemSnapshot;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.SnapshotHandle;
 import io.kurve.core.metadata.Snapshots.Source;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.csi.call.Cluster;
@@ -31,13 +34,31 @@ record CloneSource(
    */
   static Source named(Cluster cluster, VolumeContentSource source) {
     if (source.hasVolume()) {
-      VolumeHandle volume = SnapshotCalls.blockVolume(source.getVolume().getHandle());
-      requireIn(cluster, volume.cluster(), "volume " + volume);
-      return new Source.OfVolume(volume.volume());
+      return switch (volumeIn(cluster, source)) {
+        case VolumeHandle volume -> new Source.OfVolume(volume.volume());
+        case FileSystemHandle shared -> throw needsSharedClass("volume " + shared + " is");
+      };
     }
+    return new Source.OfSnapshot(snapshotIn(cluster, source).id());
+  }
+
+  private static CsiException needsSharedClass(String subject) {
+    return new CsiException(
+        Status.Code.INVALID_ARGUMENT,
+        subject + " a shared file system, but the StorageClass is for block volumes",
+        "use the StorageClass of the source's claim");
+  }
+
+  static StorageHandle volumeIn(Cluster cluster, VolumeContentSource source) {
+    StorageHandle volume = SnapshotCalls.source(source.getVolume().getHandle());
+    requireIn(cluster, volume.cluster(), "volume " + volume);
+    return volume;
+  }
+
+  static SnapshotHandle snapshotIn(Cluster cluster, VolumeContentSource source) {
     SnapshotHandle snapshot = SnapshotCalls.snapshot(source.getSnapshot().getHandle());
     requireIn(cluster, snapshot.cluster(), "snapshot " + snapshot);
-    return new Source.OfSnapshot(snapshot.id());
+    return snapshot;
   }
 
   private static void requireIn(Cluster cluster, ClusterId owner, String source) {
@@ -53,6 +74,10 @@ record CloneSource(
   static CloneSource read(Cluster cluster, Source source) {
     return switch (source) {
       case Source.OfSnapshot(var id) -> {
+        Optional<FileSystemSnapshot> shared = new SnapshotCatalog(cluster).findOfFileSystem(id);
+        if (shared.isPresent()) {
+          throw needsSharedClass("snapshot " + shared.get().fullName() + " is of");
+        }
         Snapshot snapshot = Stages.await(cluster.snapshots().snapshotById(id));
         yield new CloneSource(
             "snapshot " + snapshot.fullName(),

@@ -2,7 +2,7 @@ package io.kurve.csi.controller;
 
 import io.grpc.stub.StreamObserver;
 import io.kurve.core.metadata.FileSystemHandle;
-import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.csi.call.Calls;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
@@ -157,8 +157,7 @@ public final class ControllerDispatch extends ControllerGrpc.ControllerImplBase 
         Paging.of(
             request.getToken(),
             request.getMostEntries(),
-            token ->
-                VolumeHandle.parse(token).isPresent() || FileSystemHandle.parse(token).isPresent());
+            token -> StorageHandle.parse(token).isPresent());
     List<ListVolumesResponse.Entry> all = new ArrayList<>();
     for (Cluster cluster : clusters.all()) {
       all.addAll(ControllerService.entries(cluster));

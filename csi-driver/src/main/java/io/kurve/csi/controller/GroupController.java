@@ -2,11 +2,11 @@ package io.kurve.csi.controller;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.kurve.core.failure.Stages;
-import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.SnapshotHandle;
 import io.kurve.core.metadata.SnapshotHandle.Kind;
 import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.csi.call.Calls;
 import io.kurve.csi.call.Cluster;
@@ -22,6 +22,7 @@ import io.kurve.csi.v1.GetVolumeGroupSnapshotResponse;
 import io.kurve.csi.v1.GroupControllerGetCapabilitiesRequest;
 import io.kurve.csi.v1.GroupControllerGetCapabilitiesResponse;
 import io.kurve.csi.v1.GroupControllerGrpc;
+import io.kurve.csi.v1.Snapshot;
 import io.kurve.csi.v1.VolumeGroupSnapshot;
 import java.io.IOException;
 import java.util.Comparator;
@@ -31,7 +32,7 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Group snapshots: snapshots of several volumes of one cluster, all taken at one instant. */
+/** Group snapshots: snapshots of volumes and file systems of one cluster, taken at one instant. */
 public final class GroupController extends GroupControllerGrpc.GroupControllerImplBase {
 
   private static final Logger LOG = LoggerFactory.getLogger(GroupController.class);
@@ -82,7 +83,7 @@ public final class GroupController extends GroupControllerGrpc.GroupControllerIm
       throws IOException, InterruptedException {
     String name = request.getName();
     CsiException.require(!name.isEmpty(), "name");
-    List<VolumeHandle> volumes = volumesOf(request);
+    List<StorageHandle> volumes = volumesOf(request);
     boolean sync = SnapshotCalls.wantsSync(request.getParametersMap());
     Cluster cluster = clusters.of(volumes.getFirst());
     VolumeGroupSnapshot group =
@@ -94,15 +95,15 @@ public final class GroupController extends GroupControllerGrpc.GroupControllerIm
   }
 
   /** Sorted, because a retry may list the volumes in another order. */
-  private static List<VolumeHandle> volumesOf(CreateVolumeGroupSnapshotRequest request) {
+  private static List<StorageHandle> volumesOf(CreateVolumeGroupSnapshotRequest request) {
     CsiException.require(request.getVolumeHandlesCount() > 0, "source volume id");
-    List<VolumeHandle> volumes =
+    List<StorageHandle> volumes =
         request.getVolumeHandlesList().stream()
-            .map(SnapshotCalls::blockVolume)
+            .map(SnapshotCalls::source)
             .distinct()
-            .sorted(Comparator.comparing(VolumeHandle::volume))
+            .sorted(Comparator.comparingLong(GroupController::idOf))
             .toList();
-    if (volumes.stream().map(VolumeHandle::cluster).distinct().count() > 1) {
+    if (volumes.stream().map(StorageHandle::cluster).distinct().count() > 1) {
       throw new CsiException(
           Status.Code.FAILED_PRECONDITION,
           "group snapshot " + request.getName() + " has volumes of several KurveClusters",
@@ -121,15 +122,14 @@ public final class GroupController extends GroupControllerGrpc.GroupControllerIm
     SnapshotHandle group =
         handleOf(request.getHandle()).orElseThrow(() -> notFound(request.getHandle()));
     Cluster cluster = clusters.of(group);
-    List<io.kurve.csi.v1.Snapshot> members =
-        allOf(cluster).stream()
-            .filter(snapshot -> isMember(snapshot, group))
-            .map(snapshot -> SnapshotCalls.facts(cluster, snapshot))
-            .toList();
+    List<Snapshot> members =
+        new SnapshotCatalog(cluster)
+            .all().stream().filter(snapshot -> isMember(snapshot, group)).toList();
+
     if (members.isEmpty()) {
       throw notFound(request.getHandle());
     }
-    List<String> handles = members.stream().map(io.kurve.csi.v1.Snapshot::getHandle).toList();
+    List<String> handles = members.stream().map(Snapshot::getHandle).toList();
     if (!Set.copyOf(handles).equals(Set.copyOf(request.getSnapshotHandlesList()))) {
       throw mismatch(request.getHandle(), "consists of " + String.join(", ", handles));
     }
@@ -144,20 +144,20 @@ public final class GroupController extends GroupControllerGrpc.GroupControllerIm
       return DeleteVolumeGroupSnapshotResponse.getDefaultInstance();
     }
     Cluster cluster = clusters.of(group.get());
-    List<Snapshot> all = allOf(cluster);
+    List<Snapshot> all = new SnapshotCatalog(cluster).all();
     List<Snapshot> members = all.stream().filter(one -> isMember(one, group.get())).toList();
     if (members.isEmpty()) {
       return DeleteVolumeGroupSnapshotResponse.getDefaultInstance();
     }
     for (Snapshot snapshot : all) {
-      String handle = Kind.SNAPSHOT.of(cluster.id(), snapshot.id()).toString();
+      String handle = snapshot.getHandle();
       boolean member = members.contains(snapshot);
       if (member != request.getSnapshotHandlesList().contains(handle)) {
         throw mismatch(request.getHandle(), (member ? "also has " : "does not have ") + handle);
       }
     }
     for (Snapshot member : members) {
-      Stages.await(cluster.snapshots().deleteSnapshot(member.id()));
+      new SnapshotCatalog(cluster).delete(SnapshotCalls.snapshot(member.getHandle()).id());
     }
     LOG.info("group snapshot {} is deleted", request.getHandle());
     return DeleteVolumeGroupSnapshotResponse.getDefaultInstance();
@@ -168,15 +168,18 @@ public final class GroupController extends GroupControllerGrpc.GroupControllerIm
     return Kind.GROUP.parse(handle);
   }
 
-  private static List<Snapshot> allOf(Cluster cluster) {
-    return Stages.await(cluster.snapshots().listSnapshots(Optional.empty()));
+  private static long idOf(StorageHandle handle) {
+    return switch (handle) {
+      case VolumeHandle volume -> volume.volume().value();
+      case FileSystemHandle fileSystem -> fileSystem.id();
+    };
   }
 
   private static boolean isMember(Snapshot snapshot, SnapshotHandle group) {
-    return snapshot.group().filter(own -> own.id().equals(group.id())).isPresent();
+    return snapshot.getGroupHandle().equals(group.toString());
   }
 
-  private static VolumeGroupSnapshot groupOf(List<io.kurve.csi.v1.Snapshot> members) {
+  private static VolumeGroupSnapshot groupOf(List<Snapshot> members) {
     return VolumeGroupSnapshot.newBuilder()
         .setHandle(members.getFirst().getGroupHandle())
         .addAllSnapshots(members)

@@ -3,6 +3,9 @@ package io.kurve.csi.controller;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.csi.call.Cluster;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -21,5 +24,24 @@ final class Lookups {
       }
       throw e;
     }
+  }
+
+  /** Empty also if the MDS is of a release that does not know the call. */
+  static <T> Optional<T> findIfSupported(CompletionStage<T> read) {
+    try {
+      return find(read);
+    } catch (KurveException e) {
+      if (e.code() == ErrorCode.UNSUPPORTED) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  /** The handle's own id if the file system is gone: the MDS still answers a retry then. */
+  static long currentId(Cluster cluster, FileSystemHandle handle) {
+    return findIfSupported(cluster.shared().mds().currentFileSystem(handle.id()))
+        .map(SharedFileSystem::id)
+        .orElse(handle.id());
   }
 }

@@ -90,7 +90,8 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
           FileSystemHandle handle = handle(request.getHandle());
           Cluster.Shared cluster = clusters.of(handle).shared();
           unlessGone(() -> {
-            Stages.await(cluster.mds().deleteFileSystem(handle.id(), Optional.empty(), false));
+            long id = handle.resolve(cluster.mds()).id();
+            Stages.await(cluster.mds().deleteFileSystem(id, Optional.empty(), false));
             LOG.info("file system {} is deleted", handle);
           });
           return DeleteVolumeResponse.getDefaultInstance();
@@ -115,15 +116,14 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
           return inFlight.alone(
               handle + " on " + host,
               () -> {
+                long id = cluster.ready(handle).id();
                 // If several pods may come, a later one may have a writable PersistentVolume.
                 boolean readOnly =
                     attachment.access() != SharedAttachment.Access.WRITABLE
-                        && (!use.manyPods() || isPublishedReadOnly(cluster, handle, host));
+                        && (!use.manyPods() || isPublishedReadOnly(cluster, id, host));
                 Calls.requireAwaited(handle.toString());
                 Stages.await(
-                    cluster
-                        .access()
-                        .publish(handle.id(), host, new Access(readOnly, use.manyNodes())));
+                    cluster.access().publish(id, host, new Access(readOnly, use.manyNodes())));
                 LOG.info("file system {} is published to {}", handle, host);
                 return ControllerPublishVolumeResponse.newBuilder()
                     .putAllContext(attachment.publishContext())
@@ -133,11 +133,8 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   }
 
   /** The attacher repeats calls, including those that an earlier release has answered. */
-  private static boolean isPublishedReadOnly(
-      Cluster.Shared cluster, FileSystemHandle handle, String host) {
-    return Stages.await(cluster.access().admitted(handle.id()))
-        .readOnlyByHost()
-        .getOrDefault(host, false);
+  private static boolean isPublishedReadOnly(Cluster.Shared cluster, long id, String host) {
+    return Stages.await(cluster.access().admitted(id)).readOnlyByHost().getOrDefault(host, false);
   }
 
   @Override
@@ -164,10 +161,11 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
   /** Kubernetes also detaches from a node that has not unstaged. A live one is given time. */
   private static void unpublish(
       Cluster.Shared cluster, FileSystemHandle handle, Optional<String> host) {
-    for (Session session : Stages.await(cluster.access().admitted(handle.id())).sessions()) {
+    SharedFileSystem fileSystem = cluster.ready(handle);
+    for (Session session : Stages.await(cluster.access().admitted(fileSystem.id())).sessions()) {
       if (host.map(session.host()::equals).orElse(true)
           && session.unresponsive().compareTo(RENEWING) < 0) {
-        String name = read(cluster, handle).name();
+        String name = fileSystem.name();
         throw new CsiException(
             Status.Code.ABORTED,
             "file system %s is still mounted on %s, which may have data to upload"
@@ -178,7 +176,7 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
       }
     }
     Calls.requireAwaited(handle.toString());
-    Stages.await(cluster.access().unpublish(handle.id(), host));
+    Stages.await(cluster.access().unpublish(fileSystem.id(), host));
     LOG.info("file system {} is unpublished from {}", handle, host.orElse("all nodes"));
   }
 
@@ -333,7 +331,8 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
     long quota = Sizes.quotaWithin(present.name(), range);
     SharedCreations.checkNewQuota(present.name(), quota, present.bucket());
     try {
-      return Stages.await(cluster.shared().mds().resizeFileSystem(handle.id(), quota)).quotaBytes();
+      return Stages.await(cluster.shared().mds().resizeFileSystem(present.id(), quota))
+          .quotaBytes();
     } catch (KurveException e) {
       throw Sizes.notGrown(cluster, present.pool(), e);
     }

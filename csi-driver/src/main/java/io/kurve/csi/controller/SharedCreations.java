@@ -5,6 +5,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.FileSystemSnapshots.NewClone;
 import io.kurve.core.metadata.FileSystems.NewFileSystem;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.State;
@@ -24,6 +25,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongFunction;
 
 /**
  * Makes a shared file system once, however often it is asked for. A creation that takes longer than
@@ -44,14 +47,6 @@ final class SharedCreations {
     for (Use use : uses) {
       var _ = MountOptions.ofBind(use.mountOptions(), false);
     }
-    if (request.hasSource()) {
-      throw new CsiException(
-          Status.Code.INVALID_ARGUMENT,
-          "shared file system "
-              + request.getName()
-              + " can't be created from a snapshot or as a clone",
-          "omit dataSource and copy the files, or use a StorageClass of block volumes");
-    }
     Creations.refuseMixedModes(uses);
     Creations.refuseWhatIsNotServed(request);
     LimitParameters.refuseForFileSystem(request.getName(), request.getModifiableMap());
@@ -70,21 +65,94 @@ final class SharedCreations {
             .filter(one -> one.name().equals(wanted.name()))
             .toList();
     SharedFileSystem made =
-        named.stream()
-            .filter(one -> one.state() == State.READY)
-            .findAny()
-            .orElseGet(() -> make(cluster, wanted, named));
+        request.hasSource()
+            ? cloned(cluster, wanted, named, request)
+            : blank(cluster, wanted, named);
     if (!Sizes.fits(made.quotaBytes(), request.getSize())
-        || !made.bucket().equals(wanted.bucket())
-        || !made.pool().equals(wanted.pool())
-        || made.cacheMode() != wanted.cacheMode()) {
-      throw new CsiException(
-          Status.Code.ALREADY_EXISTS,
-          "file system %s already exists (%s) with other parameters or another size"
-              .formatted(made.name(), new ByteSize(made.quotaBytes())),
-          "use another name");
+        || !isPlacedAsWanted(made, wanted)
+        || made.cacheMode() != wanted.cacheMode()
+        || made.ancestry().cloned() != request.hasSource()) {
+      throw alreadyExists(made);
     }
-    return facts(cluster, made);
+    Volume facts = facts(cluster, made);
+    return request.hasSource() ? facts.toBuilder().setSource(request.getSource()).build() : facts;
+  }
+
+  /** A store's region or style may have been corrected since the file system was created. */
+  static boolean isPlacedAsWanted(SharedFileSystem present, NewFileSystem wanted) {
+    return present.pool().equals(wanted.pool())
+        && present
+            .bucket()
+            .map(own ->
+                wanted.bucket().filter(own::covers).filter(other -> other.covers(own)).isPresent())
+            .orElse(wanted.bucket().isEmpty());
+  }
+
+  private static CsiException alreadyExists(SharedFileSystem present) {
+    return new CsiException(
+        Status.Code.ALREADY_EXISTS,
+        "file system %s already exists (%s) with other parameters, another source or another size"
+            .formatted(present.name(), new ByteSize(present.quotaBytes())),
+        "use another name");
+  }
+
+  private static Optional<SharedFileSystem> in(State state, List<SharedFileSystem> named) {
+    return named.stream().filter(one -> one.state() == state).findAny();
+  }
+
+  private static SharedFileSystem blank(
+      Cluster cluster, NewFileSystem wanted, List<SharedFileSystem> named) {
+    Optional<SharedFileSystem> ready = in(State.READY, named);
+    if (ready.isPresent()) {
+      return ready.get();
+    }
+    // A creation that an earlier release has begun must end, or its volumes would be left behind.
+    if (in(State.CREATING, named).isEmpty()) {
+      checkNewQuota(wanted.name(), wanted.quotaBytes(), wanted.bucket());
+    }
+    return make(
+        cluster,
+        wanted,
+        named,
+        after ->
+            cluster
+                .shared()
+                .mds()
+                .createFileSystem("csi/%s/%d".formatted(wanted.name(), after), wanted));
+  }
+
+  /**
+   * An existing clone is requested again, because only its request id tells which source it had.
+   */
+  private static SharedFileSystem cloned(
+      Cluster cluster,
+      NewFileSystem wanted,
+      List<SharedFileSystem> named,
+      CreateVolumeRequest request) {
+    SharedCloneSource source = SharedCloneSource.named(cluster, request.getSource());
+    long quotaBytes =
+        in(State.READY, named)
+            .or(() -> in(State.CREATING, named))
+            .map(SharedFileSystem::quotaBytes)
+            .orElseGet(() -> source.checkedQuota(wanted, request.getSize()));
+    checkNewQuota(wanted.name(), quotaBytes, wanted.bucket());
+    NewClone clone =
+        new NewClone(
+            wanted.name(),
+            source.source(),
+            Optional.of(quotaBytes),
+            Optional.of(wanted.cacheMode()),
+            wanted.retention());
+    return make(
+        cluster,
+        wanted,
+        named,
+        after ->
+            cluster
+                .shared()
+                .mds()
+                .cloneFileSystem(
+                    "csi/%s/%s/%d".formatted(wanted.name(), source.key(), after), clone));
   }
 
   /** The MDS refuses such a quota too, but its code would not tell the size from a bad bucket. */
@@ -100,7 +168,7 @@ final class SharedCreations {
 
   static Volume facts(Cluster cluster, SharedFileSystem fileSystem) {
     return Volume.newBuilder()
-        .setHandle(new FileSystemHandle(cluster.id(), fileSystem.id()).toString())
+        .setHandle(new FileSystemHandle(cluster.id(), fileSystem.firstId()).toString())
         .setSizeBytes(fileSystem.quotaBytes())
         .addReachableFrom(Driver.REACH)
         .build();
@@ -111,30 +179,31 @@ final class SharedCreations {
    * first even so: a failed creation looks deleted too, and only its own id gets the reason.
    */
   private static SharedFileSystem make(
-      Cluster cluster, NewFileSystem wanted, List<SharedFileSystem> named) {
-    // A creation that an earlier release has begun must end, or its volumes would be left behind.
-    if (named.stream().noneMatch(one -> one.state() == State.CREATING)) {
-      checkNewQuota(wanted.name(), wanted.quotaBytes(), wanted.bucket());
-    }
+      Cluster cluster,
+      NewFileSystem wanted,
+      List<SharedFileSystem> named,
+      LongFunction<CompletionStage<SharedFileSystem>> callAfter) {
     List<Long> predecessors = new ArrayList<>(List.of(0L));
     named.stream()
-        .filter(one -> one.state() != State.CREATING)
+        .filter(one -> one.state() != State.CREATING && one.state() != State.READY)
         .forEach(one -> predecessors.add(one.id()));
     for (long after : predecessors) {
       Calls.requireAwaited(wanted.name());
       try {
-        String requestId = "csi/%s/%d".formatted(wanted.name(), after);
-        return Stages.await(cluster.shared().mds().createFileSystem(requestId, wanted));
+        return Stages.await(callAfter.apply(after));
       } catch (KurveException e) {
         if (e.code() != ErrorCode.NOT_FOUND && e.code() != ErrorCode.ALREADY_EXISTS) {
           throw explained(cluster, wanted.pool(), e);
         }
       }
     }
-    throw new CsiException(
-        Status.Code.ABORTED,
-        "another request is creating or deleting a file system named " + wanted.name(),
-        "retry the call");
+    throw in(State.READY, named)
+        .map(SharedCreations::alreadyExists)
+        .orElseGet(() ->
+            new CsiException(
+                Status.Code.ABORTED,
+                "another request is creating or deleting a file system named " + wanted.name(),
+                "retry the call"));
   }
 
   private static CsiException explained(Cluster cluster, String pool, KurveException failure) {

@@ -56,15 +56,24 @@ final class Sizes {
    * @throws CsiException OUT_OF_RANGE when there is none
    */
   static long holding(CloneSource source, String volume, CapacityRange range, List<Use> uses) {
+    return within(volume, atLeast(source.description(), source.sizeBytes(), volume, range), uses);
+  }
+
+  /**
+   * The part of the range that holds a clone's source.
+   *
+   * @throws CsiException OUT_OF_RANGE when there is none
+   */
+  static CapacityRange atLeast(
+      String source, long sourceBytes, String volume, CapacityRange range) {
     refuseNegative(volume, range);
-    if (range.getMostBytes() != 0 && range.getMostBytes() < source.sizeBytes()) {
+    if (range.getMostBytes() != 0 && range.getMostBytes() < sourceBytes) {
       throw new CsiException(
           Status.Code.OUT_OF_RANGE,
-          "volume %s can't be smaller than its source, %s".formatted(volume, source.description()),
-          "request at least " + new ByteSize(source.sizeBytes()));
+          "volume %s can't be smaller than its source, %s".formatted(volume, source),
+          "request at least " + new ByteSize(sourceBytes));
     }
-    long least = Math.max(range.getLeastBytes(), source.sizeBytes());
-    return within(volume, range.toBuilder().setLeastBytes(least).build(), uses);
+    return range.toBuilder().setLeastBytes(Math.max(range.getLeastBytes(), sourceBytes)).build();
   }
 
   /**

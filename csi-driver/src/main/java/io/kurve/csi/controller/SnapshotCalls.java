@@ -3,10 +3,13 @@ package io.kurve.csi.controller;
 import io.grpc.Status;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.id.VolumeId;
-import io.kurve.core.metadata.ClaimSizes;
 import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.FileSystemSnapshot;
+import io.kurve.core.metadata.FileSystemSnapshots.NewSnapshots;
+import io.kurve.core.metadata.FileSystemSnapshots.Taken;
 import io.kurve.core.metadata.SnapshotHandle;
 import io.kurve.core.metadata.SnapshotHandle.Kind;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.core.metadata.VolumeSync;
 import io.kurve.csi.call.Calls;
@@ -14,11 +17,11 @@ import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Driver;
 import io.kurve.csi.v1.Snapshot;
-import io.kurve.csi.v1.Timestamp;
-import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,19 +33,9 @@ final class SnapshotCalls {
 
   private SnapshotCalls() {}
 
-  /**
-   * The volume that is to be snapshotted or cloned.
-   *
-   * @throws CsiException INVALID_ARGUMENT for a shared file system
-   */
-  static VolumeHandle blockVolume(String handle) {
-    if (FileSystemHandle.parse(handle).isPresent()) {
-      throw new CsiException(
-          Status.Code.INVALID_ARGUMENT,
-          "volume " + handle + " is a shared file system, which can't be snapshotted or cloned",
-          "copy its files instead: see \"Back up and restore\" in docs/use/shared-file-systems.md");
-    }
-    return Driver.handle(handle);
+  /** The volume or file system that is to be snapshotted or cloned. */
+  static StorageHandle source(String handle) {
+    return StorageHandle.parse(handle).orElseGet(() -> Driver.handle(handle));
   }
 
   /**
@@ -50,13 +43,14 @@ final class SnapshotCalls {
    */
   static SnapshotHandle snapshot(String handle) {
     CsiException.require(!handle.isEmpty(), "snapshot id");
-    return Kind.SNAPSHOT
-        .parse(handle)
-        .orElseThrow(() ->
-            new CsiException(
-                Status.Code.NOT_FOUND,
-                "no Kurve snapshot has the handle " + handle,
-                "check the handle in the VolumeSnapshotContent"));
+    return Kind.SNAPSHOT.parse(handle).orElseThrow(() -> noSnapshot(handle));
+  }
+
+  static CsiException noSnapshot(String handle) {
+    return new CsiException(
+        Status.Code.NOT_FOUND,
+        "no Kurve snapshot has the handle " + handle,
+        "check the handle in the VolumeSnapshotContent");
   }
 
   /** Reads a snapshot class. Kubernetes' own parameters have a slash in their names. */
@@ -94,47 +88,52 @@ final class SnapshotCalls {
    * snapshots, and refuses the name for other volumes.
    */
   static List<Snapshot> take(
-      Cluster cluster, String askedName, List<VolumeHandle> volumes, Kind kind, boolean sync) {
+      Cluster cluster, String askedName, List<StorageHandle> sources, Kind kind, boolean sync) {
     String name = Creations.storedName(askedName);
     boolean group = kind == Kind.GROUP;
     String requestId = (group ? "csi/group/" : "csi/snapshot/") + name;
+    List<VolumeHandle> volumes = new ArrayList<>();
+    List<Long> fileSystems = new ArrayList<>();
+    for (StorageHandle source : sources) {
+      switch (source) {
+        case VolumeHandle volume -> volumes.add(volume);
+        case FileSystemHandle fileSystem -> fileSystems.add(Lookups.currentId(cluster, fileSystem));
+      }
+    }
     List<VolumeId> ids = volumes.stream().map(VolumeHandle::volume).toList();
-    if (sync) {
+    if (sync && !ids.isEmpty()) {
       sync(cluster, name, requestId, ids);
     }
-    Calls.requireAwaited(volumes.getFirst().toString());
-    List<io.kurve.core.metadata.Snapshot> taken =
+    Calls.requireAwaited(sources.getFirst().toString());
+    Taken taken =
         Sizes.awaitSpace(
             cluster,
-            () -> Stages.await(cluster.provisioning().provisioned(ids.getFirst())).volume().pool(),
-            cluster.snapshots().createSnapshots(requestId, ids, name, group));
-    return IntStream.range(0, taken.size())
-        .mapToObj(i -> facts(taken.get(i), volumes.get(i)))
+            () -> poolOf(cluster, sources.getFirst()),
+            fileSystems.isEmpty()
+                ? cluster
+                    .snapshots()
+                    .createSnapshots(requestId, ids, name, group)
+                    .thenApply(snapshots -> new Taken(List.of(), snapshots))
+                : cluster
+                    .shared()
+                    .mds()
+                    .createFileSystemSnapshots(
+                        requestId,
+                        new NewSnapshots(
+                            name, fileSystems, ids, group, FileSystemSnapshot.Kind.USER)));
+    SnapshotCatalog catalog = new SnapshotCatalog(cluster);
+    return Stream.concat(
+            IntStream.range(0, volumes.size())
+                .mapToObj(i -> catalog.facts(taken.volumes().get(i), volumes.get(i))),
+            taken.fileSystems().stream().map(catalog::facts))
         .toList();
   }
 
-  static Snapshot facts(Cluster cluster, io.kurve.core.metadata.Snapshot snapshot) {
-    return facts(snapshot, new VolumeHandle(cluster.id(), snapshot.volume()));
-  }
-
-  /**
-   * @param volume as the caller knows it: a rollback changes a volume's id, but not the handle in
-   *     its PersistentVolume
-   */
-  static Snapshot facts(io.kurve.core.metadata.Snapshot snapshot, VolumeHandle volume) {
-    Instant created = snapshot.created();
-    return Snapshot.newBuilder()
-        .setHandle(Kind.SNAPSHOT.of(volume.cluster(), snapshot.id()).toString())
-        .setVolumeHandle(volume.toString())
-        .setSizeBytes(ClaimSizes.smallestRequestFor(snapshot.sizeBytes()))
-        .setCreated(
-            Timestamp.newBuilder().setSeconds(created.getEpochSecond()).setNanos(created.getNano()))
-        .setReady(true)
-        .setGroupHandle(
-            snapshot
-                .group()
-                .map(group -> Kind.GROUP.of(volume.cluster(), group.id()).toString())
-                .orElse(""))
-        .build();
+  private static String poolOf(Cluster cluster, StorageHandle source) {
+    return switch (source) {
+      case VolumeHandle volume ->
+          Stages.await(cluster.provisioning().provisioned(volume.volume())).volume().pool();
+      case FileSystemHandle fileSystem -> fileSystem.resolve(cluster.shared().mds()).pool();
+    };
   }
 }

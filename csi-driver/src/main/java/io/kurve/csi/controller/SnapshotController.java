@@ -1,9 +1,8 @@
 package io.kurve.csi.controller;
 
-import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.SnapshotHandle;
 import io.kurve.core.metadata.SnapshotHandle.Kind;
-import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
@@ -40,7 +39,7 @@ final class SnapshotController {
       throws IOException, InterruptedException {
     String name = request.getName();
     CsiException.require(!name.isEmpty(), "name");
-    VolumeHandle volume = SnapshotCalls.blockVolume(request.getVolumeHandle());
+    StorageHandle volume = SnapshotCalls.source(request.getVolumeHandle());
     boolean sync = SnapshotCalls.wantsSync(request.getParametersMap());
     Cluster cluster = clusters.of(volume);
     Snapshot snapshot =
@@ -56,23 +55,19 @@ final class SnapshotController {
     CsiException.require(!request.getHandle().isEmpty(), "snapshot id");
     Optional<SnapshotHandle> handle = Kind.SNAPSHOT.parse(request.getHandle());
     if (handle.isPresent()) {
-      Cluster cluster = clusters.of(handle.get());
-      Lookups.find(cluster.snapshots().snapshotById(handle.get().id()))
-          .ifPresent(snapshot -> delete(cluster, snapshot));
+      new SnapshotCatalog(clusters.of(handle.get())).delete(handle.get().id());
+      LOG.info("snapshot {} is deleted", handle.get());
     }
     return DeleteSnapshotResponse.getDefaultInstance();
-  }
-
-  private static void delete(Cluster cluster, io.kurve.core.metadata.Snapshot snapshot) {
-    Stages.await(cluster.snapshots().deleteSnapshot(snapshot.id()));
-    LOG.info("snapshot {} is deleted", snapshot.fullName());
   }
 
   GetSnapshotResponse get(GetSnapshotRequest request) throws IOException {
     SnapshotHandle handle = SnapshotCalls.snapshot(request.getHandle());
     Cluster cluster = clusters.of(handle);
     Snapshot snapshot =
-        SnapshotCalls.facts(cluster, Stages.await(cluster.snapshots().snapshotById(handle.id())));
+        new SnapshotCatalog(cluster)
+            .find(handle.id())
+            .orElseThrow(() -> SnapshotCalls.noSnapshot(request.getHandle()));
     return GetSnapshotResponse.newBuilder().setSnapshot(withoutGroup(snapshot)).build();
   }
 
@@ -102,10 +97,7 @@ final class SnapshotController {
   private List<Snapshot> all() throws IOException {
     List<Snapshot> all = new ArrayList<>();
     for (Cluster cluster : clusters.all()) {
-      for (io.kurve.core.metadata.Snapshot snapshot :
-          Stages.await(cluster.snapshots().listSnapshots(Optional.empty()))) {
-        all.add(SnapshotCalls.facts(cluster, snapshot));
-      }
+      all.addAll(new SnapshotCatalog(cluster).all());
     }
     return all;
   }
@@ -115,23 +107,15 @@ final class SnapshotController {
     if (handle.isEmpty()) {
       return List.of();
     }
-    Cluster cluster = clusters.of(handle.get());
-    return Lookups.find(cluster.snapshots().snapshotById(handle.get().id())).stream()
-        .map(snapshot -> SnapshotCalls.facts(cluster, snapshot))
-        .toList();
+    return new SnapshotCatalog(clusters.of(handle.get())).find(handle.get().id()).stream().toList();
   }
 
   private List<Snapshot> ofVolume(String text) throws IOException {
-    Optional<VolumeHandle> handle = VolumeHandle.parse(text);
+    Optional<StorageHandle> handle = StorageHandle.parse(text);
     if (handle.isEmpty()) {
       return List.of();
     }
-    VolumeHandle volume = handle.get();
-    return Lookups.find(clusters.of(volume).snapshots().listSnapshots(Optional.of(volume.volume())))
-        .orElse(List.of())
-        .stream()
-        .map(snapshot -> SnapshotCalls.facts(snapshot, volume))
-        .toList();
+    return new SnapshotCatalog(clusters.of(handle.get())).of(handle.get());
   }
 
   /**

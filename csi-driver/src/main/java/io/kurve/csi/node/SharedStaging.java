@@ -10,6 +10,7 @@ import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.MountService;
 import io.kurve.core.metadata.MountService.MountState;
 import io.kurve.core.metadata.MountService.Mounted;
+import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
@@ -42,10 +43,11 @@ record SharedStaging(String host, Clusters clusters, Path state, Path kubelet) {
   Mount stage(FileSystemHandle handle) throws IOException {
     Cluster.Shared cluster = clusters.of(handle).shared();
     MountService mounts = cluster.host().get();
-    String name = cluster.ready(handle).name();
+    SharedFileSystem fileSystem = cluster.ready(handle);
+    String name = fileSystem.name();
     // In this order, the session of a mount that was listed is in the metaserver's answer.
     boolean mounted = hosted(handle).filter(one -> one.state() == MountState.READY).isPresent();
-    Admitted admitted = Stages.await(cluster.access().admitted(handle.id()));
+    Admitted admitted = Stages.await(cluster.access().admitted(fileSystem.id()));
     Boolean readOnly = admitted.readOnlyByHost().get(host);
     if (readOnly == null) {
       throw new CsiException(

@@ -3,12 +3,18 @@ package io.kurve.csi.call;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.ClusterInspection.Health;
 import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.FileSystemAccess;
 import io.kurve.core.metadata.FileSystemAccess.Admitted;
+import io.kurve.core.metadata.FileSystemSnapshot;
+import io.kurve.core.metadata.FileSystemSnapshots.NewClone;
+import io.kurve.core.metadata.FileSystemSnapshots.NewSnapshots;
+import io.kurve.core.metadata.FileSystemSnapshots.Source;
+import io.kurve.core.metadata.FileSystemSnapshots.Taken;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.FileSystems.NewFileSystem;
 import io.kurve.core.metadata.MountService;
@@ -19,6 +25,7 @@ import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Session;
 import io.kurve.core.metadata.SharedFileSystem.State;
+import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeHostService;
@@ -31,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The MDS and the metaserver of a cluster without block volumes. All share one set of hosts. */
@@ -52,6 +60,15 @@ public final class FakeFileSystems {
   /** By the name of a call, which then fails once. A creation that is UNAVAILABLE goes on. */
   public final Map<String, KurveException> failures = new HashMap<>();
 
+  public final List<FileSystemSnapshot> snapshots = new ArrayList<>();
+
+  /** Takes the snapshots of a group's block volumes. */
+  public BiFunction<List<VolumeId>, Optional<Snapshot.Group>, List<Snapshot>> blockSnapshots =
+      (_, _) -> List.of();
+
+  private final Map<String, Taken> snapshotRequests = new HashMap<>();
+  private long lastSnapshot = 100;
+
   public MountService host = port(MountService.class);
 
   public static final class Made {
@@ -59,6 +76,8 @@ public final class FakeFileSystems {
     public final NewFileSystem asked;
     public long quotaBytes;
     public State state;
+    public Ancestry ancestry = Ancestry.NONE;
+    public boolean replaced;
 
     public Made(String requestId, NewFileSystem asked, State state) {
       this.requestId = requestId;
@@ -92,6 +111,15 @@ public final class FakeFileSystems {
                 shared()));
   }
 
+  /** Replaces a file system with a new one, as the MDS does. */
+  public void rollBack(long id) {
+    Made old = byId(id);
+    Made next = new Made("rollback", old.asked, State.READY);
+    next.ancestry = new Ancestry(true, Optional.empty(), List.of(), false, List.of(id));
+    old.replaced = true;
+    made.add(next);
+  }
+
   public void fail(String call, ErrorCode code, String text) {
     failures.put(call, new KurveException(code, text, "wait"));
   }
@@ -117,9 +145,13 @@ public final class FakeFileSystems {
     switch (call) {
       case "deleteFileSystem" -> byId(arguments[0]).state = State.DELETED;
       case "resizeFileSystem" -> byId(arguments[0]).quotaBytes = (Long) arguments[1];
-      case "publish" ->
-          readOnlyByHost.put((String) arguments[1], ((Access) arguments[2]).readOnly());
+      case "deleteFileSystemSnapshot" -> snapshots.removeIf(one -> one.id().equals(arguments[0]));
+      case "publish" -> {
+        Made _ = byId(arguments[0]);
+        readOnlyByHost.put((String) arguments[1], ((Access) arguments[2]).readOnly());
+      }
       case "unpublish" -> {
+        Made _ = byId(arguments[0]);
         Object node = ((Optional<?>) arguments[1]).orElseThrow();
         readOnlyByHost.keySet().removeIf(node::equals);
         sessions.removeIf(session -> node.equals(session.host()));
@@ -131,10 +163,30 @@ public final class FakeFileSystems {
       case "listPools" -> POOLS;
       case "allProvisioned" -> List.of();
       case "createFileSystem" -> create((String) arguments[0], (NewFileSystem) arguments[1]);
-      case "listFileSystems" -> made.stream().map(this::describe).toList();
+      case "listFileSystems" ->
+          made.stream().filter(one -> !one.replaced).map(this::describe).toList();
+      case "currentFileSystem" ->
+          describe(
+              made.stream()
+                  .filter(one -> one.ancestry.formerIds().contains(arguments[0]))
+                  .findAny()
+                  .orElseGet(() -> byId(arguments[0])));
+      case "createFileSystemSnapshots" -> take((String) arguments[0], (NewSnapshots) arguments[1]);
+      case "listFileSystemSnapshots" ->
+          snapshots.stream()
+              .filter(one ->
+                  ((Optional<?>) arguments[0])
+                      .map(id -> id.equals(one.source().firstId()))
+                      .orElse(true))
+              .toList();
+      case "fileSystemSnapshotById" -> snapshot(arguments[0]);
+      case "cloneFileSystem" -> createClone((String) arguments[0], (NewClone) arguments[1]);
       case "fileSystemById", "resizeFileSystem" -> describe(byId(arguments[0]));
-      case "admitted" -> new Admitted(readOnlyByHost, sessions);
-      case "deleteFileSystem", "publish", "unpublish" -> null;
+      case "admitted" -> {
+        Made _ = byId(arguments[0]);
+        yield new Admitted(readOnlyByHost, sessions);
+      }
+      case "deleteFileSystem", "deleteFileSystemSnapshot", "publish", "unpublish" -> null;
       default -> throw new AssertionError(call + " is not expected");
     };
   }
@@ -152,8 +204,81 @@ public final class FakeFileSystems {
     return describe(same);
   }
 
+  private Taken take(String requestId, NewSnapshots wanted) {
+    Taken taken = snapshotRequests.computeIfAbsent(requestId, _ -> take(wanted));
+    if (!taken.fileSystems().stream()
+        .map(FileSystemSnapshot::fileSystem)
+        .toList()
+        .equals(wanted.fileSystems())) {
+      throw new KurveException(ErrorCode.ALREADY_EXISTS, "taken of other file systems", "");
+    }
+    return taken;
+  }
+
+  private Taken take(NewSnapshots wanted) {
+    Optional<Snapshot.Group> group =
+        Optional.of(new Snapshot.Group(new SnapshotId(lastSnapshot + 1), wanted.name()))
+            .filter(_ -> wanted.group());
+    List<FileSystemSnapshot> taken = new ArrayList<>();
+    for (long id : wanted.fileSystems()) {
+      SharedFileSystem source = describe(byId(id));
+      taken.add(
+          new FileSystemSnapshot(
+              new SnapshotId(++lastSnapshot),
+              id,
+              source.name(),
+              wanted.name(),
+              wanted.kind(),
+              source.quotaBytes(),
+              Instant.EPOCH,
+              group,
+              Optional.empty(),
+              Optional.empty(),
+              source));
+    }
+    snapshots.addAll(taken);
+    return new Taken(taken, blockSnapshots.apply(wanted.volumes(), group));
+  }
+
+  private FileSystemSnapshot snapshot(Object id) {
+    return snapshots.stream()
+        .filter(one -> one.id().equals(id))
+        .findAny()
+        .orElseThrow(() -> new KurveException(ErrorCode.NOT_FOUND, "no such snapshot", ""));
+  }
+
+  private SharedFileSystem createClone(String requestId, NewClone clone) {
+    for (Made one : made) {
+      if (one.requestId.equals(requestId)) {
+        return create(requestId, one.asked);
+      }
+      if (one.state == State.READY && one.asked.name().equals(clone.name())) {
+        throw new KurveException(ErrorCode.ALREADY_EXISTS, "the name is in use", "");
+      }
+    }
+    SharedFileSystem source =
+        switch (clone.source()) {
+          case Source.OfSnapshot(var id) -> snapshot(id).source();
+          case Source.OfFileSystem(var id) -> describe(byId(id));
+        };
+    made.add(
+        new Made(
+            requestId,
+            new NewFileSystem(
+                clone.name(),
+                clone.quotaBytes().orElseThrow(),
+                source.bucket(),
+                clone.cacheMode().orElseThrow(),
+                clone.retention(),
+                source.pool()),
+            State.READY));
+    made.getLast().ancestry =
+        new Ancestry(true, Optional.of(source.name()), List.of(), false, List.of());
+    return describe(made.getLast());
+  }
+
   private Made byId(Object id) {
-    if ((Long) id > made.size()) {
+    if ((Long) id > made.size() || made.get(((Long) id).intValue() - 1).replaced) {
       throw new KurveException(ErrorCode.NOT_FOUND, "no such file system", "");
     }
     return made.get(((Long) id).intValue() - 1);
@@ -175,7 +300,7 @@ public final class FakeFileSystems {
         Optional.empty(),
         Optional.empty(),
         one.asked.pool(),
-        SharedFileSystem.FIRST_FORMAT,
-        Ancestry.NONE);
+        SharedFileSystem.NEWEST_FORMAT,
+        one.ancestry);
   }
 }

@@ -242,7 +242,7 @@ class CloneCreationTest {
     cloneOf(CLUSTER + ":99").is(Code.NOT_FOUND, "does not exist");
     cloneOf(CLUSTER + ":fs:1").is(Code.INVALID_ARGUMENT, "is a shared file system");
     restore(request -> request.putParameters("fsType", "kurvefs"))
-        .is(Code.INVALID_ARGUMENT, "can't be created from a snapshot");
+        .is(Code.INVALID_ARGUMENT, "is of a block volume");
     restore(request -> request.setSource(VolumeContentSource.getDefaultInstance()))
         .is(Code.INVALID_ARGUMENT, "no snapshot id");
     assertThat(mds.clones).isEmpty();

@@ -38,6 +38,7 @@ final class FakeSnapshots {
   static final ClusterId CLUSTER = new ClusterId(new UUID(1, 1));
   static final Instant NOW = Instant.ofEpochSecond(1_000, 7);
 
+  final FakeFileSystems fileSystems = new FakeFileSystems();
   final List<Volume> volumes = new ArrayList<>();
   final List<Snapshot> snapshots = new ArrayList<>();
   final List<NewClone> clones = new ArrayList<>();
@@ -49,6 +50,10 @@ final class FakeSnapshots {
   private final Map<String, Volume> cloneRequests = new HashMap<>();
   private long lastId;
 
+  FakeSnapshots() {
+    fileSystems.blockSnapshots = (ids, group) -> take(ids, "member", group);
+  }
+
   List<Cluster> clusters() {
     return List.of(
         new Cluster(
@@ -59,7 +64,7 @@ final class FakeSnapshots {
             port(Snapshots.class),
             port(Pools.class),
             () -> port(VolumeHostService.class),
-            new FakeFileSystems().shared()));
+            fileSystems.shared()));
   }
 
   /** Adds a volume of 1 GiB with xfs, and returns its handle. */
@@ -141,6 +146,10 @@ final class FakeSnapshots {
   private List<Snapshot> take(List<?> ids, String name, boolean grouped) {
     Optional<Snapshot.Group> group =
         Optional.of(new Snapshot.Group(new SnapshotId(lastId + 1), name)).filter(_ -> grouped);
+    return take(ids, name, group);
+  }
+
+  private List<Snapshot> take(List<?> ids, String name, Optional<Snapshot.Group> group) {
     List<Snapshot> taken = new ArrayList<>();
     for (Object id : ids) {
       Volume volume = byId(id);

@@ -72,7 +72,7 @@ class GroupControllerTest {
   @Test
   void volumesThatCannotBeHeldTogetherAreRefused() {
     create("g").is(Code.INVALID_ARGUMENT, "no source volume id");
-    create("g", first, CLUSTER + ":fs:1").is(Code.INVALID_ARGUMENT, "shared file system");
+
     create("g", first, new UUID(2, 2) + ":1").is(Code.FAILED_PRECONDITION, "several KurveClusters");
     create(
             "g",

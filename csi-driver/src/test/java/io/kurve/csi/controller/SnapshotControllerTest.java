@@ -104,7 +104,7 @@ class SnapshotControllerTest {
   void refusalsHaveTheSpecificationsCodes() {
     create("", volume).is(Code.INVALID_ARGUMENT, "no name");
     create("s", "").is(Code.INVALID_ARGUMENT, "no volume id");
-    create("s", CLUSTER + ":fs:1").is(Code.INVALID_ARGUMENT, "is a shared file system");
+    create("s", CLUSTER + ":fs:1").is(Code.NOT_FOUND, "no such file system");
     create("s", CLUSTER + ":99").is(Code.NOT_FOUND, "does not exist");
     Answer.of(
             controller::createSnapshot,
@@ -144,7 +144,7 @@ class SnapshotControllerTest {
 
     delete(request.getHandle()).ok();
 
-    Answer.of(controller::getSnapshot, request).is(Code.NOT_FOUND, "does not exist");
+    Answer.of(controller::getSnapshot, request).is(Code.NOT_FOUND, "no Kurve snapshot");
   }
 
   @Test

@@ -2,7 +2,7 @@ package io.kurve.core.metadata;
 
 import io.kurve.core.unit.Geometry;
 
-/** How the size that a claim requests relates to the size of its block volume. */
+/** How the size that a claim requests relates to the size of its volume. */
 public final class ClaimSizes {
 
   /** mkfs.xfs refuses less than 300 MB. */
@@ -17,5 +17,10 @@ public final class ClaimSizes {
   public static long smallestRequestFor(long volumeBytes) {
     long granule = Geometry.VOLUME_GRANULE_BYTES;
     return volumeBytes == SMALLEST_XFS_BYTES ? 1 : (volumeBytes - 1) / granule * granule + 1;
+  }
+
+  /** The same for a shared file system, whose quota is only rounded up to the smallest one. */
+  public static long smallestRequestForQuota(long quotaBytes) {
+    return quotaBytes == SharedFileSystem.SMALLEST_QUOTA_BYTES ? 1 : quotaBytes;
   }
 }

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * Names a volume among those of all clusters, for ever: {@code CLUSTER-UUID:NUMBER}. It is what a
  * PersistentVolume keeps.
  */
-public record VolumeHandle(ClusterId cluster, VolumeId volume) {
+public record VolumeHandle(ClusterId cluster, VolumeId volume) implements StorageHandle {
 
   /** The CSI driver whose PersistentVolumes hold these handles. */
   public static final String CSI_DRIVER = "csi.kurve.io";

@@ -13,7 +13,7 @@ record SnapshotCauses(Inventory inventory) {
 
   private static final Pattern SNAPSHOT = Pattern.compile("@snapshot-([-\\w]+)");
   private static final Pattern DELETION =
-      Pattern.compile("`kurve snapshot delete [^@`]+" + SNAPSHOT.pattern() + " [^`]*`");
+      Pattern.compile("`kurve (?:fs )?snapshot delete [^@`]+" + SNAPSHOT.pattern() + " [^`]*`");
 
   Reason explain(Reason reason) {
     if (!reason.code().equals("WRITES_WAIT_FOR_SPACE")) {
