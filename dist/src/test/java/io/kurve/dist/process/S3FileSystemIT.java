@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(Lifecycle.PER_CLASS)
 class S3FileSystemIT {
   private static final int ALWAYS = Integer.MAX_VALUE;
+
+  /** Too long for an inline slice, so the mount itself uploads it. */
+  private static final int UPLOADED_BYTES = 40_000;
 
   private final Random random = new Random(1);
   private Path folder;
@@ -119,7 +123,7 @@ class S3FileSystemIT {
       assertThat(proxy.spoiled()).as("%s of GET", fault).isEqualTo(2);
     }
 
-    byte[] content = write(files.one().resolve("flipped"), 1000);
+    byte[] content = write(files.one().resolve("flipped"), UPLOADED_BYTES);
     proxy.plan("GET" + SLICE, Fault.FLIP, ALWAYS);
     assertUnreadable(files.two().resolve("flipped"));
     proxy.heal();
@@ -128,7 +132,7 @@ class S3FileSystemIT {
         .isPositive();
 
     List<String> others = slices(files);
-    write(files.one().resolve("lost"), 1000);
+    write(files.one().resolve("lost"), UPLOADED_BYTES);
     slices(files).stream()
         .filter(key -> !others.contains(key))
         .forEach(key -> await(bucket.delete(key)));
@@ -158,6 +162,42 @@ class S3FileSystemIT {
     checkAndDelete(files);
   }
 
+  @Tag("long")
+  @Test
+  void f23f33TarDoesNotWaitForTheBucketAndSmallFilesReachItLater() throws Exception {
+    Path source = Files.createDirectory(folder.resolve("source"));
+    byte[] small = write(source.resolve("small"), 1000);
+    byte[] large = write(source.resolve("large"), 1_000_000);
+    FileTime old = FileTime.fromMillis(1_000_000);
+    Files.setLastModifiedTime(source.resolve("large"), old);
+    Path archive = folder.resolve("source.tar");
+    Shell.run("tar", "-cf", archive.toString(), "-C", source.toString(), "small", "large").ok();
+    Mounted files = mount("tar", "--cache-mode", "back");
+    proxy.plan("PUT" + SLICE, Fault.HOLD, ALWAYS);
+
+    Shell.run("tar", "-xf", archive.toString(), "-C", files.one().toString()).ok();
+    Shell.run("cp", "-a", source.resolve("large").toString(), files.one() + "/copy").ok();
+
+    Deadline.await(
+        "the small file is committed", () -> Files.size(files.two().resolve("small")) > 0);
+    assertThat(slices(files)).isEmpty();
+    playground.kill9("metaserver-1");
+    playground.upAgain();
+    assertHolds(files.two().resolve("small"), small);
+    for (String name : List.of("large", "copy")) {
+      assertThat(Files.getLastModifiedTime(files.one().resolve(name))).isEqualTo(old);
+      assertThat(Files.getLastModifiedTime(files.two().resolve(name))).isNotEqualTo(old);
+    }
+    proxy.heal();
+    for (String name : List.of("large", "copy")) {
+      Path copy = files.two().resolve(name);
+      Deadline.await("the mtime has arrived", () -> Files.getLastModifiedTime(copy).equals(old));
+      assertHolds(copy, large);
+    }
+    Deadline.await("the small file is stored", () -> slices(files).size() == 3);
+    checkAndDelete(files);
+  }
+
   @Test
   void aWrongBucketOrEndpointIsReportedAtCreation() throws Exception {
     assertNotCreated(proxy.endpoint() + "/missing", "404 NoSuchBucket");
@@ -182,7 +222,7 @@ class S3FileSystemIT {
     playground.kurve("playground", "down").ok();
     playground.upAgain();
     Mounted files = mount("restarted");
-    assertHolds(files.two().resolve("file"), write(files.one().resolve("file"), 1000));
+    assertHolds(files.two().resolve("file"), write(files.one().resolve("file"), UPLOADED_BYTES));
     checkAndDelete(files);
   }
 
@@ -190,14 +230,14 @@ class S3FileSystemIT {
   @Test
   void f15TheStatusReportsAnOutageAndAnotherOwnerWhoseObjectsStay() throws Exception {
     Mounted files = mount("owned");
-    write(files.one().resolve("file"), 1000);
+    write(files.one().resolve("file"), UPLOADED_BYTES);
     proxy.plan("", Fault.BUSY, ALWAYS);
     awaitReason("503");
     proxy.heal();
     playground.awaitHealth("ok");
 
     giveAway(files);
-    write(files.one().resolve("file"), 1000);
+    write(files.one().resolve("file"), UPLOADED_BYTES);
     awaitReason("fs adopt owned");
     assertThat(slices(files)).hasSize(2);
     playground.json("fs", "adopt", files.name());
@@ -219,7 +259,7 @@ class S3FileSystemIT {
   void theStatusNamesAStalledBucketAndThenTheWritesThatAForcedUnmountLoses() throws Exception {
     Mounted files = mount("stalled", "--cache-mode", "back");
     proxy.plan("PUT" + SLICE, Fault.HOLD, ALWAYS);
-    write(files.two().resolve("f"), 1000);
+    write(files.two().resolve("f"), UPLOADED_BYTES);
     String waiting = "s for bucket " + proxy.endpoint() + "/data/stalled";
     awaitReason(waiting);
     assertThat(playground.json("fs", "info", "stalled").get("problem").asText())
@@ -265,7 +305,7 @@ class S3FileSystemIT {
           .contains("CACHE_OFF", "--cache-free-size");
 
       proxy.plan("PUT" + SLICE, Fault.HOLD, ALWAYS);
-      byte[] answered = write(files.one().resolve("answered"), 1000);
+      byte[] answered = write(files.one().resolve("answered"), UPLOADED_BYTES);
       assertThatThrownBy(() -> write(cache.resolve("filler"), 30_000_000))
           .hasMessageContaining("No space left");
       playground.kill9("host-1");

@@ -23,6 +23,11 @@ public final class FileLimits {
   public static final int LINKS = 65_000;
   public static final int EXTENTS_PER_COMMIT = 512;
   public static final int ACCESSES_PER_REQUEST = 256;
+  public static final int STEPS_PER_BATCH = 16;
+
+  /** The longest slice that may travel in its commit. */
+  public static final int INLINE_BYTES = 32 << 10;
+
   public static final int SLOTS = 64;
 
   private FileLimits() {}

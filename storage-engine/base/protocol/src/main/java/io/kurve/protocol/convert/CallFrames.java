@@ -11,10 +11,11 @@ public final class CallFrames {
   private CallFrames() {}
 
   public static byte[] header(ByteBuffer message) {
-    return CallHeader.newBuilder()
-        .setPayloadCrc32C(Payloads.crc(List.of(message)))
-        .build()
-        .toByteArray();
+    return header(List.of(message));
+  }
+
+  public static byte[] header(List<ByteBuffer> parts) {
+    return CallHeader.newBuilder().setPayloadCrc32C(Payloads.crc(parts)).build().toByteArray();
   }
 
   /**

@@ -109,13 +109,19 @@ public final class DataClient implements AutoCloseable {
    */
   public CompletionStage<ByteBuffer> call(
       HostAndPort address, ByteBuffer request, Duration timeout) {
+    return call(address, List.of(request), timeout);
+  }
+
+  /** The same for a message in several parts, which are not copied to join them. */
+  public CompletionStage<ByteBuffer> call(
+      HostAndPort address, List<ByteBuffer> request, Duration timeout) {
     CallAnswer answer = new CallAnswer(new CompletableFuture<>());
     link(new Link.Target(address, Optional.empty(), Link.Lane.DATA))
         .ask(
             new Ask(
                 FrameType.CALL_REQUEST,
                 CallFrames.header(request),
-                List.of(request),
+                request,
                 System.nanoTime() + timeout.toNanos(),
                 answer));
     return answer.reply();

@@ -4,10 +4,12 @@ import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.CHECKSUM_BYTES;
 
 import io.kurve.fsclient.v1.Origin;
+import io.kurve.fsclient.v1.TimesSet;
 import io.kurve.fsclient.v1.Written;
 import io.kurve.fsprotocol.v1.Append;
 import io.kurve.fsprotocol.v1.Commit;
 import io.kurve.fsprotocol.v1.Extent;
+import io.kurve.fsprotocol.v1.SetAttributes;
 import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.fsprotocol.v1.Time;
@@ -27,6 +29,7 @@ public final class LoggedSlice {
   private long credit;
   private Time time = Time.getDefaultInstance();
   private Optional<SliceId> id = Optional.empty();
+  private Optional<SetAttributes> times = Optional.empty();
 
   LoggedSlice(long number, Origin origin) {
     this.number = number;
@@ -52,6 +55,20 @@ public final class LoggedSlice {
 
   void name(SliceId given) {
     id = Optional.of(given);
+  }
+
+  void setTimes(TimesSet set) {
+    times = Optional.of(set.getTimes());
+    time = set.getTime();
+  }
+
+  void dropTimes() {
+    times = Optional.empty();
+  }
+
+  /** The times that the file gets with this slice. */
+  public Optional<SetAttributes> times() {
+    return times;
   }
 
   /** Makes this slice as late as an earlier one that it builds on. */
@@ -143,6 +160,19 @@ public final class LoggedSlice {
             .setSlice(describe().toBuilder().setId(as))
             .setWriter(writer(session));
     extents.forEach(extent -> commit.addExtents(extent.toBuilder().setSlice(as.getId())));
+    return commit;
+  }
+
+  /** The commit of the session that wrote the slice, with its credit and its basis. */
+  public Commit.Builder liveCommit(SliceId as, long session) {
+    Commit.Builder commit = commit(as, session).setCredit(credit);
+    // The log of an earlier release has no position.
+    if (origin.getPosition() != 0) {
+      commit
+          .getBasisBuilder()
+          .setPosition(origin.getPosition())
+          .setDataVersion(origin.getDataVersion());
+    }
     return commit;
   }
 

@@ -5,6 +5,8 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.fsclient.CacheMode;
 import io.kurve.fsclient.MountSettings;
+import io.kurve.fsclient.v1.BatchAnswered;
+import io.kurve.fsclient.v1.Batched;
 import io.kurve.fsclient.v1.Handle;
 import io.kurve.fsclient.v1.LockOwner;
 import io.kurve.fsclient.v1.LogEntry;
@@ -13,6 +15,7 @@ import io.kurve.fsclient.v1.Progress;
 import io.kurve.fsclient.v1.Settled;
 import io.kurve.fsclient.v1.SlotTaken;
 import io.kurve.fsclient.v1.Started;
+import io.kurve.fsclient.v1.TimesSet;
 import io.kurve.fsclient.v1.Written;
 import io.kurve.fsprotocol.FileLimits;
 import java.util.ArrayList;
@@ -37,6 +40,10 @@ public final class MountState {
   private final Map<Long, Set<LockOwner>> lockOwners = new LinkedHashMap<>();
   private final Map<Long, LoggedSlice> slices = new LinkedHashMap<>();
   private final Map<Long, Progress> writes = new LinkedHashMap<>();
+
+  /** By their first slices. */
+  private final Map<Long, Batched> batches = new LinkedHashMap<>();
+
   private int extentCount;
 
   public MountState(List<LogEntry> entries) {
@@ -81,6 +88,9 @@ public final class MountState {
         writes.remove(entry.getAnswered());
         slotOfRequest(entry.getAnswered()).ifPresent(this::free);
       }
+      case BATCHED -> batches.put(entry.getBatched().getMembers(0).getSlice(), entry.getBatched());
+      case BATCH_ANSWERED -> answered(entry.getBatchAnswered());
+      case TIMES_SET -> slice(entry.getTimesSet().getSlice()).setTimes(entry.getTimesSet());
       case ENTRY_NOT_SET ->
           throw new KurveException(
               ErrorCode.BAD_STORE,
@@ -103,18 +113,32 @@ public final class MountState {
     }
   }
 
+  private void answered(BatchAnswered answer) {
+    Batched batch = Objects.requireNonNull(batches.remove(answer.getFirstSlice()));
+    slotOfSlice(answer.getFirstSlice()).ifPresent(this::free);
+    for (Batched.Member member : batch.getMembersList().subList(0, answer.getCommitted())) {
+      settled(Settled.newBuilder().setSlice(member.getSlice()).build());
+    }
+  }
+
   private void settled(Settled settled) {
     LoggedSlice slice = slice(settled.getSlice());
     slices.remove(slice.number());
+    // A salvage settles the members of a batch one by one.
+    batches.remove(slice.number());
     extentCount -= slice.extents().size();
     slotOfSlice(slice.number()).ifPresent(this::free);
     if (settled.getErrno() == 0) {
       return;
     }
-    if (settled.getErrno() == Errno.ESTALE.number()) {
-      slices.values().stream()
-          .filter(later -> later.origin().getInode() == slice.origin().getInode())
-          .forEach(later -> later.takeBasisOf(slice));
+    for (LoggedSlice later : slices.values()) {
+      if (later.origin().getInode() == slice.origin().getInode()) {
+        // With its source's mtime, an incomplete copy would pass for a complete one (F33).
+        later.dropTimes();
+        if (settled.getErrno() == Errno.ESTALE.number()) {
+          later.takeBasisOf(slice);
+        }
+      }
     }
     if (!slice.isTentative()) {
       handles.replaceAll((_, handle) ->
@@ -155,7 +179,16 @@ public final class MountState {
         Named.Builder named = Named.newBuilder().setSlice(slice.number()).setId(slice.id().get());
         entries.add(LogEntry.newBuilder().setNamed(named));
       }
+      if (slice.times().isPresent()) {
+        TimesSet.Builder set =
+            TimesSet.newBuilder()
+                .setSlice(slice.number())
+                .setTimes(slice.times().get())
+                .setTime(slice.time());
+        entries.add(LogEntry.newBuilder().setTimesSet(set));
+      }
     }
+    batches.values().forEach(batch -> entries.add(LogEntry.newBuilder().setBatched(batch)));
     writes.values().forEach(write -> entries.add(LogEntry.newBuilder().setProgress(write)));
     return entries.stream().map(LogEntry.Builder::build).toList();
   }
@@ -184,6 +217,18 @@ public final class MountState {
 
   public Optional<SlotTaken> slotOfSlice(long slice) {
     return findSlot(slot -> slot.getSlice() == slice);
+  }
+
+  /** The unanswered batch that has the slice as a member. */
+  public Optional<Batched> batchOf(long slice) {
+    return batches.values().stream()
+        .filter(batch -> batch.getMembersList().stream().anyMatch(one -> one.getSlice() == slice))
+        .findFirst();
+  }
+
+  /** Whether a request that commits the slice may have reached the metaserver. */
+  public boolean isSent(long slice) {
+    return slotOfSlice(slice).isPresent() || batchOf(slice).isPresent();
   }
 
   public Optional<SlotTaken> findSlot(Predicate<SlotTaken> wanted) {

@@ -205,10 +205,7 @@ final class MountedFiles implements FileOperations {
     if (change.hasAtime() || change.getAtimeNow()) {
       accessTimes.cancel(change.getInode());
     }
-    return onFile(
-        "setattr",
-        change.getInode(),
-        file -> changeAfterWrites(request, file, request().setSetAttributes(change)));
+    return onFile("setattr", change.getInode(), file -> changeAttributes(request, file, change));
   }
 
   @Override
@@ -380,7 +377,20 @@ final class MountedFiles implements FileOperations {
     }
   }
 
-  /** No earlier write may be committed after a truncation (F13), or move a time that is set. */
+  private Attributes changeAttributes(long request, FileState file, SetAttributes change) {
+    file.writer.lock();
+    try {
+      return writes
+          .order(file, change)
+          .map(rest -> request().setSetAttributes(rest))
+          .map(rest -> attributesOf(inodes.learnFrom(() -> mount.session().change(request, rest))))
+          .orElseGet(() -> accessTimes.complete(inodes.attributes(file.inode)));
+    } finally {
+      file.writer.unlock();
+    }
+  }
+
+  /** No earlier write may be committed into a hole that is punched (F13). */
   private Attributes changeAfterWrites(long request, FileState file, FileRequest.Builder change) {
     file.writer.lock();
     try {

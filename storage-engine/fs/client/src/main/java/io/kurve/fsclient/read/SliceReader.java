@@ -9,6 +9,8 @@ import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.Retries;
 import io.kurve.fsclient.cache.SliceParts;
 import io.kurve.fsclient.session.MountContext;
+import io.kurve.fsprotocol.v1.FileReply;
+import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.fsprotocol.v1.SliceId;
 import java.nio.ByteBuffer;
@@ -94,6 +96,18 @@ final class SliceReader {
     }
   }
 
+  /** An inline slice has one part. It may have moved to the store since the map was fetched. */
+  private ByteBuffer get(SliceParts parts) {
+    SliceId id = parts.slice().getId();
+    if (parts.slice().getInlineSince() != 0) {
+      FileReply reply = mount.session().call(FileRequest.newBuilder().setReadInline(id));
+      if (reply.getErrno() != Errno.ENOENT.number()) {
+        return ErrnoException.check(reply).getValue().asReadOnlyByteBuffer();
+      }
+    }
+    return lifetime.await("fetch", mount.store().get(id, parts.from(), parts.length()));
+  }
+
   private Optional<ByteBuffer> fetch(SliceParts parts, Duration timeout) {
     SliceId id = parts.slice().getId();
     long since = lifetime.nanoTime();
@@ -101,8 +115,7 @@ final class SliceReader {
     for (Backoff backoff = Retries.afterFailure(); ; lifetime.pause(backoff.next())) {
       String problem;
       try {
-        ByteBuffer content =
-            lifetime.await("fetch", mount.store().get(id, parts.from(), parts.length()));
+        ByteBuffer content = get(parts);
         if (parts.matches(content)) {
           mount.metrics().transferred("get", parts.length());
           lifetime.inCache(() -> mount.cache().store(parts, content));

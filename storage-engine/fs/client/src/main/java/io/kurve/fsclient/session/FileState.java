@@ -12,6 +12,7 @@ import io.kurve.fsprotocol.v1.ChunkMap;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.locks.ReentrantLock;
@@ -133,10 +134,11 @@ public final class FileState {
    * After this mount's own positioned write, what it and the kernel have cached stays valid. The
    * kernel has only guessed the place of an append.
    */
-  public void observeCommit(Attributes attributes, LoggedSlice slice) {
-    if (!slice.isAppend() && attributes.getDataVersion() == dataVersion() + 1) {
+  public void observeCommit(Attributes attributes, List<LoggedSlice> slices) {
+    if (slices.stream().noneMatch(LoggedSlice::isAppend)
+        && attributes.getDataVersion() == dataVersion() + 1) {
       committed = attributes;
-      maps.remove(slice.block() * BLOCK_BYTES / CHUNK_BYTES);
+      slices.forEach(slice -> maps.remove(slice.block() * BLOCK_BYTES / CHUNK_BYTES));
     } else {
       observe(attributes);
     }
@@ -176,6 +178,13 @@ public final class FileState {
         allocated += slice.logged.length();
         complete.setMtime(later(complete.getMtime(), slice.logged.time()));
         complete.setCtime(later(complete.getCtime(), slice.logged.time()));
+        slice
+            .logged
+            .times()
+            .ifPresent(set -> {
+              complete.setMtime(set.getMtime());
+              complete.setAtime(set.hasAtime() ? set.getAtime() : complete.getAtime());
+            });
       }
     }
     long pages = Math.ceilDiv(Math.min(allocated, complete.getSize()), PAGE_BYTES);

@@ -19,6 +19,13 @@ public final class PendingSlice {
     SETTLED
   }
 
+  /** How the slice's bytes reach the file system. Only a decided slice joins a batch. */
+  public enum Delivery {
+    UNDECIDED,
+    INLINE,
+    STORED
+  }
+
   public final LoggedSlice logged;
   public final FileChannel content;
   public final long begunNanos;
@@ -27,6 +34,11 @@ public final class PendingSlice {
   public final CRC32C checksum;
 
   public Stage stage = Stage.OPEN;
+
+  public Delivery delivery = Delivery.UNDECIDED;
+
+  /** The slice is committed, and the file has got the slice's times. */
+  public volatile boolean timesApplied;
 
   /** A writer is appending. If the slice is sealed meanwhile, its upload waits for the writer. */
   public boolean appending;

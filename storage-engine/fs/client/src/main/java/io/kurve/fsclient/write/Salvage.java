@@ -14,12 +14,15 @@ import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.InodeRef;
+import io.kurve.fsprotocol.v1.SetAttributes;
 import io.kurve.fsprotocol.v1.SliceId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Commits what a mount has left in its folder, as after a reboot. The old session is closed first,
@@ -30,6 +33,8 @@ import java.util.Optional;
  * as this mount left it, and otherwise goes to {@code lost/}, never over newer data (F19).
  */
 public final class Salvage {
+  private static final Logger LOG = LoggerFactory.getLogger(Salvage.class);
+
   private final MountContext mount;
   private final long oldSession;
   private final SliceIds ids;
@@ -50,7 +55,10 @@ public final class Salvage {
       if (failure.isPresent()) {
         mount.folder().keepAsLost(slice, mount.settings().fileSystem(), failure.get());
       }
-      Settled.Builder settled = Settled.newBuilder().setSlice(slice.number());
+      Settled.Builder settled =
+          Settled.newBuilder()
+              .setSlice(slice.number())
+              .setErrno(failure.isPresent() ? Errno.EIO.number() : 0);
       mount.ledger().record(LogEntry.newBuilder().setSettled(settled));
     }
   }
@@ -94,9 +102,22 @@ public final class Salvage {
                         slice
                             .commit(id, oldSession)
                             .setExpectedDataVersion(file.getDataVersion())));
-    return reply.getErrno() == 0
-        ? Optional.empty()
-        : Optional.of("the metaserver refused the commit with errno " + reply.getErrno());
+    if (reply.getErrno() != 0) {
+      return Optional.of("the metaserver refused the commit with errno " + reply.getErrno());
+    }
+    slice.times().ifPresent(this::setTimes);
+    return Optional.empty();
+  }
+
+  private void setTimes(SetAttributes times) {
+    int errno = change(FileRequest.newBuilder().setSetAttributes(times)).getErrno();
+    if (errno != 0) {
+      LOG.warn(
+          "Inode {} of {} keeps the time of its salvage: {}",
+          times.getInode(),
+          mount.settings().fileSystem(),
+          Errno.describe(errno));
+    }
   }
 
   private FileReply append(LoggedSlice slice, SliceId id, ByteBuffer content) {

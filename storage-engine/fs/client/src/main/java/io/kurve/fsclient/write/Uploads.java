@@ -17,12 +17,15 @@ import io.kurve.fsclient.session.FileState;
 import io.kurve.fsclient.session.Inodes;
 import io.kurve.fsclient.session.MountContext;
 import io.kurve.fsclient.session.PendingSlice;
+import io.kurve.fsclient.session.PendingSlice.Delivery;
 import io.kurve.fsclient.session.Session;
+import io.kurve.fsclient.v1.BatchAnswered;
+import io.kurve.fsclient.v1.Batched;
 import io.kurve.fsclient.v1.LogEntry;
 import io.kurve.fsclient.v1.Settled;
-import io.kurve.fsprotocol.v1.Commit;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
+import io.kurve.fsprotocol.v1.SetAttributes;
 import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.fsprotocol.v1.SliceId;
 import java.io.IOException;
@@ -31,6 +34,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
@@ -44,7 +48,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes sealed slices to the store, and then commits them (F7). Each slice has a thread. A file's
- * uploads start in order and run side by side; its commits go one at a time.
+ * uploads start in order and run side by side; its commits go one request at a time. A small slice
+ * skips the store, and travels in a {@link BatchCommit}.
  */
 public final class Uploads {
   private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
@@ -66,6 +71,7 @@ public final class Uploads {
   private final Inodes inodes;
   private final Credit credit;
   private final SliceIds ids;
+  private final BatchCommit batches;
   // Guarded by the ledger.
   private final Set<FileState> files = new LinkedHashSet<>();
   private final Set<FileState> waitingForWindow = new LinkedHashSet<>();
@@ -82,6 +88,7 @@ public final class Uploads {
     this.inodes = inodes;
     this.credit = credit;
     this.ids = ids;
+    this.batches = new BatchCommit(mount);
   }
 
   public long pendingBytes() {
@@ -266,25 +273,94 @@ public final class Uploads {
             .id()
             .orElseGet(
                 () -> persist(slice, "allocating slice ids", () -> ids.name(logged.number())));
-    Optional<String> damage = Optional.empty();
-    if (!isCommitSent(slice)) {
-      try {
-        upload(slice, id);
-      } catch (IOException e) {
-        lifetime.check();
-        damage = Optional.of("the cache file is damaged: " + e);
+    boolean inheritsBatch;
+    boolean inheritsCommit;
+    synchronized (ledger) {
+      inheritsBatch = slice.isSettled() || ledger.state().batchOf(logged.number()).isPresent();
+      // If a predecessor has sent the commit, the slice is stored, or even collected already.
+      inheritsCommit = !inheritsBatch && ledger.state().isSent(logged.number());
+    }
+    boolean skipsStore = inheritsBatch || (!inheritsCommit && batches.mayInline(logged));
+    Optional<String> damage = skipsStore || inheritsCommit ? Optional.empty() : store(slice, id);
+    if (!inheritsBatch && !inheritsCommit && damage.isEmpty()) {
+      decide(slice, skipsStore ? Delivery.INLINE : Delivery.STORED);
+    }
+    synchronized (ledger) {
+      ledger.await(() -> slice.isSettled() || slice.equals(file.pending.peekFirst()));
+      if (slice.isSettled()) {
+        return;
       }
     }
-    ledger.await(() -> slice.equals(file.pending.peekFirst()));
+    if (commitBatch(file)) {
+      return;
+    }
+    if (skipsStore) {
+      damage = store(slice, id);
+    }
     if (damage.isPresent()) {
       keepAsLost(slice, damage.get());
       settle(file, slice, FileReply.newBuilder().setErrno(Errno.EIO.number()).build());
-      return;
+    } else {
+      commitAlone(file, slice, id);
     }
+  }
+
+  /** Returns what is wrong with the slice's cache file. */
+  private Optional<String> store(PendingSlice slice, SliceId id) {
+    try {
+      upload(slice, id);
+      return Optional.empty();
+    } catch (IOException e) {
+      lifetime.check();
+      return Optional.of("the cache file is damaged: " + e);
+    }
+  }
+
+  private void decide(PendingSlice slice, Delivery delivery) {
+    if (delivery == Delivery.INLINE) {
+      keepCached(slice, slice.logged.describe());
+    }
+    synchronized (ledger) {
+      slice.delivery = delivery;
+    }
+  }
+
+  /** Returns whether the file's first slice is settled. */
+  private boolean commitBatch(FileState file) {
+    Optional<Batched> batch = batches.begin(file);
+    if (batch.isEmpty()) {
+      return false;
+    }
+    List<PendingSlice> members;
+    synchronized (ledger) {
+      members = file.pending.stream().limit(batch.get().getMembersCount()).toList();
+    }
+    PendingSlice first = members.getFirst();
+    FileReply reply =
+        persist(
+            first, "a commit", () -> inodes.learnFrom(() -> batches.send(batch.get(), members)));
+    List<PendingSlice> committed = members.subList(0, reply.getAppliedSteps());
+    committed.forEach(slice -> slice.timesApplied = slice.logged.times().isPresent());
+    BatchAnswered.Builder answered =
+        BatchAnswered.newBuilder()
+            .setFirstSlice(first.logged.number())
+            .setCommitted(committed.size());
+    if (committed.isEmpty()) {
+      ledger.record(LogEntry.newBuilder().setBatchAnswered(answered));
+      return false;
+    }
+    settle(file, committed, LogEntry.newBuilder().setBatchAnswered(answered), reply);
+    return true;
+  }
+
+  private void commitAlone(FileState file, PendingSlice slice, SliceId id) {
+    LoggedSlice logged = slice.logged;
     Supplier<FileReply> commit =
         logged.isAppend() ? append(slice, id)::run : () -> commit(logged, id);
     FileReply reply = persist(slice, "a commit", () -> inodes.learnFrom(commit));
-    if (reply.getErrno() != 0) {
+    if (reply.getErrno() == 0) {
+      reply = setTimes(slice).orElse(reply);
+    } else {
       keepAsLost(
           slice,
           reply.getErrno() == Errno.ESTALE.number()
@@ -294,16 +370,37 @@ public final class Uploads {
     settle(file, slice, reply);
   }
 
-  private FileReply commit(LoggedSlice logged, SliceId id) {
-    Commit.Builder commit = logged.commit(id, mount.session().id()).setCredit(logged.credit());
-    // The log of an earlier release has no position.
-    if (logged.origin().getPosition() != 0) {
-      commit
-          .getBasisBuilder()
-          .setPosition(logged.origin().getPosition())
-          .setDataVersion(logged.origin().getDataVersion());
+  /** Returns the reply if the slice has times, and the file has got them. */
+  private Optional<FileReply> setTimes(PendingSlice slice) {
+    Optional<SetAttributes> times;
+    synchronized (ledger) {
+      times = slice.logged.times();
     }
-    return mount.session().commit(logged.number(), FileRequest.newBuilder().setCommit(commit));
+    if (times.isEmpty()) {
+      return Optional.empty();
+    }
+    FileRequest.Builder change = FileRequest.newBuilder().setSetAttributes(times.get());
+    FileReply reply =
+        persist(
+            slice,
+            "setting times",
+            () -> inodes.learnFrom(() -> mount.session().changeRepeatably(change)));
+    if (reply.getErrno() != 0) {
+      LOG.warn(
+          "Inode {} of {} keeps the time of its last write: {}",
+          times.get().getInode(),
+          mount.settings().fileSystem(),
+          Errno.describe(reply.getErrno()));
+      return Optional.empty();
+    }
+    slice.timesApplied = true;
+    return Optional.of(reply);
+  }
+
+  private FileReply commit(LoggedSlice logged, SliceId id) {
+    Session session = mount.session();
+    return session.commit(
+        logged.number(), FileRequest.newBuilder().setCommit(logged.liveCommit(id, session.id())));
   }
 
   private AppendCommit append(PendingSlice slice, SliceId id) {
@@ -356,11 +453,9 @@ public final class Uploads {
     }
   }
 
-  /** If a predecessor has sent the commit, the slice is stored, or even collected already. */
-  private boolean isCommitSent(PendingSlice slice) {
-    synchronized (ledger) {
-      return ledger.state().slotOfSlice(slice.logged.number()).isPresent();
-    }
+  private void keepCached(PendingSlice slice, Slice described) {
+    lifetime.inCache(
+        () -> mount.cache().link(described, mount.folder().slice(slice.logged.number())));
   }
 
   private void upload(PendingSlice slice, SliceId id) throws IOException {
@@ -368,8 +463,7 @@ public final class Uploads {
     ByteBuffer content = SliceParts.all(described).read(slice.content);
     lifetime.check();
     CompletionStage<Void> put = mount.store().put(described.getId(), content);
-    lifetime.inCache(
-        () -> mount.cache().link(described, mount.folder().slice(slice.logged.number())));
+    keepCached(slice, described);
     for (Backoff backoff = Retries.afterFailure(); ; ) {
       try {
         lifetime.await(put);
@@ -419,37 +513,53 @@ public final class Uploads {
   }
 
   private void settle(FileState file, PendingSlice slice, FileReply reply) {
-    LoggedSlice logged = slice.logged;
+    Settled.Builder settled =
+        Settled.newBuilder().setSlice(slice.logged.number()).setErrno(reply.getErrno());
+    settle(file, List.of(slice), LogEntry.newBuilder().setSettled(settled), reply);
+  }
+
+  /** Settles the file's first slices, which one reply and one log entry cover. */
+  private void settle(
+      FileState file, List<PendingSlice> slices, LogEntry.Builder entry, FileReply reply) {
     synchronized (ledger) {
-      Settled.Builder settled =
-          Settled.newBuilder().setSlice(logged.number()).setErrno(reply.getErrno());
-      ledger.record(LogEntry.newBuilder().setSettled(settled));
-      slice.stage = PendingSlice.Stage.SETTLED;
+      ledger.record(entry);
       if (reply.getErrno() == 0) {
-        file.observeCommit(reply.getAttributes(), logged);
+        file.observeCommit(
+            reply.getAttributes(), slices.stream().map(slice -> slice.logged).toList());
       } else {
         file.pages.invalidate();
         inodes.forgetAttributes(file.inode);
       }
-      file.pending.removeFirst();
-      if (file.pending.isEmpty()) {
-        files.remove(file);
-      }
-      inodes.unpin(file);
-      credit.settle(logged.credit());
-      count(-1, -logged.length());
-      windowBytes -= weight(slice);
-      mount.uploadMemory().add(-logged.length());
+      slices.forEach(slice -> dequeue(file, slice));
       waitingForWindow.add(file);
       startWaiting();
       ledger.wake();
     }
-    close(slice);
-    try {
-      lifetime.inFolder(() -> Files.deleteIfExists(mount.folder().slice(logged.number())));
-    } catch (IOException e) {
-      LOG.warn("{}", Folders.failure(mount.folder().path(), e).oneLine());
+    for (PendingSlice slice : slices) {
+      close(slice);
+      try {
+        lifetime.inFolder(() -> Files.deleteIfExists(mount.folder().slice(slice.logged.number())));
+      } catch (IOException e) {
+        LOG.warn("{}", Folders.failure(mount.folder().path(), e).oneLine());
+      }
     }
+  }
+
+  private void dequeue(FileState file, PendingSlice slice) {
+    LoggedSlice logged = slice.logged;
+    // A member of a predecessor's batch may still wait for its place in the window.
+    if (slice.stage == PendingSlice.Stage.UPLOADING) {
+      windowBytes -= weight(slice);
+      mount.uploadMemory().add(-logged.length());
+    }
+    slice.stage = PendingSlice.Stage.SETTLED;
+    file.pending.removeFirst();
+    if (file.pending.isEmpty()) {
+      files.remove(file);
+    }
+    inodes.unpin(file);
+    credit.settle(logged.credit());
+    count(-1, -logged.length());
   }
 
   private boolean fitsWindow(int bytes) {

@@ -23,6 +23,7 @@ import io.kurve.fsclient.v1.Written;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.Extent;
 import io.kurve.fsprotocol.v1.Feature;
+import io.kurve.fsprotocol.v1.SetAttributes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -82,6 +83,7 @@ public final class Writes {
   private final Inodes inodes;
   private final Credit credit;
   private final Uploads uploads;
+  private final AttributeOrder attributeOrder;
   private final InstantSource clock;
   private final AtomicLong lastSlice;
 
@@ -93,6 +95,7 @@ public final class Writes {
     this.inodes = inodes;
     this.credit = credit;
     this.uploads = uploads;
+    this.attributeOrder = new AttributeOrder(mount, uploads, clock);
     this.clock = clock;
     this.lastSlice = new AtomicLong(ledger.state().lastSlice());
   }
@@ -169,6 +172,14 @@ public final class Writes {
     } finally {
       file.writer.unlock();
     }
+  }
+
+  /**
+   * Orders the change behind the file's pending data, and returns what is still to be sent. The
+   * caller holds the file's writer lock.
+   */
+  public Optional<SetAttributes> order(FileState file, SetAttributes change) {
+    return attributeOrder.behindWrites(file, change);
   }
 
   /** The kernel splits a cached write after its first page if it has not read that page. */

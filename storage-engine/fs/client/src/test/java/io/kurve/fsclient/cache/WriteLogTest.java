@@ -3,11 +3,14 @@ package io.kurve.fsclient.cache;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.kurve.fsclient.CacheMode;
 import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.MountSettings;
 import io.kurve.fsclient.MountStatus;
 import io.kurve.fsclient.session.Session;
+import io.kurve.fsclient.v1.BatchAnswered;
+import io.kurve.fsclient.v1.Batched;
 import io.kurve.fsclient.v1.Handle;
 import io.kurve.fsclient.v1.LockOwner;
 import io.kurve.fsclient.v1.LogEntry;
@@ -16,8 +19,10 @@ import io.kurve.fsclient.v1.Origin;
 import io.kurve.fsclient.v1.Progress;
 import io.kurve.fsclient.v1.Settled;
 import io.kurve.fsclient.v1.SlotTaken;
+import io.kurve.fsclient.v1.TimesSet;
 import io.kurve.fsclient.v1.Written;
 import io.kurve.fsprotocol.v1.Extent;
+import io.kurve.fsprotocol.v1.SetAttributes;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.fsprotocol.v1.Time;
 import io.kurve.testkit.golden.GoldenFile;
@@ -100,6 +105,37 @@ final class WriteLogTest {
     Handle handle = Handle.newBuilder().setUpdatesAccessTime(true).setAppends(true).build();
     new GoldenFile(WriteLogTest.class, "write-log-appends-v1.hex")
         .assertWrites(origin.toByteString().concat(handle.toByteString()).toByteArray());
+  }
+
+  /** Earlier releases refuse an unknown kind of entry, but would ignore an unknown field. */
+  @Test
+  void f21BatchesAndTimesAreNewKindsOfEntry() {
+    Batched.Member.Builder inline = Batched.Member.newBuilder().setSlice(1).setInline(true);
+    List<LogEntry> added =
+        List.of(
+            entry()
+                .setTimesSet(
+                    TimesSet.newBuilder()
+                        .setSlice(1)
+                        .setTime(Time.newBuilder().setSeconds(1001))
+                        .setTimes(
+                            SetAttributes.newBuilder().setMtime(Time.newBuilder().setSeconds(7))))
+                .build(),
+            entry().setBatched(Batched.newBuilder().addMembers(inline)).build(),
+            entry()
+                .setBatchAnswered(BatchAnswered.newBuilder().setFirstSlice(1).setCommitted(1))
+                .build());
+    new GoldenFile(WriteLogTest.class, "write-log-batches-v1.hex")
+        .assertWrites(
+            ByteString.copyFrom(added.stream().map(LogEntry::toByteString).toList()).toByteArray());
+
+    MountState sent =
+        new MountState(Stream.concat(everyKind().stream(), added.stream().limit(2)).toList());
+    assertThat(sent.snapshot()).contains(added.get(0), added.get(1));
+    MountState answered =
+        new MountState(Stream.concat(sent.snapshot().stream(), Stream.of(added.get(2))).toList());
+    assertThat(answered.slices()).isEmpty();
+    assertThat(answered.isSent(1)).isFalse();
   }
 
   @Test

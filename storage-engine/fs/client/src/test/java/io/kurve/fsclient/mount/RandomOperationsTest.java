@@ -16,7 +16,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Two mounts take turns on a few files, while hosts are killed and the bucket fails. */
 @Timeout(120)
@@ -28,11 +28,14 @@ final class RandomOperationsTest {
   @TempDir private Path root;
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
-  void f8f10f12f13FilesEqualTheModel(long seed) {
+  @CsvSource({"1, 0", "2, 0", "3, 0", "4, 1000000", "5, 1000000", "6, 20000"})
+  void f8f10f12f13FilesEqualTheModel(long seed, long maxInlineBytes) {
     Random random = new Random(seed);
     Random faults = new Random(-seed);
     try (TestFileSystem fs = new TestFileSystem(root)) {
+      if (maxInlineBytes > 0) {
+        fs.allowInlineSlices(maxInlineBytes);
+      }
       List<TestHost> hosts = List.of(fs.mount("a"), fs.mount("b", CacheMode.THROUGH, 2 * MIB));
       byte[][] model = new byte[FILES][0];
       for (int i = 0; i < FILES; i++) {

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -79,6 +80,28 @@ final class TestFileSystem implements AutoCloseable {
             loop,
             random,
             new TaskLimit(loop)));
+  }
+
+  /** Moves to record format 2. The slices stay inline until compaction is started. */
+  void allowInlineSlices(long maxBytes) {
+    onLoop(() -> {
+      namespace.listen(
+          new Namespace.Listener() {
+            @Override
+            public long maxInlineBytes() {
+              return maxBytes;
+            }
+          });
+      return namespace.upgrade();
+    });
+  }
+
+  long inlineBytes() {
+    return onLoop(() -> namespace.transact(records -> records.header().getInlineBytes()));
+  }
+
+  private <T> T onLoop(Supplier<CompletionStage<T>> work) {
+    return Stages.await(CompletableFuture.supplyAsync(work, loop).thenCompose(stage -> stage));
   }
 
   FileReply administer(FileRequest.Builder request) {

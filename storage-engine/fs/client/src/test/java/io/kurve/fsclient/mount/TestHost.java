@@ -18,6 +18,7 @@ import io.kurve.fsclient.MountStatus;
 import io.kurve.fsclient.Mounts;
 import io.kurve.fsclient.SuspendedException;
 import io.kurve.fsprotocol.FileMetadata;
+import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.Fallocate;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
@@ -26,6 +27,7 @@ import io.kurve.fsprotocol.v1.Make;
 import io.kurve.fsprotocol.v1.Remove;
 import io.kurve.fsprotocol.v1.Rename;
 import io.kurve.fsprotocol.v1.SetAttributes;
+import io.kurve.fsprotocol.v1.Time;
 import io.prometheus.client.CollectorRegistry;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -219,7 +221,7 @@ final class TestHost {
   }
 
   long inode(String name) {
-    return call((files, _) -> files.lookup(ROOT_INODE, ByteString.copyFromUtf8(name))).getInode();
+    return attributes(name).getInode();
   }
 
   Open open(String name, int flags) {
@@ -254,6 +256,18 @@ final class TestHost {
   void truncate(Open file, long size) {
     SetAttributes change = SetAttributes.newBuilder().setInode(file.inode()).setSize(size).build();
     call((files, request) -> files.setAttributes(request, change));
+  }
+
+  Attributes setMtime(Open file, long seconds) {
+    SetAttributes.Builder change =
+        SetAttributes.newBuilder()
+            .setInode(file.inode())
+            .setMtime(Time.newBuilder().setSeconds(seconds));
+    return call((files, request) -> files.setAttributes(request, change.build()));
+  }
+
+  Attributes attributes(String name) {
+    return call((files, _) -> files.lookup(ROOT_INODE, ByteString.copyFromUtf8(name)));
   }
 
   void punch(Open file, long offset, long length) {

@@ -1,5 +1,6 @@
 package io.kurve.metaserver.maintenance;
 
+import com.google.protobuf.ByteString;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.time.EventLoop;
@@ -10,9 +11,11 @@ import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.Block;
+import io.kurve.metaserver.records.InlineSlices;
 import io.kurve.metaserver.records.v1.BlockRecord;
 import io.kurve.metaserver.volume.Checksums;
 import java.nio.ByteBuffer;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,9 +23,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The content of the one slice that replaces a block's slices. Only verified bytes are copied. */
+/**
+ * The content of the one slice that replaces some of a block's slices. Only verified bytes are
+ * copied.
+ */
 final class BlockCopy {
   /** How many slices are read at a time. */
   private static final int LANES = 4;
@@ -32,7 +39,7 @@ final class BlockCopy {
   private static final int PART = FileLimits.CHECKSUM_BYTES;
 
   private final Block block;
-  private final List<Block.Span> spans;
+  private final Map<SliceId, ByteString> inline;
   private final ByteBuffer content;
 
   /** For each extent's file offset, its place in the content. */
@@ -40,9 +47,13 @@ final class BlockCopy {
 
   private final Map<Slice, KurveException> unreadable = new LinkedHashMap<>();
 
-  BlockCopy(Block block) {
+  /**
+   * @param inline the bytes of the block's inline slices
+   */
+  BlockCopy(Block block, Map<SliceId, ByteString> inline) {
     this.block = block;
-    this.spans = block.spans();
+    this.inline = inline;
+    List<Block.Span> spans = block.spans();
     this.content = ByteBuffer.allocate(spans.stream().mapToInt(Block.Span::length).sum());
     int span = 0;
     int spanPlace = 0;
@@ -54,6 +65,23 @@ final class BlockCopy {
           extent.getFileOffset(),
           spanPlace + (int) (extent.getFileOffset() - spans.get(span).start()));
     }
+  }
+
+  /** The most heap that a copy takes: its content, the inline slices, and the largest reads. */
+  static long heapBytes(Block block) {
+    Map<Boolean, List<Integer>> lengths =
+        block.slices().stream()
+            .collect(
+                Collectors.partitioningBy(
+                    InlineSlices::isInline,
+                    Collectors.mapping(Slice::getLength, Collectors.toList())));
+    return block.spans().stream().mapToLong(Block.Span::length).sum()
+        + lengths.getOrDefault(true, List.of()).stream().mapToLong(Integer::longValue).sum()
+        + lengths.getOrDefault(false, List.of()).stream()
+            .sorted(Comparator.reverseOrder())
+            .limit(LANES)
+            .mapToLong(Integer::longValue)
+            .sum();
   }
 
   /** Ends with the slices that are missing or damaged. If there are none, the copy is complete. */
@@ -101,21 +129,23 @@ final class BlockCopy {
             .max()
             .orElseThrow();
     int length = Math.min(slice.getLength(), Math.ceilDiv(used, PART) * PART) - from;
-    return slices
-        .get(slice.getId(), from, length)
-        .thenAcceptAsync(
-            stored -> {
-              if (stored.remaining() != length) {
-                throw damaged(slice, "is too short");
-              }
-              ByteBuffer parts = stored.slice();
-              verify(slice, extents, parts, from);
-              for (Extent extent : extents) {
-                content.put(
-                    placeOf(extent), parts, extent.getSliceOffset() - from, extent.getLength());
-              }
-            },
-            loop);
+    ByteString held = inline.get(slice.getId());
+    CompletionStage<ByteBuffer> read =
+        held == null
+            ? slices.get(slice.getId(), from, length)
+            : CompletableFuture.completedStage(held.asReadOnlyByteBuffer());
+    return read.thenAcceptAsync(
+        stored -> {
+          if (stored.remaining() != length) {
+            throw damaged(slice, "is too short");
+          }
+          ByteBuffer parts = stored.slice();
+          verify(slice, extents, parts, from);
+          for (Extent extent : extents) {
+            content.put(placeOf(extent), parts, extent.getSliceOffset() - from, extent.getLength());
+          }
+        },
+        loop);
   }
 
   private int placeOf(Extent extent) {
@@ -150,21 +180,27 @@ final class BlockCopy {
 
   /** The block as it is with the content stored under this id. */
   Block storedAs(SliceId id) {
-    Slice.Builder slice = Slice.newBuilder().setId(id).setLength(content.limit());
+    Slice.Builder slice = Slice.newBuilder().setId(id);
     for (int offset = 0; offset < content.limit(); offset += PART) {
       slice.addChecksums(checksum(content, offset));
     }
-    BlockRecord.Builder record = BlockRecord.newBuilder().addSlices(slice);
+    return layOut(block, slice);
+  }
+
+  /** The block with all its data in this slice, which gets its length here. */
+  static Block layOut(Block block, Slice.Builder slice) {
+    BlockRecord.Builder record = BlockRecord.newBuilder();
     int place = 0;
-    for (Block.Span span : spans) {
+    for (Block.Span span : block.spans()) {
       record.addExtents(
           Extent.newBuilder()
               .setFileOffset(span.start())
               .setLength(span.length())
-              .setSlice(id.getId())
+              .setSlice(slice.getId().getId())
               .setSliceOffset(place));
       place += span.length();
     }
-    return new Block(block.inode(), block.index(), record.build());
+    return new Block(
+        block.inode(), block.index(), record.addSlices(slice.setLength(place)).build());
   }
 }

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -26,6 +27,14 @@ import java.util.stream.Stream;
  * passes other requests on. Only {@link #problem} must be called on the event loop.
  */
 public final class Maintenance implements FileMetadata, AutoCloseable {
+  static final long BUCKET_INLINE_BYTES = 32 << 20;
+
+  /** With one block's copy, this fits into the reserve of a full data volume (F20). */
+  static final long VOLUME_INLINE_BYTES = 8 << 20;
+
+  /** Often enough that a run of synced appends never fills its block and waits. */
+  private static final int BATCHES_PER_WAKE = 16;
+
   private static final Duration PAUSE = Duration.ofSeconds(1);
   private static final Duration SWEEP_PAUSE = Duration.ofSeconds(10);
 
@@ -37,6 +46,8 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
   private final Chore collection;
   private final Chore compaction;
   private final List<Chore> chores;
+  private final long maxInlineBytes;
+  private final AtomicLong batches = new AtomicLong();
   private Optional<Check> check = Optional.empty();
 
   private Maintenance(
@@ -51,30 +62,16 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
     this.slices = slices;
     this.ownership = ownership;
     this.loop = loop;
-    Compactor copier = new Compactor(namespace, slices, loop, random, compactions, spaceIsShort);
+    this.maxInlineBytes = ownership.isPresent() ? BUCKET_INLINE_BYTES : VOLUME_INLINE_BYTES;
+    Compactor copier =
+        new Compactor(namespace, slices, loop, random, compactions, spaceIsShort, maxInlineBytes);
     Chore collecting =
         new Chore(
             "collection", loop, PAUSE, new Collector(namespace, slices, ownership, loop)::step);
     Sweeper sweeper = new Sweeper(namespace, slices, loop, copier::isWriting, spaceIsShort);
     this.compactor = copier;
     this.collection = collecting;
-    // Compaction frees space only once the slices that it has replaced are collected.
-    this.compaction =
-        new Chore(
-            "compaction",
-            loop,
-            PAUSE,
-            () ->
-                copier
-                    .step()
-                    .thenApplyAsync(
-                        worked -> {
-                          if (worked) {
-                            collecting.wake();
-                          }
-                          return worked;
-                        },
-                        loop));
+    this.compaction = new Chore("compaction", loop, PAUSE, copier::step);
     this.chores =
         Stream.concat(
                 ownership.stream()
@@ -126,6 +123,11 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
   }
 
   private void start() {
+    // Compaction frees space only once the slices that it has replaced are collected.
+    compactor.afterEach(() -> {
+      collection.wake();
+      compaction.wake();
+    });
     namespace.listen(
         new Namespace.Listener() {
           @Override
@@ -139,6 +141,11 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
           }
 
           @Override
+          public long maxInlineBytes() {
+            return maxInlineBytes;
+          }
+
+          @Override
           public void changed(long inode, long bytes, int inodes) {
             check.ifPresent(running -> running.changed(inode, bytes, inodes));
           }
@@ -148,6 +155,9 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
 
   @Override
   public CompletionStage<FileReply> call(FileRequest request) {
+    if (request.hasBatch() && batches.incrementAndGet() % BATCHES_PER_WAKE == 0) {
+      loop.execute(compaction::wake);
+    }
     if (request.hasAdopt()) {
       return adopt();
     }

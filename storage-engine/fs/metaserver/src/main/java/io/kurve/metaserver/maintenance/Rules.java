@@ -1,10 +1,12 @@
 package io.kurve.metaserver.maintenance;
 
+import com.google.protobuf.ByteString;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.Extent;
 import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.metaserver.records.Block;
 import io.kurve.metaserver.records.Blocks;
+import io.kurve.metaserver.records.InlineSlices;
 import io.kurve.metaserver.records.Inode;
 import io.kurve.metaserver.records.Key;
 import io.kurve.metaserver.records.Records;
@@ -12,7 +14,9 @@ import io.kurve.metaserver.records.Table;
 import io.kurve.metaserver.records.v1.EntryRecord;
 import io.kurve.metaserver.records.v1.SessionRecord;
 import io.kurve.metaserver.records.v1.SliceRecord;
+import io.kurve.metaserver.volume.Checksums;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -111,9 +115,15 @@ record Rules(Records records, Consumer<String> problems) {
     for (Slice slice : block.slices()) {
       long id = slice.getId().getId();
       lengths.put(id, slice.getLength());
-      require(
-          records.has(Table.SLICES.key(id)) && !records.has(Table.DOOMED.key(id)),
-          name + " uses slice " + id + ", which is unrecorded or doomed");
+      if (InlineSlices.isInline(slice)) {
+        require(
+            isIntact(block, slice),
+            name + " uses inline slice " + id + ", which is damaged or not queued for the store");
+      } else {
+        require(
+            records.has(Table.SLICES.key(id)) && !records.has(Table.DOOMED.key(id)),
+            name + " uses slice " + id + ", which is unrecorded or doomed");
+      }
     }
     long end = block.start();
     for (Extent extent : block.extents()) {
@@ -131,6 +141,14 @@ record Rules(Records records, Consumer<String> problems) {
     require(
         Blocks.candidateKey(block).map(records::has).orElse(true),
         name + " is not listed for compaction");
+  }
+
+  private boolean isIntact(Block block, Slice slice) {
+    InlineSlices inline = new InlineSlices(records);
+    ByteString content = inline.read(slice.getId());
+    return inline.isQueued(block, slice)
+        && content.size() == slice.getLength()
+        && slice.getChecksumsList().equals(List.of(Checksums.of(content.asReadOnlyByteBuffer())));
   }
 
   /** The slice that a row of {@link Table#SLICES} stands for. */

@@ -12,18 +12,23 @@ import java.util.function.Supplier;
 
 /**
  * Runs a few tasks at a time, in the order of arrival. A task that stalls while others wait loses
- * its place, so that one file system cannot stop the others. A file system queues one task at a
- * time. Calls and completions are on the loop.
+ * its place, so that one file system cannot stop the others. Small tasks share a place. Calls and
+ * completions are on the loop.
  */
 public final class TaskLimit {
   public static final int MAX_RUNNING = 8;
+
+  /** The heap that the largest task takes. */
+  public static final long PLACE_BYTES = 20 << 20;
+
   public static final Duration STALL_TIME = Duration.ofSeconds(30);
 
   private final EventLoop loop;
   private final Deque<Task> waiting = new ArrayDeque<>();
   private final Map<Task, EventLoop.Timer> running = new HashMap<>();
+  private long runningBytes;
 
-  private record Task(CompletableFuture<Boolean> admitted, Runnable whenDisplaced) {}
+  private record Task(CompletableFuture<Boolean> admitted, long bytes, Runnable whenDisplaced) {}
 
   public TaskLimit(EventLoop loop) {
     this.loop = loop;
@@ -33,7 +38,13 @@ public final class TaskLimit {
    * @param whenDisplaced runs if the work loses its place; the work itself is not stopped
    */
   public <T> CompletionStage<T> run(Supplier<CompletionStage<T>> work, Runnable whenDisplaced) {
-    Task task = new Task(new CompletableFuture<>(), whenDisplaced);
+    return run(PLACE_BYTES, work, whenDisplaced);
+  }
+
+  /** Runs a task that takes only so much of a place. */
+  public <T> CompletionStage<T> run(
+      long bytes, Supplier<CompletionStage<T>> work, Runnable whenDisplaced) {
+    Task task = new Task(new CompletableFuture<>(), Math.min(bytes, PLACE_BYTES), whenDisplaced);
     waiting.add(task);
     admitNext();
     return task.admitted()
@@ -42,8 +53,10 @@ public final class TaskLimit {
   }
 
   private void admitNext() {
-    if (running.size() < MAX_RUNNING && !waiting.isEmpty()) {
+    while (!waiting.isEmpty()
+        && runningBytes + waiting.element().bytes() <= MAX_RUNNING * PLACE_BYTES) {
       Task task = waiting.remove();
+      runningBytes += task.bytes();
       watch(task);
       task.admitted().complete(true);
     }
@@ -68,6 +81,7 @@ public final class TaskLimit {
     EventLoop.Timer timer = running.remove(task);
     if (timer != null) {
       timer.cancel();
+      runningBytes -= task.bytes();
       admitNext();
     }
   }

@@ -18,7 +18,6 @@ import io.kurve.metaserver.records.Table;
 import io.kurve.metaserver.records.v1.SessionRecord;
 import io.kurve.metaserver.records.v1.SlotRecord;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** One transaction for one request: checks its session and slot, and runs its operation. */
@@ -58,7 +57,7 @@ final class Attempt {
   private final Liveness liveness;
   private final SpaceHolders holders;
   private final RandomSource random;
-  private final Predicate<Block> cannotBeCompacted;
+  private final Namespace.Listener maintenance;
 
   Attempt(
       FileRequest request,
@@ -67,7 +66,7 @@ final class Attempt {
       Admission admission,
       CacheMode mode,
       RandomSource random,
-      Predicate<Block> cannotBeCompacted) {
+      Namespace.Listener maintenance) {
     this.records = quota.records();
     this.request = request;
     this.space = space;
@@ -76,7 +75,7 @@ final class Attempt {
     this.liveness = admission.liveness();
     this.holders = new SpaceHolders(admission, mode, request.getSession());
     this.random = random;
-    this.cannotBeCompacted = cannotBeCompacted;
+    this.maintenance = maintenance;
   }
 
   Outcome run() {
@@ -169,7 +168,7 @@ final class Attempt {
       return switch (interruption.why()) {
         case Interruption.Refused(Errno errno) -> answered(Refusals.reply(errno));
         case Interruption.Crowded(Block block) ->
-            cannotBeCompacted.test(block)
+            maintenance.cannotBeCompacted(block)
                 ? answered(Refusals.reply(Errno.EIO))
                 : Unanswered.AWAITS_COMPACTION;
         case Interruption.OverQuota() ->
@@ -182,6 +181,10 @@ final class Attempt {
   }
 
   private Outcome withFullStore() {
+    if (request.hasBatch()) {
+      // The mount then stores the slices, and its plain commits may use the reserve.
+      return answered(Refusals.reply(Errno.EBUSY));
+    }
     if (holders.reclaimMetadataSpace()) {
       return Unanswered.AWAITS_DELETIONS;
     }
@@ -222,6 +225,7 @@ final class Attempt {
           GET_XATTR,
           LIST_XATTRS,
           READ_MAP,
+          READ_INLINE,
           TEST_LOCK ->
           Kind.READ;
       case RESERVE_CREDIT, LOCK, UNLOCK -> Kind.SESSION_CHANGE;
@@ -235,6 +239,7 @@ final class Attempt {
           FALLOCATE,
           COMMIT,
           APPEND,
+          BATCH,
           NOTE_ACCESSES,
           ALLOCATE_SLICE_IDS ->
           Kind.FILE_CHANGE;
@@ -278,6 +283,11 @@ final class Attempt {
       case FALLOCATE -> contents.fallocate(request.getFallocate());
       case COMMIT -> Optional.of(new Commits(records, quota, session).commit(request.getCommit()));
       case APPEND -> Optional.of(new Commits(records, quota, session).append(request.getAppend()));
+      case BATCH ->
+          Optional.of(
+              new Batches(records, quota, session.getId(), maintenance.maxInlineBytes())
+                  .apply(request.getBatch()));
+      case READ_INLINE -> Optional.of(Batches.readInline(records, request.getReadInline()));
       case NOTE_ACCESSES -> Optional.of(inodes.noteAccesses(request.getNoteAccesses()));
       case ALLOCATE_SLICE_IDS -> {
         // Answered writes need the ids.

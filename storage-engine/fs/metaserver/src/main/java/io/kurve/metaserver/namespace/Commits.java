@@ -2,6 +2,7 @@ package io.kurve.metaserver.namespace;
 
 import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 
+import com.google.protobuf.ByteString;
 import io.kurve.core.failure.Errno;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.Writers;
@@ -14,6 +15,7 @@ import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.metaserver.records.Block;
 import io.kurve.metaserver.records.Blocks;
+import io.kurve.metaserver.records.InlineSlices;
 import io.kurve.metaserver.records.Inode;
 import io.kurve.metaserver.records.Records;
 import io.kurve.metaserver.records.SliceIds;
@@ -30,8 +32,17 @@ final class Commits {
   private final Quota quota;
   private final SessionRecord session;
   private final Blocks blocks;
+  private final ByteString inline;
 
   Commits(Records records, Quota quota, SessionRecord session) {
+    this(records, quota, session, ByteString.EMPTY);
+  }
+
+  /**
+   * @param inline the bytes of a slice that is not stored; empty for a stored slice
+   */
+  Commits(Records records, Quota quota, SessionRecord session, ByteString inline) {
+    this.inline = inline;
     this.records = records;
     this.quota = quota;
     this.session = session;
@@ -46,7 +57,7 @@ final class Commits {
         commit.hasExpectedDataVersion()
             && commit.getExpectedDataVersion() != inode.attributes().getDataVersion());
     Refusals.when(Errno.ESTALE, commit.hasBasis() && isOvertaken(commit.getBasis(), inode));
-    apply(inode, List.of(change), commit.getCredit());
+    apply(inode, commit.getSlice(), List.of(change), commit.getCredit());
     if (commit.hasWriter()) {
       inode.attributes().setLastWriter(commit.getWriter());
     }
@@ -70,7 +81,7 @@ final class Commits {
     Slice slice = append.getSlice();
     if (append.hasCopy()) {
       requireUnused(append.getCopy());
-      Refusals.when(Errno.EINVAL, append.getCopy().equals(slice.getId()));
+      Refusals.when(Errno.EINVAL, append.getCopy().equals(slice.getId()) || !inline.isEmpty());
     }
     long size = inode.attributes().getSize();
     int head = (int) Math.min(slice.getLength(), BLOCK_BYTES - size % BLOCK_BYTES);
@@ -81,7 +92,7 @@ final class Commits {
       Slice copy = slice.toBuilder().setId(append.getCopy()).build();
       changes.add(overlay(inode, copy, part(copy, size, head, slice.getLength())));
     }
-    apply(inode, changes, append.getCredit());
+    apply(inode, slice, changes, append.getCredit());
     if (append.hasCopy() && head == slice.getLength()) {
       blocks.doom(append.getCopy());
     }
@@ -109,7 +120,9 @@ final class Commits {
   private Change overlay(Inode inode, Slice slice, List<Extent> extents) {
     Block before = blocks.get(inode.id(), blockOf(slice, extents));
     requireUnused(slice.getId());
-    Block after = before.overlaid(List.of(slice), extents);
+    Slice recorded =
+        slice.toBuilder().setInlineSince(inline.isEmpty() ? 0 : records.nextPosition()).build();
+    Block after = before.overlaid(List.of(recorded), extents);
     return new Change(
         before, before.extents().isEmpty() ? after.withGeneration(records.nextPosition()) : after);
   }
@@ -123,7 +136,7 @@ final class Commits {
   }
 
   /** The caller saves the inode. */
-  private void apply(Inode inode, List<Change> changes, long offeredCredit) {
+  private void apply(Inode inode, Slice slice, List<Change> changes, long offeredCredit) {
     Refusals.when(Errno.EINVAL, offeredCredit < 0);
     long credit = Math.min(offeredCredit, session.getCreditBytes());
     quota.require(
@@ -131,8 +144,12 @@ final class Commits {
             - credit);
     changes.forEach(one -> Contents.requireUncrowded(one.before(), one.after()));
 
-    // A full metadata volume refuses credit, and so new writes. These may have been answered.
-    records.transaction().useReserveForWrites();
+    if (inline.isEmpty()) {
+      // A full metadata volume refuses credit, and so new writes. These may have been answered.
+      records.transaction().useReserveForWrites();
+    } else {
+      new InlineSlices(records).write(slice.getId(), inline);
+    }
     for (Change change : changes) {
       blocks.replace(inode, change.before(), change.after());
       Contents.grow(inode, Block.end(change.after().extents().getLast()));

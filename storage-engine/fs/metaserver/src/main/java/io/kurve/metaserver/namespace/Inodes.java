@@ -88,7 +88,7 @@ record Inodes(Records records) {
     return FileReply.newBuilder();
   }
 
-  private static boolean isValid(Time time) {
+  static boolean isValid(Time time) {
     return time.getNanos() >= 0 && time.getNanos() < NANOS_PER_SECOND;
   }
 }

@@ -44,6 +44,11 @@ public final class Namespace implements FileMetadata, AutoCloseable {
       return false;
     }
 
+    /** How many bytes of inline slices may wait for compaction. */
+    default long maxInlineBytes() {
+      return 0;
+    }
+
     @Override
     default void changed(long inode, long bytes, int inodes) {}
   }
@@ -180,7 +185,7 @@ public final class Namespace implements FileMetadata, AutoCloseable {
                 new Admission(records, liveness, this::orphansMayGo),
                 mode,
                 random,
-                listener::cannotBeCompacted)
+                listener)
             .run();
     if (!(outcome instanceof Attempt.Answered(FileReply reply))) {
       return outcome;

@@ -21,7 +21,9 @@ import java.util.stream.Stream;
 public record Block(long inode, long index, BlockRecord record) {
   private static final int CROWDED_SLICES = 64;
   private static final int CROWDED_EXTENTS = 2048;
-  private static final int TIDY_SLICES = 8;
+
+  /** A block with more slices is due for compaction. */
+  public static final int TIDY_SLICES = 8;
 
   /** How soon a block is compacted. The order is stored in keys. */
   public enum Urgency {
@@ -170,7 +172,16 @@ public record Block(long inode, long index, BlockRecord record) {
   }
 
   public boolean isCrowded() {
-    return slices().size() >= CROWDED_SLICES || extents().size() >= CROWDED_EXTENTS;
+    return slices().size() >= CROWDED_SLICES || hasTooManyExtents();
+  }
+
+  public boolean hasTooManyExtents() {
+    return extents().size() >= CROWDED_EXTENTS;
+  }
+
+  /** Whether the block is compacted even while there is enough space. */
+  public boolean needsCompaction() {
+    return urgency().filter(urgency -> urgency != Urgency.WASTEFUL).isPresent();
   }
 
   /** Empty if compaction would gain nothing. */

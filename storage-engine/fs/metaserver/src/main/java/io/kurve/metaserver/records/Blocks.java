@@ -61,12 +61,22 @@ public final class Blocks {
         key(after.inode(), after.index()),
         after.extents().isEmpty() ? ByteString.EMPTY : after.record().toByteString());
     for (Slice slice : before.slices()) {
-      if (!after.slices().contains(slice)) {
+      if (after.slices().contains(slice)) {
+        continue;
+      }
+      if (InlineSlices.isInline(slice)) {
+        new InlineSlices(records).removed(before, slice);
+      } else {
         doomUsed(slice);
       }
     }
     for (Slice slice : after.slices()) {
-      if (!before.slices().contains(slice)) {
+      if (before.slices().contains(slice)) {
+        continue;
+      }
+      if (InlineSlices.isInline(slice)) {
+        new InlineSlices(records).added(after, slice);
+      } else {
         records.put(
             Table.SLICES.key(slice.getId().getId()),
             SliceRecord.newBuilder()

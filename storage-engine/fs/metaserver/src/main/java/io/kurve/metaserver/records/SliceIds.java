@@ -43,6 +43,7 @@ public final class SliceIds {
   /** Whether the slice is committed, held or waiting for collection. */
   public static boolean isRecorded(Records records, SliceId slice) {
     return records.has(Table.SLICES.key(slice.getId()))
+        || new InlineSlices(records).has(slice)
         || records.has(Table.DOOMED.key(slice.getId()))
         || records.has(Table.HELD.key(slice.getId()));
   }

@@ -52,7 +52,11 @@ public enum Table {
   /** Journal position of the pin's opening, slice id: empty. */
   HELD_BY_PIN(0x29),
   /** Urgency, complement of the wasted bytes, inode, block: empty. */
-  CANDIDATES(0x24);
+  CANDIDATES(0x24),
+  /** Slice id: the bytes of an inline slice, split. */
+  INLINE(0x30),
+  /** Journal position of the commit, inode, block, slice id: empty. */
+  INLINE_QUEUE(0x31);
 
   private final byte code;
 

@@ -54,6 +54,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** A file system in memory with one session. Every transaction is abandoned once and run again. */
 final class Rig {
@@ -78,6 +79,12 @@ final class Rig {
 
   /** Compaction's puts are stored at once, but not answered before this ends. */
   CompletableFuture<Boolean> putsAnswered = CompletableFuture.completedFuture(true);
+
+  /** What compaction's puts fail with. */
+  @Nullable KurveException putFailure;
+
+  /** The bytes that compaction has put into the bucket. */
+  long compactedBytes;
 
   /** Only transactions that may use so much of the reserve can write. */
   ReserveUse neededReserve = ReserveUse.NONE;
@@ -299,8 +306,12 @@ final class Rig {
               .filter(one -> one.getId() == extent.getSlice())
               .findFirst()
               .orElseThrow();
-      await(slices.get(id, extent.getSliceOffset(), extent.getLength()))
-          .get(content, (int) extent.getFileOffset(), extent.getLength());
+      ByteString inline = call(request().setReadInline(id)).getValue();
+      ByteBuffer bytes =
+          inline.isEmpty()
+              ? await(slices.get(id, extent.getSliceOffset(), extent.getLength()))
+              : inline.asReadOnlyByteBuffer().position(extent.getSliceOffset());
+      bytes.get(content, (int) extent.getFileOffset(), extent.getLength());
     }
     return content;
   }
@@ -351,6 +362,10 @@ final class Rig {
   private final class HeldPuts implements ManagedSlices {
     @Override
     public CompletionStage<Void> put(SliceId slice, ByteBuffer content) {
+      if (putFailure != null) {
+        return CompletableFuture.failedStage(putFailure);
+      }
+      compactedBytes += content.remaining();
       return putsAnswered.thenAcceptBoth(slices.put(slice, content), (_, _) -> {});
     }
 

@@ -13,7 +13,6 @@ import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.GetSlice;
 import io.kurve.fsprotocol.v1.MetaserverReply;
 import io.kurve.fsprotocol.v1.MetaserverRequest;
-import io.kurve.fsprotocol.v1.PutSlice;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.protocol.data.DataClient;
 import java.nio.ByteBuffer;
@@ -84,12 +83,9 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
 
   @Override
   public CompletionStage<Void> put(SliceId slice, ByteBuffer content) {
-    PutSlice.Builder put =
-        PutSlice.newBuilder()
-            .setSlice(slice)
-            .setContent(UnsafeByteOperations.unsafeWrap(content.duplicate()));
-    return send(slices, MetaserverRequest.newBuilder().setPutSlice(put), ATTEMPT_TIME)
-        .thenAccept(_ -> {});
+    ByteString request =
+        PutSlices.encode(fileSystem, slice, UnsafeByteOperations.unsafeWrap(content.duplicate()));
+    return send(slices, request, ATTEMPT_TIME).thenAccept(_ -> {});
   }
 
   @Override
@@ -121,15 +117,17 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
 
   private CompletionStage<MetaserverReply> send(
       DataClient client, MetaserverRequest.Builder request, Duration attemptTime) {
+    return send(client, request.setFileSystem(fileSystem).build().toByteString(), attemptTime);
+  }
+
+  private CompletionStage<MetaserverReply> send(
+      DataClient client, ByteString request, Duration attemptTime) {
     CompletableFuture<MetaserverReply> result = new CompletableFuture<>();
     waiting.add(result);
     if (closed) {
       abandon(result);
     }
-    attempt(
-        new Pending(
-            client, request.setFileSystem(fileSystem).build().toByteString(), attemptTime, result),
-        FIRST_BACK_OFF_MILLIS);
+    attempt(new Pending(client, request, attemptTime, result), FIRST_BACK_OFF_MILLIS);
     return result.whenComplete((_, _) -> waiting.remove(result));
   }
 
@@ -147,7 +145,7 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
     var _ =
         used.thenCompose(address ->
                 call.client()
-                    .call(address, call.request().asReadOnlyByteBuffer(), call.attemptTime()))
+                    .call(address, call.request().asReadOnlyByteBufferList(), call.attemptTime()))
             .thenApply(MetaserverConnection::parse)
             .thenAccept(reply -> {
               if (reply.hasFailure()) {

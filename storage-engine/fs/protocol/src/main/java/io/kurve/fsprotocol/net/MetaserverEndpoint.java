@@ -1,5 +1,6 @@
 package io.kurve.fsprotocol.net;
 
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kurve.core.failure.ErrorCode;
@@ -115,7 +116,10 @@ public final class MetaserverEndpoint implements CallHandler {
 
   private static MetaserverRequest parse(ByteBuffer message) {
     try {
-      return MetaserverRequest.parseFrom(message);
+      // The message belongs to this handler, so a slice's bytes need no copy.
+      CodedInputStream in = UnsafeByteOperations.unsafeWrap(message).newCodedInput();
+      in.enableAliasing(true);
+      return MetaserverRequest.parser().parseFrom(in);
     } catch (InvalidProtocolBufferException unreadable) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
