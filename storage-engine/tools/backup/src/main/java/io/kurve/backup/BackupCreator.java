@@ -5,15 +5,13 @@ import static io.kurve.core.failure.Stages.await;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Snapshot;
-import io.kurve.core.metadata.Snapshots;
-import io.kurve.core.metadata.Volume;
-import io.kurve.core.metadata.VolumeAdmin;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -58,8 +56,14 @@ public final class BackupCreator {
     Snapshot snapshot =
         await(
             cluster.snapshots().snapshotByName(request.name().volume(), request.name().snapshot()));
+    Supplier<List<Snapshot>> siblings =
+        () -> await(cluster.snapshots().listSnapshots(Optional.of(snapshot.volume())));
+    return create(request, new SnapshotSource(repository, cluster, snapshot, siblings), progress);
+  }
+
+  Backup create(Request request, BackupSource content, Progress progress) {
     for (int start = 0; start < MAX_STARTS; start++) {
-      Optional<Backup> backup = new Run(request, snapshot, progress).complete();
+      Optional<Backup> backup = new Run(request, content, progress).complete();
       if (backup.isPresent()) {
         return backup.get();
       }
@@ -67,7 +71,7 @@ public final class BackupCreator {
     throw new KurveException(
         ErrorCode.UNAVAILABLE,
         "the earlier backups of volume "
-            + snapshot.volumeName()
+            + request.name().volume()
             + " keep being deleted while this one starts",
         "repeat the command when the deletions have ended");
   }
@@ -77,7 +81,7 @@ public final class BackupCreator {
 
   private final class Run {
     private final Request request;
-    private final Snapshot snapshot;
+    private final BackupSource content;
     private final Progress progress;
     private final Description.Source source;
     private final Optional<EncryptionKey> key;
@@ -85,11 +89,11 @@ public final class BackupCreator {
     private final List<Catalog.Entry> entries;
     private final List<Relative> relatives;
 
-    Run(Request request, Snapshot snapshot, Progress progress) {
+    Run(Request request, BackupSource content, Progress progress) {
       this.request = request;
-      this.snapshot = snapshot;
+      this.content = content;
       this.progress = progress;
-      this.source = Description.Source.of(cluster.id(), snapshot);
+      this.source = content.source();
 
       this.entries = catalog.entries(request.name().volume());
       List<Relative> fitting =
@@ -124,7 +128,7 @@ public final class BackupCreator {
                       .filter(other -> !request.full() || other.description().parent().isEmpty()))
               .findFirst()
               .filter(this::isRestorable)
-              .or(() -> upload(interrupted));
+              .or(this::upload);
       if (manifest.isPresent()) {
         catalog.abandon(request.name().volume(), interrupted);
       }
@@ -159,9 +163,9 @@ public final class BackupCreator {
       }
     }
 
-    private Optional<Manifest> upload(List<Catalog.Entry> interrupted) {
+    private Optional<Manifest> upload() {
       Changes changes = changes();
-      Description description = describe(changes, interrupted);
+      Description description = describe(changes);
       Catalog.Entry entry = catalog.start(description);
       if (!areIntact(description.pins())) {
         catalog.markDeleted(entry);
@@ -184,13 +188,11 @@ public final class BackupCreator {
     }
 
     private Changes changes() {
-      Snapshots snapshots = cluster.snapshots();
       return finished(request.full() ? Stream.empty() : possibleParents())
-          .flatMap(
-              parent -> Changes.since(snapshots, repository.workers(), snapshot, parent).stream())
+          .flatMap(parent -> content.since(parent).stream())
           .findFirst()
           .filter(changes -> isRestorable(changes.parent().orElseThrow()))
-          .orElseGet(() -> Changes.all(snapshots, repository.workers(), snapshot));
+          .orElseGet(content::all);
     }
 
     private boolean isRestorable(Manifest earlier) {
@@ -216,57 +218,46 @@ public final class BackupCreator {
           .anyMatch(entry -> entry.id().equals(id) && entry.has(Catalog.Mark.DAMAGED));
     }
 
-    /** The backups of this and earlier snapshots that still exist, newest snapshot first. */
+    /** Newest snapshot first. */
     private Stream<Relative> possibleParents() {
-      Set<Description.Source> existing =
-          await(cluster.snapshots().listSnapshots(Optional.of(snapshot.volume()))).stream()
-              .filter(other ->
-                  other.id().compareTo(snapshot.id()) <= 0
-                      && other.sizeBytes() <= snapshot.sizeBytes())
-              .map(other -> Description.Source.of(cluster.id(), other))
-              .collect(Collectors.toSet());
+      Predicate<Description> isPossible = content.parentFilter();
       return relatives.stream()
           .filter(other -> other.description().format() == ObjectKind.VERSION)
-          .filter(other -> existing.contains(other.description().source()))
+          .filter(other -> isPossible.test(other.description()))
           .sorted(
               Comparator.comparing((Relative other) -> other.description().source().snapshot())
                   .reversed());
     }
 
-    private Description describe(Changes changes, List<Catalog.Entry> interrupted) {
-      boolean shared =
-          await(cluster.volumes().list()).stream()
-              .map(VolumeAdmin.VolumeUse::volume)
-              .anyMatch(volume -> volume.id().equals(snapshot.volume()) && volume.shared());
+    private Description describe(Changes changes) {
       return new Description(
           ObjectKind.VERSION,
           repository.newId(entries.stream().map(Catalog.Entry::id)),
           request.name(),
           source,
-          new Description.Shape(
-              snapshot.sizeBytes(), snapshot.logicalBlockBytes(), shared, snapshot.formatted()),
+          content.shape(),
           repository.now(),
           request.labels(),
           key.map(EncryptionKey::id),
           changes.parent().map(parent -> parent.description().id()),
-          interrupted.stream().map(Catalog.Entry::id).toList());
+          sameRequest()
+              .filter(other -> other.entry().isUnfinished())
+              .filter(other -> content.canResume(other.description(), changes))
+              .map(other -> other.entry().id())
+              .toList());
     }
 
     private Manifest uploadObjects(Description description, Changes changes) {
-      Volume created =
-          await(cluster.snapshots().createReader("backup-" + description.id(), snapshot.id()));
-      try (TemporaryVolume reader = new TemporaryVolume(cluster, created)) {
-        Upload upload =
-            new Upload(
-                repository,
-                description,
-                packing,
-                new Payload(key),
-                new SnapshotReader(reader.open()),
-                progress);
-        RangeTable root = upload.run(changes);
-        return Manifest.signed(description, repository.now(), upload.uploadedBytes(), root, key);
-      }
+      return content.read(
+          description.id(),
+          changes,
+          reader -> {
+            Upload upload =
+                new Upload(repository, description, packing, new Payload(key), reader, progress);
+            RangeTable root = upload.run(changes);
+            return Manifest.signed(
+                description, repository.now(), upload.uploadedBytes(), root, key);
+          });
     }
 
     private boolean areIntact(List<BackupId> ids) {

@@ -70,7 +70,7 @@ public final class BackupRestorer {
           progress);
       return restore(download, name, pool);
     } catch (KurveException failure) {
-      if (PERMANENT.contains(failure.code())) {
+      if (isPermanent(failure)) {
         try {
           warnOfLeftovers(use -> use.volume().name().equals(temporaryName(name)), progress);
         } catch (KurveException unlisted) {
@@ -79,6 +79,10 @@ public final class BackupRestorer {
       }
       throw failure;
     }
+  }
+
+  static boolean isPermanent(KurveException failure) {
+    return PERMANENT.contains(failure.code());
   }
 
   /** Deletes none, because a mistyped backup name must not cost an almost complete restore. */
@@ -134,7 +138,7 @@ public final class BackupRestorer {
             .ifPresent(fileSystem -> await(cluster.recordFileSystem(volume, fileSystem)));
         return Optional.of(new Restored(download.backup(), target.keepAs(name)));
       } catch (KurveException failure) {
-        if (PERMANENT.contains(failure.code())) {
+        if (isPermanent(failure)) {
           target.setKept(false);
           throw failure;
         }

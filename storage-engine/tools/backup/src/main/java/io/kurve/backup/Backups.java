@@ -26,12 +26,28 @@ public final class Backups {
    */
   public record Deletion(List<Backup> deleted, List<String> warnings) {}
 
+  /** What backups need besides their own objects. */
+  interface Parts {
+    /** The backups with the states and totals that include their parts. */
+    default List<Catalog.Described> join(List<Catalog.Described> backups) {
+      return backups;
+    }
+
+    default void beforeDeleting(List<Backup> backups) {}
+  }
+
   private final Repository repository;
+  private final Parts parts;
   private final Catalog catalog;
   private final Leases leases;
 
   public Backups(Repository repository) {
+    this(repository, new Parts() {});
+  }
+
+  Backups(Repository repository, Parts parts) {
     this.repository = repository;
+    this.parts = parts;
     this.catalog = new Catalog(repository);
     this.leases = new Leases(repository);
   }
@@ -67,10 +83,11 @@ public final class Backups {
   }
 
   private List<Catalog.Described> described(Optional<String> volume) {
-    return catalog.describe(
-        volume.map(catalog::entries).orElseGet(catalog::entries).stream()
-            .filter(entry -> !entry.isEnded())
-            .toList());
+    return parts.join(
+        catalog.describe(
+            volume.map(catalog::entries).orElseGet(catalog::entries).stream()
+                .filter(entry -> !entry.isEnded())
+                .toList()));
   }
 
   /** Reads everything that a restore would read, and sets or clears the state DAMAGED. */
@@ -168,12 +185,18 @@ public final class Backups {
     return complete.backup().description().orElseThrow().source();
   }
 
+  /** Returns why garbage is left. */
+  List<String> collectGarbage(Duration abandonAfter) {
+    return deleteAll(List.of(), abandonAfter, List.of()).warnings();
+  }
+
   private Deletion deleteAll(
       List<Catalog.Described> backups, Duration abandonAfter, List<String> earlierWarnings) {
     backups.stream()
         .map(one -> one.entry().name().volume())
         .distinct()
         .forEach(this::requireDeletable);
+    parts.beforeDeleting(backups.stream().map(Catalog.Described::backup).toList());
     backups.forEach(one -> catalog.markDeleted(one.entry()));
     abandonStartedBefore(repository.now().minus(abandonAfter));
     List<String> warnings = new ArrayList<>(earlierWarnings);

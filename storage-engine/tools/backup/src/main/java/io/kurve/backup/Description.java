@@ -52,6 +52,10 @@ public record Description(
     return Stream.concat(parent.stream(), resumed.stream()).toList();
   }
 
+  Description withParent(Optional<BackupId> other) {
+    return new Description(format, id, name, source, shape, started, labels, keyId, other, resumed);
+  }
+
   void write(Encoder out) {
     UUID cluster = source.cluster().value();
     out.id(id)

@@ -75,6 +75,15 @@ final class Download implements AutoCloseable {
     return found.backup();
   }
 
+  /** As the manifest has it that was checked with the key. */
+  Backup authenticated() {
+    return manifest.toBackup();
+  }
+
+  void readFirstTebibyte(BiConsumer<Place, byte[]> sink) {
+    tree.read(new RangeTable(manifest.root().slots().headMap(1)), ResumePoint.START, sink);
+  }
+
   Description.Shape shape() {
     return manifest.description().shape();
   }

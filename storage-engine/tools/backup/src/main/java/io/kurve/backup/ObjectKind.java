@@ -10,6 +10,7 @@ enum ObjectKind {
   PACK('P', 2),
   INDEX('I', 2),
   RESUME_POINT('R', 2),
+  SLICE_INDEX('L', 2),
   METADATA('C', 1);
 
   static final int MAGIC = 0x4b42414b; // "KBAK"

@@ -15,15 +15,13 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
-/**
- * The folder {@code kurve-backups/} of a bucket, with the ports that work on it needs. Nothing
- * outside the folder is ever listed or changed.
- */
+/** A folder of a bucket, at first {@code kurve-backups/}, with the ports that work on it needs. */
 public final class Repository {
   public static final String FOLDER = "kurve-backups/";
   static final int PAGE_KEYS = 1000;
 
   private final InspectableStore store;
+  private final String prefix;
   private final String root;
   private final Executor threads;
   private final InstantSource clock;
@@ -40,11 +38,35 @@ public final class Repository {
       Executor threads,
       InstantSource clock,
       RandomGenerator random) {
+    this(store, prefix, FOLDER, threads, clock, random);
+  }
+
+  private Repository(
+      InspectableStore store,
+      String prefix,
+      String folder,
+      Executor threads,
+      InstantSource clock,
+      RandomGenerator random) {
     this.store = store;
-    this.root = prefix + FOLDER;
+    this.prefix = prefix;
+    this.root = prefix + folder;
     this.threads = threads;
     this.clock = clock;
     this.random = random;
+  }
+
+  /** Another folder under the bucket's prefix. */
+  Repository at(String folder) {
+    return new Repository(store, prefix, folder, threads, clock, random);
+  }
+
+  void deleteAll() {
+    List<String> keys = list(root, "", PAGE_KEYS);
+    while (!keys.isEmpty()) {
+      workers().forEach(keys, this::delete);
+      keys = list(root, keys.getLast(), PAGE_KEYS);
+    }
   }
 
   /** The complete key of a path in the folder. */

@@ -14,6 +14,10 @@ import java.util.stream.Collectors;
  * @param id needed only if the name is ambiguous
  */
 public record Selection(BackupName name, Optional<BackupId> id) {
+  static Selection of(Backup backup) {
+    return new Selection(backup.name(), Optional.of(backup.id()));
+  }
+
   boolean matches(Catalog.Entry entry) {
     return entry.name().equals(name) && id.map(entry.id()::equals).orElse(true);
   }
@@ -67,6 +71,6 @@ public record Selection(BackupName name, Optional<BackupId> id) {
     return new KurveException(
         ErrorCode.NOT_FOUND,
         "the bucket has no backup " + name + id.map(wanted -> " with id " + wanted).orElse(""),
-        "list the backups with `kurve backup list --s3 URL`");
+        "list the backups with `kurve backup list --s3 URL`, or those of file systems with `kurve fs backup list --s3 URL`");
   }
 }

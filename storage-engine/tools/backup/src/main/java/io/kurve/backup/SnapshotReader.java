@@ -6,10 +6,11 @@ import java.nio.ByteBuffer;
 import java.util.BitSet;
 
 /** Gathers a pack's blocks from the volume that shows the snapshot. */
-record SnapshotReader(BlockVolume volume) {
+record SnapshotReader(BlockVolume volume) implements BackupSource.PackReader {
   private static final int MAX_READS = 16;
 
-  byte[] read(Place segment, BlockSpan span, BitSet blocks) {
+  @Override
+  public byte[] read(Place segment, BlockSpan span, BitSet blocks) {
     byte[] data = new byte[span.bytes(blocks)];
     try (IoWindow reads = new IoWindow(volume, MAX_READS)) {
       int position = 0;

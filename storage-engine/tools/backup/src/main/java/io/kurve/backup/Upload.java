@@ -22,7 +22,7 @@ final class Upload {
   private final Description description;
   private final Packing packing;
   private final Payload payload;
-  private final SnapshotReader reader;
+  private final BackupSource.PackReader reader;
   private final Progress progress;
   private final AtomicLong totalBytes = new AtomicLong();
   private final AtomicLong doneBytes = new AtomicLong();
@@ -33,7 +33,7 @@ final class Upload {
       Description description,
       Packing packing,
       Payload payload,
-      SnapshotReader reader,
+      BackupSource.PackReader reader,
       Progress progress) {
     this.repository = repository;
     this.objects = new VolumeObjects(repository, description.name().volume());

@@ -1,0 +1,225 @@
+package io.kurve.backup;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.FileSystemSnapshot;
+import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.object.Bucket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Backups of shared file systems (F28, ADR 169). Each is two backups of one cut: first of the data
+ * volume or the slices, then of the metadata volume. The second names the first, and stands for
+ * both.
+ */
+public final class FileSystemBackups {
+  /** A new file system, and the backup or recovery point that it was made of. */
+  public record Restored(Backup backup, SharedFileSystem fileSystem) {}
+
+  /** Opens the buckets in which file systems keep their data. */
+  public interface Buckets {
+    /** Also reads what the file system has inherited. */
+    Slices slicesOf(SharedFileSystem fileSystem);
+
+    Slices slicesIn(Bucket bucket, FileSystemPrefix prefix);
+
+    Repository repository(Bucket bucket);
+  }
+
+  /**
+   * The file system that a restore makes.
+   *
+   * @param name a valid name
+   * @param bucket for the data of a file system in S3; empty: the original's
+   */
+  public record Destination(String name, String pool, Optional<Bucket> bucket) {}
+
+  private final Repository metadata;
+  private final Repository data;
+  private final DataParts parts;
+  private final Backups backups;
+
+  public FileSystemBackups(Repository repository) {
+    this.metadata = repository.at(Repository.FOLDER + "file-systems/metadata/");
+    this.data = repository.at(Repository.FOLDER + "file-systems/data/");
+    this.parts = new DataParts(metadata, data);
+    this.backups = new Backups(metadata, parts);
+  }
+
+  /**
+   * Returns the existing backup if the same request has been completed before.
+   *
+   * @param siblings all snapshots of the same file system
+   */
+  public Backup create(
+      BackupCreator.Request request,
+      ClusterAccess cluster,
+      FileSystemSnapshot snapshot,
+      List<FileSystemSnapshot> siblings,
+      Buckets buckets,
+      Progress progress) {
+    if (snapshot.kind() != FileSystemSnapshot.Kind.USER) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "snapshot " + snapshot.fullName() + " belongs to a recovery point",
+          "take a snapshot with `kurve fs snapshot create`");
+    }
+    if (request.labels().keySet().stream()
+        .anyMatch(key -> key.startsWith(FileSystemLabels.PREFIX))) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "labels that start with " + FileSystemLabels.PREFIX + " are reserved",
+          "choose another key");
+    }
+    SnapshotSource ofMetadata =
+        SnapshotSource.ofPart(metadata, cluster, snapshot, siblings, FileSystemSnapshot::metadata);
+    BackupSource ofData =
+        snapshot.data().isPresent()
+            ? SnapshotSource.ofPart(data, cluster, snapshot, siblings, FileSystemSnapshot::data)
+            : new SliceSource(
+                data, ofMetadata, buckets.slicesOf(snapshot.source()), request.key(), progress);
+    Backup part = new BackupCreator(data, cluster).create(request, ofData, progress);
+    Map<String, String> labels = FileSystemLabels.of(snapshot, List.of()).addTo(request.labels());
+    labels.put(DataParts.LABEL, part.id().value());
+    Backup backup =
+        new BackupCreator(metadata, cluster)
+            .create(
+                new BackupCreator.Request(request.name(), labels, request.key(), request.full()),
+                ofMetadata,
+                progress);
+    return shown(backup, parts.partOf(backup));
+  }
+
+  public Restored restore(
+      Selection selection,
+      FileSystemTarget target,
+      Destination destination,
+      Optional<EncryptionKey> key,
+      Buckets buckets,
+      Progress progress) {
+    String holder = "restore " + target.cluster().id() + "/" + destination.name();
+    try (Download download = new Download(metadata, usable(selection), key, holder, progress)) {
+      Backup backup = download.authenticated();
+      Backup part = parts.partOf(backup);
+      FileSystems.NewFileSystem wanted = wanted(backup, destination);
+      StagedFileSystem staged = new StagedFileSystem(target, wanted, backup.id(), key, progress);
+      SharedFileSystem restored =
+          staged.create(
+              metadata,
+              backup,
+              List.of(),
+              prefix -> {
+                if (wanted.bucket().isEmpty()) {
+                  return Optional.of(staged.restore(data, part, "data").id());
+                }
+                try (Download slices =
+                    new Download(data, Selection.of(part), key, holder, progress)) {
+                  SliceWriter.restore(slices, buckets.slicesIn(wanted.bucket().get(), prefix));
+                }
+                return Optional.empty();
+              },
+              prefix ->
+                  wanted
+                      .bucket()
+                      .ifPresent(
+                          bucket -> prefix.folder(buckets.repository(bucket), "").deleteAll()));
+      return new Restored(shown(backup, part), restored);
+    }
+  }
+
+  /** Of several backups of one snapshot, one whose data is damaged is the last resort. */
+  private Selection usable(Selection selection) {
+    Catalog catalog = new Catalog(metadata);
+    List<Backup> copies =
+        parts
+            .join(selection.unambiguous(catalog, catalog.entries(selection.name().volume())))
+            .stream()
+            .map(Catalog.Described::backup)
+            .toList();
+    List<Backup> complete =
+        copies.stream().filter(copy -> copy.state() == Backup.State.COMPLETE).toList();
+    return complete.isEmpty() || complete.size() == copies.size()
+        ? selection
+        : Selection.of(complete.getLast());
+  }
+
+  private static FileSystems.NewFileSystem wanted(Backup backup, Destination destination) {
+    FileSystemLabels stored = FileSystemLabels.of(backup);
+    if (destination.bucket().isPresent() && stored.bucket().isEmpty()) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "backup " + backup.name() + " is of a file system on volumes, and is restored as one",
+          "omit --data-s3");
+    }
+    return new FileSystems.NewFileSystem(
+        destination.name(),
+        stored.quotaBytes(),
+        destination.bucket().or(stored::bucket),
+        stored.cacheMode(),
+        Optional.empty(),
+        destination.pool());
+  }
+
+  /** See {@link Backups#list}. */
+  public List<Backup> list(Optional<String> fileSystem, Map<String, String> labels) {
+    return shown(backups.list(fileSystem, labels));
+  }
+
+  /** See {@link Backups#requireNoUnknownAfter}. */
+  public void requireNoUnknownAfter(String fileSystem, BackupId chosen) {
+    backups.requireNoUnknownAfter(fileSystem, chosen);
+  }
+
+  /** See {@link Backups#verify}. */
+  public Backup verify(Selection selection, Optional<EncryptionKey> key, Progress progress) {
+    Backup backup = backups.verify(usable(selection), key, progress);
+    return shown(
+        backup, new Backups(data).verify(Selection.of(parts.partOf(backup)), key, progress));
+  }
+
+  /** See {@link Backups#delete}. */
+  public Backups.Deletion delete(Selection selection, Duration abandonAfter) {
+    // A run that was interrupted in its data has no metadata that would name it.
+    Catalog catalog = new Catalog(data);
+    List<Catalog.Entry> interrupted =
+        catalog.entries(selection.name().volume()).stream()
+            .filter(entry -> selection.matches(entry) && entry.isUnfinished())
+            .toList();
+    boolean onlyData =
+        !interrupted.isEmpty()
+            && new Catalog(metadata)
+                .entries(selection.name().volume()).stream().noneMatch(selection::matches);
+    Backups.Deletion deletion =
+        onlyData
+            ? new Backups.Deletion(List.of(), List.of())
+            : backups.delete(selection, abandonAfter);
+    catalog.abandon(selection.name().volume(), interrupted);
+    return collectData(deletion, abandonAfter);
+  }
+
+  /** See {@link Backups#prune}. */
+  public Backups.Deletion prune(
+      Optional<String> fileSystem, Map<String, String> labels, int keep, Duration abandonAfter) {
+    return collectData(backups.prune(fileSystem, labels, keep, abandonAfter), abandonAfter);
+  }
+
+  private Backups.Deletion collectData(Backups.Deletion deletion, Duration abandonAfter) {
+    parts.deleteOrphans(data.now().minus(abandonAfter));
+    List<String> warnings = new ArrayList<>(deletion.warnings());
+    warnings.addAll(new Backups(data).collectGarbage(abandonAfter));
+    return new Backups.Deletion(shown(deletion.deleted()), warnings);
+  }
+
+  private static Backup shown(Backup backup, Backup part) {
+    return FileSystemLabels.shown(DataParts.join(backup, Optional.of(part)), Map.of());
+  }
+
+  private static List<Backup> shown(List<Backup> stored) {
+    return stored.stream().map(backup -> FileSystemLabels.shown(backup, Map.of())).toList();
+  }
+}

@@ -1,0 +1,19 @@
+package io.kurve.backup;
+
+import io.kurve.client.BlockVolume;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/** The objects of one file system in S3. */
+public interface Slices {
+  /** One object. No two objects with different content have the same id and token. */
+  record Slice(long id, long token, int length) {}
+
+  /** The slices that the files of this metadata volume use. Writes nothing. */
+  List<Slice> usedBy(BlockVolume metadata);
+
+  CompletionStage<ByteBuffer> get(Slice slice, int offset, int length);
+
+  CompletionStage<Void> put(Slice slice, ByteBuffer content);
+}

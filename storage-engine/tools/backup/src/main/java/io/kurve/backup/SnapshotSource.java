@@ -1,0 +1,100 @@
+package io.kurve.backup;
+
+import static io.kurve.core.failure.Stages.await;
+
+import io.kurve.client.BlockVolume;
+import io.kurve.core.metadata.FileSystemSnapshot;
+import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * A volume's snapshot as the source of a backup.
+ *
+ * @param siblings the snapshots of the same volume that exist
+ */
+record SnapshotSource(
+    Repository repository,
+    ClusterAccess cluster,
+    Snapshot snapshot,
+    Supplier<List<Snapshot>> siblings)
+    implements BackupSource {
+
+  /** Of one of the volumes of a file system, whose snapshots are not listed with the others. */
+  static SnapshotSource ofPart(
+      Repository repository,
+      ClusterAccess cluster,
+      FileSystemSnapshot snapshot,
+      List<FileSystemSnapshot> siblings,
+      Function<FileSystemSnapshot, Optional<Snapshot>> part) {
+    Snapshot own = part.apply(snapshot).orElseThrow();
+    List<Snapshot> ofSameVolume =
+        siblings.stream()
+            .flatMap(sibling -> part.apply(sibling).stream())
+            .filter(other -> other.volume().equals(own.volume()))
+            .toList();
+    return new SnapshotSource(repository, cluster, own, () -> ofSameVolume);
+  }
+
+  @Override
+  public Description.Source source() {
+    return Description.Source.of(cluster.id(), snapshot);
+  }
+
+  @Override
+  public Description.Shape shape() {
+    boolean shared =
+        await(cluster.volumes().list()).stream()
+            .map(VolumeAdmin.VolumeUse::volume)
+            .anyMatch(volume -> volume.id().equals(snapshot.volume()) && volume.shared());
+    return new Description.Shape(
+        snapshot.sizeBytes(), snapshot.logicalBlockBytes(), shared, snapshot.formatted());
+  }
+
+  /** The backups of this and earlier snapshots that still exist. */
+  @Override
+  public Predicate<Description> parentFilter() {
+    Set<Description.Source> existing =
+        siblings.get().stream()
+            .filter(other ->
+                other.id().compareTo(snapshot.id()) <= 0
+                    && other.sizeBytes() <= snapshot.sizeBytes())
+            .map(other -> Description.Source.of(cluster.id(), other))
+            .collect(Collectors.toSet());
+    return other -> existing.contains(other.source());
+  }
+
+  @Override
+  public Changes all() {
+    return Changes.all(cluster.snapshots(), repository.workers(), snapshot);
+  }
+
+  @Override
+  public Optional<Changes> since(Manifest parent) {
+    return Changes.since(cluster.snapshots(), repository.workers(), snapshot, parent);
+  }
+
+  @Override
+  public boolean canResume(Description interrupted, Changes changes) {
+    return true;
+  }
+
+  @Override
+  public Manifest read(BackupId run, Changes changes, Function<PackReader, Manifest> upload) {
+    return withReader(run, volume -> upload.apply(new SnapshotReader(volume)));
+  }
+
+  <T> T withReader(BackupId run, Function<BlockVolume, T> work) {
+    Volume created = await(cluster.snapshots().createReader("backup-" + run, snapshot.id()));
+    try (TemporaryVolume reader = new TemporaryVolume(cluster, created)) {
+      return work.apply(reader.open());
+    }
+  }
+}

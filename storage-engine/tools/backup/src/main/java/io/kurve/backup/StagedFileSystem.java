@@ -1,0 +1,135 @@
+package io.kurve.backup;
+
+import static io.kurve.core.failure.Stages.await;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Ancestry;
+import io.kurve.core.metadata.FileSystemSnapshots;
+import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metadata.Volume;
+import io.kurve.core.metadata.VolumeAdmin;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The volumes of a file system that is being imported or restored. Their names, and the new file
+ * system's UUID, are the same for every attempt, so a repeated command continues an interrupted
+ * one.
+ */
+final class StagedFileSystem {
+  private static final int NAME_CHARACTERS = 30;
+  private static final int HASH_DIGITS = 10;
+
+  private final FileSystemTarget target;
+  private final ClusterAccess cluster;
+  private final FileSystems.NewFileSystem wanted;
+  private final Optional<EncryptionKey> key;
+  private final Progress progress;
+  private final String namePrefix;
+
+  StagedFileSystem(
+      FileSystemTarget target,
+      FileSystems.NewFileSystem wanted,
+      BackupId backup,
+      Optional<EncryptionKey> key,
+      Progress progress) {
+    this.target = target;
+    this.cluster = target.cluster();
+    this.wanted = wanted;
+    this.key = key;
+    this.progress = progress;
+    String name = wanted.name();
+    String attempt = name + " " + backup + " " + wanted.pool();
+    this.namePrefix =
+        "restoring-%s-%s-"
+            .formatted(
+                name.substring(0, Math.min(name.length(), NAME_CHARACTERS)),
+                Sha256.hex(attempt.getBytes(StandardCharsets.UTF_8)).substring(0, HASH_DIGITS));
+  }
+
+  /**
+   * Restores the metadata, and adopts it once the data is in place.
+   *
+   * @param prepare puts the data in place for the given prefix, and returns the data volume if any
+   * @param undo takes back what {@code prepare} did in the bucket, after a failure that is final
+   */
+  SharedFileSystem create(
+      Repository repository,
+      Backup metadata,
+      List<Ancestry.Ancestor> ancestors,
+      Function<FileSystemPrefix, Optional<VolumeId>> prepare,
+      Consumer<FileSystemPrefix> undo) {
+    requireFreeName();
+    Volume volume = restore(repository, metadata, "metadata");
+    String identity = cluster.id() + " " + volume.id() + " " + volume.created();
+    FileSystemPrefix prefix =
+        new FileSystemPrefix(
+            cluster.id(), UUID.nameUUIDFromBytes(identity.getBytes(StandardCharsets.UTF_8)));
+    try {
+      return target.adopt(
+          new FileSystemSnapshots.Adoption(
+              wanted, prefix.uuid(), volume.id(), prepare.apply(prefix), ancestors));
+    } catch (KurveException failure) {
+      if (BackupRestorer.isPermanent(failure) || failure.code() == ErrorCode.INVALID_ARGUMENT) {
+        try {
+          discard(prefix, undo);
+        } catch (KurveException unfinished) {
+          progress.warn("the failed command could not clean up: " + unfinished.oneLine());
+        }
+      }
+      throw failure;
+    }
+  }
+
+  private void requireFreeName() {
+    if (target.fileSystems().stream()
+        .filter(one -> one.name().equals(wanted.name()))
+        .map(SharedFileSystem::state)
+        .anyMatch(state ->
+            state == SharedFileSystem.State.READY || state == SharedFileSystem.State.CREATING)) {
+      throw new KurveException(
+          ErrorCode.ALREADY_EXISTS,
+          "file system " + wanted.name() + " exists already",
+          "choose another name, or delete the file system first");
+    }
+  }
+
+  Volume restore(Repository repository, Backup backup, String part) {
+    String name = namePrefix + part;
+    return staged()
+        .filter(volume -> volume.name().equals(name))
+        .findFirst()
+        .orElseGet(() ->
+            new BackupRestorer(repository, cluster)
+                .restore(Selection.of(backup), name, wanted.pool(), key, progress)
+                .volume());
+  }
+
+  /** Once the volumes are gone, no other command can make a file system with this prefix. */
+  private void discard(FileSystemPrefix prefix, Consumer<FileSystemPrefix> undo) {
+    staged()
+        .forEach(
+            volume -> await(cluster.volumes().delete(volume.id(), Optional.of(Duration.ZERO))));
+    if (target.fileSystems().stream()
+        .noneMatch(one ->
+            one.uuid().equals(prefix.uuid()) && one.state() != SharedFileSystem.State.PURGING)) {
+      undo.accept(prefix);
+    }
+  }
+
+  private Stream<Volume> staged() {
+    return await(cluster.volumes().list()).stream()
+        .map(VolumeAdmin.VolumeUse::volume)
+        .filter(volume -> volume.state() == Volume.State.ACTIVE)
+        .filter(volume -> volume.name().startsWith(namePrefix));
+  }
+}

@@ -1,0 +1,50 @@
+package io.kurve.backup;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.Ancestry;
+import io.kurve.core.metadata.FileSystemSnapshots;
+import io.kurve.core.metadata.SharedFileSystem;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** A second cluster in memory, which has only the bucket. */
+final class MemoryTarget implements FileSystemTarget {
+  final MemoryCluster cluster = new MemoryCluster(2);
+  final List<FileSystemSnapshots.Adoption> adoptions = new ArrayList<>();
+  Optional<ErrorCode> refusal = Optional.empty();
+
+  @Override
+  public ClusterAccess cluster() {
+    return cluster;
+  }
+
+  @Override
+  public List<SharedFileSystem> fileSystems() {
+    return adoptions.stream()
+        .map(one ->
+            MemoryFileSystem.record(
+                1, one.uuid(), one.fileSystem().name(), one.fileSystem().bucket(), Ancestry.NONE))
+        .toList();
+  }
+
+  @Override
+  public SharedFileSystem adopt(FileSystemSnapshots.Adoption adoption) {
+    if (refusal.isPresent()) {
+      throw new KurveException(refusal.get(), "the adoption is refused", "");
+    }
+    adoptions.add(adoption);
+    return fileSystems().getLast();
+  }
+
+  /** Of the volume whose name ends so. */
+  Map<Long, Long> content(String part) {
+    return cluster
+        .active(
+            cluster.volumeNames().stream().filter(name -> name.endsWith(part)).toList().getLast())
+        .orElseThrow()
+        .blocks;
+  }
+}
