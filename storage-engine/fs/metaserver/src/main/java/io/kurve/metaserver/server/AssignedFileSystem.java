@@ -1,5 +1,6 @@
 package io.kurve.metaserver.server;
 
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.MetaserverRegistry.Assignment;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
@@ -148,6 +149,15 @@ final class AssignedFileSystem {
       } finally {
         served = Optional.empty();
       }
+    } catch (KurveException e) {
+      // Another attempt would find the same copy.
+      if (opening.ancestry().cloned()
+          && creating
+          && record.state() == State.CREATING
+          && e.code() == ErrorCode.BAD_STORE) {
+        attempt.await(resources.mds().creationFailed(id, e.oneLine()));
+      }
+      throw e;
     }
   }
 

@@ -28,7 +28,7 @@ final class FeaturesTest {
   }
 
   @Test
-  void f21_aFeatureWaitsForTheUpgradeAndForTheLastOldMount() {
+  void f21AFeatureWaitsForTheUpgradeAndForTheLastOldMount() {
     long file = rig.make(Rig.ROOT, "file", Inode.REGULAR);
     rig.write(file, 0, new byte[] {1, 2});
     rig.declared = List.of(Feature.ACLS);
@@ -46,7 +46,7 @@ final class FeaturesTest {
   }
 
   @Test
-  void f21_anEnabledFeatureRefusesOldMountsAlsoAfterAFailover() {
+  void f21AnEnabledFeatureRefusesOldMountsAlsoAfterAFailover() {
     rig.upgrade(Feature.INLINE_SLICES);
     Rig next = rig.restarted(2);
     next.session = rig.session;

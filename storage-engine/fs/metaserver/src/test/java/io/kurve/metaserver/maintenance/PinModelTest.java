@@ -22,7 +22,7 @@ final class PinModelTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void f25_f26_theBucketHoldsWhatFilesAndSnapshotsNeedAndNothingElse(int seed) {
+  void f25f26TheBucketHoldsWhatFilesAndSnapshotsNeedAndNothingElse(int seed) {
     random.setSeed(seed);
     family.create().makeFile();
     for (int step = 1; step <= 400; step++) {

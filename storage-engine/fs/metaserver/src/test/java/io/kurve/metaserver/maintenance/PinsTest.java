@@ -20,7 +20,7 @@ final class PinsTest {
   }
 
   @Test
-  void f25_aSliceStaysUntilTheLastPinThatNeedsItIsReleased() {
+  void f25ASliceStaysUntilTheLastPinThatNeedsItIsReleased() {
     overwrite();
     SliceId shared = overwrite();
     Snapshot first = files.snapshot();
@@ -46,7 +46,7 @@ final class PinsTest {
   }
 
   @Test
-  void f25_aPinThatTheMdsHasForgottenHoldsItsSlicesAndIsReported() {
+  void f25APinThatTheMdsHasForgottenHoldsItsSlicesAndIsReported() {
     SliceId old = overwrite();
     Snapshot forgotten = files.snapshot();
     files.crash();
@@ -58,7 +58,7 @@ final class PinsTest {
   }
 
   @Test
-  void f25_aPinThatIsOpenedAgainProtectsBothCuts() {
+  void f25APinThatIsOpenedAgainProtectsBothCuts() {
     SliceId first = overwrite();
     Snapshot snapshot = files.snapshot();
     SliceId second = overwrite();
@@ -71,7 +71,7 @@ final class PinsTest {
   }
 
   @Test
-  void f25_aReleaseWaitsForTheGuardAlsoAfterACrash() {
+  void f25AReleaseWaitsForTheGuardAlsoAfterACrash() {
     SliceId old = overwrite();
     Snapshot kept = files.snapshot();
     SliceId unguarded = overwrite();

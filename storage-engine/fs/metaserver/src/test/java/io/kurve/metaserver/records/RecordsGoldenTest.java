@@ -3,11 +3,14 @@ package io.kurve.metaserver.records;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
+import io.kurve.core.metadata.MetaserverRegistry.PinOrder;
+import io.kurve.core.metadata.MetaserverRegistry.PinOrder.Step;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.metaserver.namespace.Namespace;
+import io.kurve.metaserver.records.v1.DeadSlice;
 import io.kurve.metaserver.records.v1.OwnerRecord;
 import io.kurve.metaserver.records.v1.SessionRecord;
 import io.kurve.metaserver.records.v1.SweepRecord;
@@ -20,6 +23,8 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
@@ -31,6 +36,8 @@ import org.junit.jupiter.api.Test;
 final class RecordsGoldenTest {
   private static final GoldenFile GOLDEN =
       new GoldenFile(RecordsGoldenTest.class, "namespace-records-v1.hex");
+  private static final GoldenFile CLONE =
+      new GoldenFile(RecordsGoldenTest.class, "clone-records-v2.hex");
 
   private final ManualEventLoop loop = new ManualEventLoop();
   private final MemoryStore store = new MemoryStore(loop);
@@ -85,6 +92,10 @@ final class RecordsGoldenTest {
           return records.header().setSweepWanted(true);
         }));
 
+    GOLDEN.assertWrites(image());
+  }
+
+  private byte[] image() {
     ByteArrayOutputStream image = new ByteArrayOutputStream();
     store
         .entries()
@@ -97,7 +108,7 @@ final class RecordsGoldenTest {
           image.writeBytes(key);
           image.writeBytes(value);
         });
-    GOLDEN.assertWrites(image.toByteArray());
+    return image.toByteArray();
   }
 
   @Test
@@ -107,11 +118,10 @@ final class RecordsGoldenTest {
             SessionRecord.newBuilder().setAbsent(true).setReturnedAt(300).build().toByteArray());
   }
 
-  @Test
-  void theGoldenRecordsAreServed() throws TextFormat.ParseException {
+  private void load(GoldenFile file) {
     await(
         store.run(transaction -> {
-          for (ByteBuffer image = ByteBuffer.wrap(GOLDEN.read()); image.hasRemaining(); ) {
+          for (ByteBuffer image = ByteBuffer.wrap(file.read()); image.hasRemaining(); ) {
             byte[] key = new byte[image.getChar()];
             byte[] value = new byte[image.getChar()];
             image.get(key).get(value);
@@ -119,6 +129,52 @@ final class RecordsGoldenTest {
           }
           return true;
         }));
+  }
+
+  @Test
+  void theRecordsOfACloneWithPinsAreWrittenAsBefore() throws TextFormat.ParseException {
+    await(namespace.inherit(new UUID(1, 2), List.of("cluster/parent/")));
+    call(0, "features: ANCESTORS open_session { host: 'a' boot_id: 'boot' mount_id: 'm' }");
+    long token = call(1, "features: ANCESTORS allocate_slice_ids {}").getSliceIds().getToken();
+    call(1, "features: ANCESTORS make { parent: 1 name: 'd' mode: 040755 }");
+    call(1, "features: ANCESTORS make { parent: 2 name: 'f' mode: 0100644 }");
+    obey(7, Step.OPEN);
+    call(1, "features: ANCESTORS " + commit(4096, token, 10));
+    call(1, "features: ANCESTORS " + commit(4097, token, 10));
+    obey(7, Step.CLOSE);
+    obey(8, Step.OPEN);
+    obey(8, Step.RELEASE);
+    await(
+        namespace.transact(records ->
+            new Pins(records).holdNeeded(records.all(Table.DOOMED, DeadSlice.parser()))));
+
+    CLONE.assertWrites(image());
+  }
+
+  private void obey(long pin, Step step) {
+    await(
+        namespace.transact(records -> {
+          new Pins(records).obey(new PinOrder(pin, step));
+          return true;
+        }));
+  }
+
+  @Test
+  void theGoldenCloneKeepsItsPinsAndAncestors() throws TextFormat.ParseException {
+    load(CLONE);
+
+    Set<Long> kept = await(namespace.transact(records -> new Pins(records).kept()));
+    assertThat(kept).containsExactly(7L);
+    List<DeadSlice> held =
+        await(namespace.transact(records -> records.all(Table.HELD, DeadSlice.parser())));
+    assertThat(held).map(DeadSlice::getId).containsExactly(4096L);
+    assertThat(call(0, "list_ancestors {}").getAncestors().getAncestors(0).getFolder())
+        .isEqualTo("cluster/parent/");
+  }
+
+  @Test
+  void theGoldenRecordsAreServed() throws TextFormat.ParseException {
+    load(GOLDEN);
 
     assertThat(store.entries().keySet().stream().map(key -> key[0]).distinct())
         .as("the tables")
