@@ -904,6 +904,33 @@ enum RuleBug {
       "f31PendingAppendsOfTwoHostsAreBothKept",
       "could not find the following elements"),
 
+  FEATURE_ENABLED_BESIDE_AN_OLD_MOUNT(
+      "metaserver",
+      "namespace/Features",
+      ".allMatch(",
+      ".anyMatch(",
+      "maintenance/FeaturesTest",
+      "f21AFeatureWaitsForTheUpgradeAndForTheLastOldMount",
+      "not to contain"),
+
+  HELD_SLICE_SWEPT(
+      "metaserver",
+      "records/SliceIds",
+      "|| records.has(Table.HELD.key(slice.getId()))",
+      "",
+      "maintenance/PinsTest",
+      "f25APinThatTheMdsHasForgottenHoldsItsSlicesAndIsReported",
+      "could not find the following element"),
+
+  HELD_SLICES_NOT_FLATTENED(
+      "metaserver",
+      "maintenance/Flattener",
+      "new Pins(records).needed(dead).stream()",
+      "dead.stream().limit(0)",
+      "maintenance/ClonesTest",
+      "f26FlatteningCopiesWhatOnlyTheClonesSnapshotsNeed",
+      "Expected size: 100 but was: 0"),
+
   LATE_DATA_COMMITTED(
       "metaserver",
       "namespace/Commits",
