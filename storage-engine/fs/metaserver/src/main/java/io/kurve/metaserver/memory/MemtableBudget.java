@@ -3,7 +3,7 @@ package io.kurve.metaserver.memory;
 /**
  * The heap for the memtables of all stores. Below the budget, a store may take any amount. Above
  * it, a store with more than an equal share starts a checkpoint, and above twice the budget that
- * store's writes wait. Used on the event loop.
+ * store's writes wait. Safe for use by several threads.
  */
 public final class MemtableBudget {
   private final long budgetBytes;
@@ -14,7 +14,7 @@ public final class MemtableBudget {
     this.budgetBytes = budgetBytes;
   }
 
-  public long usedBytes() {
+  public synchronized long usedBytes() {
     return usedBytes;
   }
 
@@ -29,17 +29,21 @@ public final class MemtableBudget {
     private Account() {}
 
     public void set(long newBytes) {
-      usedBytes += newBytes - bytes;
-      accountsInUse += Long.signum(newBytes) - Long.signum(bytes);
-      bytes = newBytes;
+      synchronized (MemtableBudget.this) {
+        usedBytes += newBytes - bytes;
+        accountsInUse += Long.signum(newBytes) - Long.signum(bytes);
+        bytes = newBytes;
+      }
     }
 
     public boolean needsCheckpoint() {
-      return usedBytes > budgetBytes && bytes * accountsInUse > budgetBytes;
+      synchronized (MemtableBudget.this) {
+        return usedBytes > budgetBytes && bytes * accountsInUse > budgetBytes;
+      }
     }
 
     public boolean acceptsWrites() {
-      return usedBytes <= 2 * budgetBytes || !needsCheckpoint();
+      return usedBytes() <= 2 * budgetBytes || !needsCheckpoint();
     }
   }
 }

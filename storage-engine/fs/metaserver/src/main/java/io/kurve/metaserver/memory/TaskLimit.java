@@ -24,6 +24,10 @@ public final class TaskLimit {
   public static final Duration STALL_TIME = Duration.ofSeconds(30);
 
   private final EventLoop loop;
+
+  /** The limit whose queue and places this one uses; for most, itself. */
+  private final TaskLimit owner;
+
   private final Deque<Task> waiting = new ArrayDeque<>();
   private final Map<Task, EventLoop.Timer> running = new HashMap<>();
   private long runningBytes;
@@ -32,6 +36,17 @@ public final class TaskLimit {
 
   public TaskLimit(EventLoop loop) {
     this.loop = loop;
+    this.owner = this;
+  }
+
+  private TaskLimit(EventLoop loop, TaskLimit owner) {
+    this.loop = loop;
+    this.owner = owner;
+  }
+
+  /** The same limit, for calls and completions on another loop. */
+  public TaskLimit usedOn(EventLoop other) {
+    return new TaskLimit(other, owner);
   }
 
   /**
@@ -44,12 +59,26 @@ public final class TaskLimit {
   /** Runs a task that takes only so much of a place. */
   public <T> CompletionStage<T> run(
       long bytes, Supplier<CompletionStage<T>> work, Runnable whenDisplaced) {
-    Task task = new Task(new CompletableFuture<>(), Math.min(bytes, PLACE_BYTES), whenDisplaced);
+    Task task =
+        new Task(
+            new CompletableFuture<>(), Math.min(bytes, PLACE_BYTES), () -> onLoop(whenDisplaced));
+    owner.onLoop(() -> owner.enqueue(task));
+    return task.admitted()
+        .thenComposeAsync(_ -> work.get(), this::onLoop)
+        .whenCompleteAsync((_, _) -> owner.onLoop(() -> owner.release(task)), loop);
+  }
+
+  private void onLoop(Runnable step) {
+    if (loop.inLoop()) {
+      step.run();
+    } else {
+      loop.execute(step);
+    }
+  }
+
+  private void enqueue(Task task) {
     waiting.add(task);
     admitNext();
-    return task.admitted()
-        .thenCompose(_ -> work.get())
-        .whenCompleteAsync((_, _) -> release(task), loop);
   }
 
   private void admitNext() {

@@ -6,6 +6,7 @@ import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.MetaserverRegistry.Assignment;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.SharedFileSystem.Report;
+import io.kurve.core.time.EventLoop;
 import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.fsprotocol.SliceStore;
 import io.kurve.fsprotocol.net.MetaserverEndpoint;
@@ -25,12 +26,15 @@ final class Assignments implements MetaserverEndpoint.Served {
   private static final Duration REPORT_DEADLINE = Duration.ofSeconds(1);
 
   private final Resources resources;
+  private final Loops loops;
   private final Gauge serving;
   private final LateReports late = new LateReports();
   private final Map<Long, AssignedFileSystem> all = new ConcurrentHashMap<>();
+  private final Map<Long, EventLoop> loopOf = new HashMap<>();
 
-  Assignments(Resources resources, CollectorRegistry registry) {
+  Assignments(Resources resources, Loops loops, CollectorRegistry registry) {
     this.resources = resources;
+    this.loops = loops;
     this.serving =
         Gauge.build("kurve_metaserver_file_systems", "File systems that this metaserver serves.")
             .register(registry);
@@ -42,13 +46,18 @@ final class Assignments implements MetaserverEndpoint.Served {
       if (!ids.contains(one.id())) {
         one.stop();
         all.remove(one.id().fileSystem());
+        loopOf.remove(one.id().fileSystem());
       }
     }
     for (Assignment assignment : assigned) {
-      all.computeIfAbsent(
-              assignment.fileSystem().id(), _ -> AssignedFileSystem.start(resources, assignment))
-          .update(assignment);
+      all.computeIfAbsent(assignment.fileSystem().id(), _ -> start(assignment)).update(assignment);
     }
+  }
+
+  private AssignedFileSystem start(Assignment assignment) {
+    EventLoop loop = loops.leastUsed(loopOf.values());
+    loopOf.put(assignment.fileSystem().id(), loop);
+    return AssignedFileSystem.start(resources.usedOn(loop), assignment);
   }
 
   Map<AssignmentId, Report> reports() {

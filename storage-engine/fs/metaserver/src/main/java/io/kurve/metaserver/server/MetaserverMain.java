@@ -9,6 +9,7 @@ import io.kurve.core.option.CommandLine;
 import io.kurve.core.option.Option;
 import io.kurve.core.option.Syntax;
 import io.kurve.core.telemetry.Tracer;
+import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.fsprotocol.net.MetaserverEndpoint;
 import io.kurve.metaserver.memory.TaskLimit;
@@ -75,7 +76,11 @@ public final class MetaserverMain {
     CollectorRegistry registry = new CollectorRegistry();
     String name = "metaserver-" + UUID.randomUUID();
     MdsClient mds = new MdsClient(line.get(MDS), identity, MdsClientConfig.defaults());
-    ThreadEventLoop loop = new ThreadEventLoop("file-systems", faults).start();
+    Loops loops =
+        Loops.start(
+            Runtime.getRuntime().availableProcessors(),
+            thread -> new ThreadEventLoop(thread, faults).start());
+    EventLoop loop = loops.all().getFirst();
     Resources resources =
         new Resources(
             cluster,
@@ -86,7 +91,7 @@ public final class MetaserverMain {
             new TaskLimit(loop),
             new TaskLimit(loop),
             faults);
-    Assignments assignments = new Assignments(resources, registry);
+    Assignments assignments = new Assignments(resources, loops, registry);
     DataServer server =
         DataServer.forCalls(
             DataServerConfig.on(new HostAndPort(line.get(BIND), line.get(PORT))),

@@ -20,4 +20,18 @@ record Resources(
     StoreMemory memory,
     TaskLimit volumeCompactions,
     TaskLimit bucketCompactions,
-    FaultHandler faults) {}
+    FaultHandler faults) {
+
+  /** The same resources, for a file system on another loop. */
+  Resources usedOn(EventLoop other) {
+    return new Resources(
+        cluster,
+        mds,
+        volumes,
+        other,
+        memory.usedOn(other),
+        volumeCompactions.usedOn(other),
+        bucketCompactions.usedOn(other),
+        faults);
+  }
+}

@@ -5,7 +5,7 @@ import io.kurve.metaserver.memory.MemtableBudget;
 import io.kurve.metaserver.memory.TaskLimit;
 
 /**
- * The heap that all stores on one event loop share (ADR 131).
+ * The heap that all stores of a metaserver share (ADR 131).
  *
  * @param starts each holds a complete journal
  */
@@ -13,5 +13,10 @@ public record StoreMemory(PageCache pages, MemtableBudget memtables, TaskLimit s
   public static StoreMemory forHeap(EventLoop loop, long heapBytes) {
     return new StoreMemory(
         new PageCache(heapBytes / 4), new MemtableBudget(heapBytes / 16), new TaskLimit(loop));
+  }
+
+  /** The same memory, for the stores on another loop. */
+  public StoreMemory usedOn(EventLoop loop) {
+    return new StoreMemory(pages, memtables, starts.usedOn(loop));
   }
 }
