@@ -33,6 +33,9 @@ final class AttributeOrder {
 
   Optional<SetAttributes> behindWrites(FileState file, SetAttributes change) {
     boolean waits = mount.settings().mode() == CacheMode.THROUGH;
+    if (!waits && (change.hasMode() || change.hasUid() || change.hasGid())) {
+      awaitOverwrites(file);
+    }
     boolean dependsOnOrder =
         change.hasSize() || change.hasAtime() || change.getAtimeNow() || change.getMtimeNow();
     if (!waits && !dependsOnOrder && !change.hasMtime()) {
@@ -51,6 +54,21 @@ final class AttributeOrder {
     return Optional.of(change.toBuilder().clearAtime().clearMtime().build())
         .filter(rest ->
             !rest.toBuilder().clearInode().build().equals(rest.getDefaultInstanceForType()));
+  }
+
+  /** A new mode or owner must not let anybody read bytes that were overwritten before. */
+  private void awaitOverwrites(FileState file) {
+    synchronized (ledger) {
+      for (PendingSlice slice : file.pending.reversed()) {
+        if (!slice.logged.isAppend()
+            && slice.logged.extents().stream()
+                .anyMatch(extent -> extent.getFileOffset() < file.committedSize())) {
+          uploads.seal(file);
+          uploads.await(slice::isSettled);
+          return;
+        }
+      }
+    }
   }
 
   private static boolean hasExplicitTimes(SetAttributes change) {

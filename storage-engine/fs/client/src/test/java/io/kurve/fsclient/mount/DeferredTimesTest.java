@@ -113,6 +113,25 @@ final class DeferredTimesTest {
   }
 
   @Test
+  void aNewModeWaitsForBytesThatReplaceOthers() {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      fs.mount("owner").save("f", bytes(2, 100));
+      TestHost writer = writer(fs);
+      Open file = writer.open("f", TestHost.O_RDWR);
+      writer.write(file, 0, CONTENT);
+      SetAttributes mode = SetAttributes.newBuilder().setInode(file.inode()).setMode(0666).build();
+      CompletableFuture<Attributes> changed =
+          inBackground(() -> writer.call((files, request) -> files.setAttributes(request, mode)));
+      await("the upload", () -> fs.slices.puts.get() == 2);
+      assertThat(fs.mount("b").attributes("f").getMode()).isEqualTo(0100644);
+
+      uploadsEnd.complete(true);
+      assertThat(changed.join().getMode()).isEqualTo(0100666);
+      assertThat(fs.mount("c").load("f")).isEqualTo(CONTENT);
+    }
+  }
+
+  @Test
   void aRenameStillCommitsFirst() {
     try (TestFileSystem fs = new TestFileSystem(root)) {
       TestHost writer = writer(fs);

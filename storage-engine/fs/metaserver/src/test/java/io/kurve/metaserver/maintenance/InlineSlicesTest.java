@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.object.ObjectStore;
 import io.kurve.fsprotocol.v1.Append;
 import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.Batch;
@@ -29,11 +30,14 @@ import io.kurve.metaserver.records.Inode;
 import io.kurve.metaserver.records.Table;
 import io.kurve.metaserver.records.v1.BlockRecord;
 import io.kurve.metaserver.records.v1.Header;
+import io.kurve.metaserver.store.MemoryStore;
 import io.kurve.metaserver.store.ReserveUse;
 import io.kurve.testkit.golden.GoldenFile;
+import io.kurve.testkit.object.InMemoryObjectStore;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -124,6 +128,30 @@ final class InlineSlicesTest {
     rig.call(rig.request().setCloseSession(Empty.getDefaultInstance()));
     rig.mount();
 
+    expectAllStored();
+    assertThat(rig.stored()).hasSize(1).doesNotContain(id);
+    assertThat(rig.read(file)).isEqualTo(bytes(100));
+  }
+
+  @Test
+  void f26ACloneStoresInheritedInlineBytesInItsOwnPrefix() {
+    ObjectStore objects = new InMemoryObjectStore();
+    rig = upgraded(Rig.onBucket(objects));
+    file = rig.make(Rig.ROOT, "f", Inode.REGULAR);
+    SliceId id = write(file, 0, bytes(100));
+    MemoryStore snapshot = rig.cut();
+    rig.truncate(file, 0);
+    expectAllStored();
+
+    rig =
+        Rig.start(
+            objects,
+            new Rig.Start("clone/", Optional.of(snapshot), Optional.of(List.of("fs/"))),
+            2);
+    rig.declared = List.of(Feature.INLINE_SLICES, Feature.ANCESTORS);
+    rig.mount();
+
+    assertThat(rig.read(file)).isEqualTo(bytes(100));
     expectAllStored();
     assertThat(rig.stored()).hasSize(1).doesNotContain(id);
     assertThat(rig.read(file)).isEqualTo(bytes(100));
