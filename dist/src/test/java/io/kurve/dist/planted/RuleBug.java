@@ -476,7 +476,7 @@ enum RuleBug {
 
   ORIGIN_DROPPED_UNDER_ITS_CLONE(
       "mds",
-      "snapshot/SnapshotService",
+      "snapshot/Catalog",
       "snapshotTable.hasDependants(snapshot)",
       "false",
       "ClonesTest",
@@ -894,6 +894,42 @@ enum RuleBug {
       "mount/CoherenceTest",
       "f22ALockRevealsARewriteOfAnotherFileThatKeptSizeAndTime",
       "the kernel asks before it reads"),
+
+  DATA_VOLUME_LEFT_OUT_OF_THE_CUT(
+      "mds",
+      "filesystem/FileSystemCuts",
+      "one.volumes().stream()",
+      "one.volumes().stream().limit(1)",
+      "FileSystemSnapshotsTest",
+      "f24AGroupCutsAllVolumesTogetherAndListsOnlyWhatUsersNamed",
+      "the cut of the data"),
+
+  CUT_BEFORE_THE_PIN_IS_OPEN(
+      "mds",
+      "filesystem/FileSystemCuts",
+      "snapshot.pin() == Pin.REQUESTED",
+      "false",
+      "FileSystemSnapshotsTest",
+      "f25NothingIsCutBeforeThePinIsOpenAndAFailureLeavesNoPin",
+      "cuts without a pin"),
+
+  ANCESTOR_PURGED_BEFORE_ITS_HEIRS(
+      "mds",
+      "filesystem/FileSystemTable",
+      " || heirs(record).findAny().isPresent()",
+      "",
+      "FileSystemSnapshotsTest",
+      "f26APrefixIsEmptiedOnlyAfterThoseOfAllItsHeirs",
+      "the order of purges"),
+
+  REPLACED_FILE_SYSTEM_STILL_SERVED(
+      "mds",
+      "filesystem/FileSystemClones",
+      "old.in(new Phase.Retained(false))",
+      "old",
+      "FileSystemSnapshotsTest",
+      "f27InS3ARollbackFencesTheOldIdAndKeepsTheNameAndTheSnapshots",
+      "served file systems"),
 
   APPEND_PLACED_BY_THE_MOUNT(
       "fsclient",

@@ -82,7 +82,7 @@ record VolumeView(
     boolean deleted =
         switch (fileSystem.state()) {
           case CREATING, READY -> false;
-          case DELETED, PURGING -> true;
+          case DELETED, PURGING, RETAINED -> true;
         };
     if (deleted) {
       return Optional.empty();

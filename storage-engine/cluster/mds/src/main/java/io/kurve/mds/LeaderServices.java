@@ -18,6 +18,7 @@ import io.kurve.mds.filesystem.FileSystemTable;
 import io.kurve.mds.filesystem.FileSystemViews;
 import io.kurve.mds.filesystem.HostReports;
 import io.kurve.mds.filesystem.MetaserverService;
+import io.kurve.mds.filesystem.SnapshotSweep;
 import io.kurve.mds.health.Inspection;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.MdsPorts;
@@ -98,6 +99,7 @@ final class LeaderServices {
   private final StopPermits permits;
   private final Assignments assignments;
   private final SnapshotService snapshots;
+  private final SnapshotSweep fileSystemSweep;
   private final EmptySegments emptySegments;
   private final ScrubService scrub;
   private final MdsServices services;
@@ -196,6 +198,12 @@ final class LeaderServices {
             detector,
             new SnapshotService.VolumeServices(volumes, grants, purge, spaces, syncs),
             this::isNewestForMost);
+    this.fileSystemSweep =
+        new SnapshotSweep(
+            context,
+            fileSystems,
+            snapshots.backing(),
+            () -> isNewestForMost() && recovery.waitsFor().isEmpty());
     this.emptySegments = new EmptySegments(context, detector, this::isNewestForMost);
     this.scrub = new ScrubService(context, detector, this::isNewest);
     ErasePermits erasePermits = new ErasePermits(context, detector, behind, scrub);
@@ -226,7 +234,7 @@ final class LeaderServices {
             new RecoveryService(recovery, lostMajorities),
             new MaintenanceService(permits, drains, new RebuildLimitsService(context)),
             new Publications(context, volumes),
-            new FileSystemService(context, fileSystems),
+            new FileSystemService(context, fileSystems, snapshots.backing()),
             new MetaserverService(context, fileSystems),
             snapshots,
             scrub,
@@ -366,6 +374,7 @@ final class LeaderServices {
       permits.resume();
       assignments.resume();
       snapshots.resume();
+      fileSystemSweep.resume();
       emptySegments.resume();
       scrub.resume();
       listener.loaded();

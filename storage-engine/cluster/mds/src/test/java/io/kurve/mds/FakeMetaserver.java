@@ -10,6 +10,8 @@ import io.kurve.core.metadata.MetaserverRegistry;
 import io.kurve.core.metadata.MetaserverRegistry.Assignment;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.MetaserverRegistry.Heartbeat;
+import io.kurve.core.metadata.MetaserverRegistry.PinOrder;
+import io.kurve.core.metadata.MetaserverRegistry.PinOrder.Step;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.BackingVolume;
@@ -18,11 +20,11 @@ import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.metadata.SharedFileSystem.Session;
 import io.kurve.core.metadata.SharedFileSystem.State;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -35,14 +37,20 @@ final class FakeMetaserver {
   /** The attachment of each assignment's metadata volume. */
   final Map<AssignmentId, AttachmentId> open = new HashMap<>();
 
-  final Set<Long> emptied = new TreeSet<>();
+  final Set<Long> emptied = new LinkedHashSet<>();
   List<Assignment> assignments = List.of();
   List<Session> sessions = List.of();
   Optional<String> bucketFailure = Optional.empty();
   Optional<BucketFault> bucketFault = Optional.empty();
+  int newestFormat = SharedFileSystem.NEWEST_FORMAT;
+  boolean confirmsPins = true;
   boolean paused;
   boolean stopping;
   private final TestCluster cluster;
+  private final Map<Long, Integer> formats = new HashMap<>();
+
+  /** The last step of each pin, by file system. */
+  private final Map<Long, Map<Long, Step>> pins = new HashMap<>();
 
   FakeMetaserver(TestCluster cluster, String name) {
     this.cluster = cluster;
@@ -69,11 +77,13 @@ final class FakeMetaserver {
                     bucketFailure,
                     bucketFault,
                     List.of(),
-                    SharedFileSystem.FIRST_FORMAT,
-                    SharedFileSystem.Pins.NONE)));
+                    formats.getOrDefault(id.fileSystem(), SharedFileSystem.FIRST_FORMAT),
+                    new SharedFileSystem.Pins(
+                        pins.getOrDefault(id.fileSystem(), Map.of()).keySet(), 0))));
     var _ =
         registry()
-            .metaserverHeartbeat(new Heartbeat(new Metaserver(name, address), reports, stopping))
+            .metaserverHeartbeat(
+                new Heartbeat(new Metaserver(name, address), reports, stopping, newestFormat))
             .thenAccept(reply -> {
               assignments = reply;
               open.keySet().retainAll(reply.stream().map(Assignment::id).toList());
@@ -98,7 +108,28 @@ final class FakeMetaserver {
     } else if (fileSystem.state() == State.PURGING && bucketFailure.isEmpty()) {
       emptied.add(fileSystem.id());
       var _ = registry().prefixEmptied(id);
+    } else if (fileSystem.state() == State.READY) {
+      serve(assignment);
     }
+  }
+
+  private void serve(Assignment assignment) {
+    SharedFileSystem fileSystem = assignment.fileSystem();
+    formats.put(fileSystem.id(), fileSystem.format());
+    for (PinOrder order : assignment.pinOrders()) {
+      pinsOf(fileSystem).put(order.pin(), order.step());
+      pinsOf(fileSystem).values().remove(Step.RELEASE);
+      if (confirmsPins) {
+        var _ = registry().pinOrderDone(assignment.id(), order);
+      }
+    }
+    if (fileSystem.ancestry().flattening() && !fileSystem.ancestry().ancestors().isEmpty()) {
+      var _ = registry().flattened(assignment.id());
+    }
+  }
+
+  Map<Long, Step> pinsOf(SharedFileSystem fileSystem) {
+    return pins.computeIfAbsent(fileSystem.id(), _ -> new HashMap<>());
   }
 
   /** Writes one chunk, so that copysets know the volume and take part in its fence. */

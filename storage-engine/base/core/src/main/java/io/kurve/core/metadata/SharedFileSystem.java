@@ -108,7 +108,11 @@ public record SharedFileSystem(
     /** In the recycle bin: the data is kept, and no metaserver serves it. */
     DELETED,
     /** Being destroyed; it cannot be restored. */
-    PURGING
+    PURGING,
+    /**
+     * Purged or replaced by a rollback, but kept for its snapshots and clones. Users do not see it.
+     */
+    RETAINED
   }
 
   public enum CacheMode {

@@ -52,6 +52,7 @@ public final class FileSystemMessages {
             .setCacheMode(cacheMode(fileSystem.cacheMode()))
             .setMetadataVolume(volume(fileSystem.metadataVolume()))
             .setState(state(fileSystem.state()))
+            .setRetained(fileSystem.state() == State.RETAINED)
             .setCreated(PlaceMessages.moment(fileSystem.created()));
     record.setFormat(formatField(fileSystem.format()));
     if (!fileSystem.ancestry().equals(Ancestry.NONE)) {
@@ -75,7 +76,7 @@ public final class FileSystemMessages {
         cacheMode(record.getCacheMode()),
         volume(record.getMetadataVolume()),
         optional(record.hasDataVolume(), record.getDataVolume()).map(FileSystemMessages::volume),
-        state(record.getState()),
+        record.getRetained() ? State.RETAINED : state(record.getState()),
         PlaceMessages.moment(record.getCreated()),
         optional(record.hasBin(), record.getBin()).map(VolumeMessages::bin),
         optional(record.hasMetaserver(), record.getMetaserver())
@@ -309,7 +310,7 @@ public final class FileSystemMessages {
       case CREATING -> FileSystemState.FILE_SYSTEM_CREATING;
       case READY -> FileSystemState.FILE_SYSTEM_READY;
       case DELETED -> FileSystemState.FILE_SYSTEM_DELETED;
-      case PURGING -> FileSystemState.FILE_SYSTEM_PURGING;
+      case PURGING, RETAINED -> FileSystemState.FILE_SYSTEM_PURGING;
     };
   }
 

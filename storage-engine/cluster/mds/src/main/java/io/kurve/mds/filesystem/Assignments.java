@@ -2,6 +2,7 @@ package io.kurve.mds.filesystem;
 
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.Provisioning.Publication;
+import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.Decision;
@@ -11,7 +12,6 @@ import io.kurve.mds.volume.BackingVolumes;
 import io.kurve.mds.volume.Purge;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -169,11 +169,16 @@ public final class Assignments {
    * @param load the number of file systems of each available metaserver; an assignment raises it
    */
   private List<Change> step(FileSystemRecord fileSystem, Map<String, Integer> load) {
+    Optional<String> chosen =
+        load.entrySet().stream()
+            .filter(one -> metaservers.supports(one.getKey(), fileSystem.format()))
+            .min(Map.Entry.comparingByValue())
+            .map(Map.Entry::getKey);
     Optional<Publication> holder = holder(fileSystem);
     if (holder.isPresent()) {
       String host = holder.get().host();
-      return whyRelease(fileSystem, host, !load.isEmpty())
-          .map(why -> release(fileSystem, host, why))
+      return whyRelease(fileSystem, host, chosen.isPresent())
+          .map(why -> release(fileSystem, why))
           .orElse(List.of());
     }
     if (fileSystem.volumes().stream().anyMatch(volumes::isAttached)) {
@@ -183,22 +188,31 @@ public final class Assignments {
       failure.ifPresent(reason -> failures.put(fileSystem.origin().requestId(), reason));
       return Stream.concat(
               Stream.of(new Change.Remove(fileSystem)),
-              fileSystem.volumes().stream().map(volumes::destroy))
+              fileSystem.volumes().stream().filter(volumes::isActive).map(volumes::destroy))
           .toList();
     }
-    if (!fileSystem.phase().needsMetaserver() || load.isEmpty()) {
+    if (chosen.isEmpty()
+        && !load.isEmpty()
+        && fileSystem.phase() instanceof Phase.Creating
+        && !fileSystem.descent().cloned()) {
+      // Its format was chosen before the MDS had heard of any metaserver, and it has no content
+      // yet.
+      return List.of(new Change.Put(fileSystem.withFormat(SharedFileSystem.FIRST_FORMAT)));
+    }
+    if (!fileSystem.phase().needsMetaserver() || chosen.isEmpty()) {
       return List.of();
     }
-    String chosen = Collections.min(load.entrySet(), Map.Entry.comparingByValue()).getKey();
-    load.merge(chosen, 1, Integer::sum);
-    LOG.info("assigning file system {} to metaserver {}", fileSystem.name(), chosen);
-    return fileSystem.volumes().stream().map(volume -> volumes.publish(volume, chosen)).toList();
+    load.merge(chosen.get(), 1, Integer::sum);
+    LOG.info("assigning file system {} to metaserver {}", fileSystem.name(), chosen.get());
+    return fileSystem.volumes().stream()
+        .map(volume -> volumes.publish(volume, chosen.get()))
+        .toList();
   }
 
   private Optional<String> whyRelease(
       FileSystemRecord fileSystem, String holder, boolean hasSuccessor) {
     if (!fileSystem.phase().needsMetaserver()) {
-      return Optional.of("the file system is deleted");
+      return Optional.of("the file system is deleted or rolled back");
     }
     if (heard(fileSystem).filter(known -> known.last().stopping()).isPresent()
         && report(fileSystem).isEmpty()) {
@@ -209,7 +223,8 @@ public final class Assignments {
         : Optional.empty();
   }
 
-  private List<Change> release(FileSystemRecord fileSystem, String holder, String why) {
+  List<Change> release(FileSystemRecord fileSystem, String why) {
+    String holder = holder(fileSystem).orElseThrow().host();
     LOG.info("taking file system {} from metaserver {}: {}", fileSystem.name(), holder, why);
     return fileSystem.volumes().stream().flatMap(id -> volumes.unpublish(id).stream()).toList();
   }

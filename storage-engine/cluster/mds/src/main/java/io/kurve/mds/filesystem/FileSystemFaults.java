@@ -3,6 +3,7 @@ package io.kurve.mds.filesystem;
 import io.kurve.core.failure.BucketFault;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.SharedFileSystem.Report;
+import io.kurve.core.unit.ByteSize;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -35,8 +36,10 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments, H
     Stream<Fault> ofMetaserver =
         unserved(record)
             .map(Stream::of)
-            .orElseGet(
-                () -> assignments.report(record).stream().flatMap(one -> reported(record, one)));
+            .orElseGet(() ->
+                assignments.report(record).stream()
+                    .flatMap(
+                        one -> Stream.concat(reported(record, one), unknownPins(record, one))));
     // One outage of a bucket is one reason.
     Optional<Kind> outage = ofHosts.map(Fault::kind).filter(kind -> kind != Kind.PROBLEM);
     return Stream.concat(
@@ -58,7 +61,27 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments, H
                     .orElse(" has no metaserver"),
             assignments.metaservers().available().isEmpty()
                 ? "start a metaserver, or see its log"
-                : "wait: a metaserver takes over when the previous one is fenced"));
+                : assignments.metaservers().available().stream()
+                        .anyMatch(name -> assignments.metaservers().supports(name, record.format()))
+                    ? "wait: a metaserver takes over when the previous one is fenced"
+                    : "upgrade the metaservers: none of them can read file system format "
+                        + record.format()));
+  }
+
+  private Stream<Fault> unknownPins(FileSystemRecord record, Report report) {
+    List<Long> pins =
+        record.phase() instanceof Phase.Ready
+            ? new PinOrders(table).unknown(record, report)
+            : List.of();
+    return pins.stream()
+        .map(pin ->
+            new Fault(
+                Kind.PROBLEM,
+                record.name(),
+                "%s keeps objects for pin %d, whose snapshot the MDS does not know; all its pins hold %s"
+                    .formatted(subject(record), pin, new ByteSize(report.pins().heldBytes())),
+                "recover its clones with `kurve fs recover`; if it has none, run `kurve fs snapshot release-pin %s %d`"
+                    .formatted(record.name(), pin)));
   }
 
   private static Stream<Fault> reported(FileSystemRecord record, Report report) {

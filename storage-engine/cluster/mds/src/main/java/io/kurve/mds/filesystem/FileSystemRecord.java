@@ -2,6 +2,7 @@ package io.kurve.mds.filesystem;
 
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.object.Bucket;
 import io.kurve.mds.record.Keys;
@@ -20,7 +21,8 @@ import java.util.stream.Stream;
  * A shared file system. Its assignment is not stored here: the assignment is the publication of its
  * volumes.
  */
-public record FileSystemRecord(long id, Origin origin, String name, long quotaBytes, Phase phase)
+public record FileSystemRecord(
+    long id, Origin origin, String name, long quotaBytes, Phase phase, int format, Descent descent)
     implements StoredRecord {
 
   static final RecordKind<FileSystemRecord> KIND =
@@ -47,12 +49,32 @@ public record FileSystemRecord(long id, Origin origin, String name, long quotaBy
   }
 
   public FileSystemRecord in(Phase next) {
-    return new FileSystemRecord(id, origin, name, quotaBytes, next);
+    return new FileSystemRecord(id, origin, name, quotaBytes, next, format, descent);
   }
 
-  /** One that was never ready has stored no data, and its bucket may not even exist. */
+  FileSystemRecord with(String newName, long newQuotaBytes) {
+    return new FileSystemRecord(id, origin, newName, newQuotaBytes, phase, format, descent);
+  }
+
+  FileSystemRecord with(Descent next) {
+    return new FileSystemRecord(id, origin, name, quotaBytes, phase, format, next);
+  }
+
+  FileSystemRecord withFormat(int next) {
+    return new FileSystemRecord(id, origin, name, quotaBytes, phase, next, descent);
+  }
+
+  /** The ids that it has had, oldest first. */
+  List<Long> ids() {
+    return Stream.concat(descent.replacedIds().stream(), Stream.of(id)).toList();
+  }
+
+  /** A new one that was never ready has stored no data, and its bucket may not even exist. */
   FileSystemRecord purging(boolean keepObjects) {
-    boolean empty = keepObjects || origin.bucket().isEmpty() || phase instanceof Phase.Creating;
+    boolean empty =
+        keepObjects
+            || origin.bucket().isEmpty()
+            || (phase instanceof Phase.Creating && !descent.cloned());
     return in(empty ? new Phase.Destroying(Optional.empty()) : new Phase.Emptying());
   }
 
@@ -80,7 +102,15 @@ public record FileSystemRecord(long id, Origin origin, String name, long quotaBy
     origin.bucket().map(Bucket::url).ifPresent(out::setBucketUrl);
     origin.retention().map(Duration::toMillis).ifPresent(out::setRetentionMillis);
     origin.dataVolume().map(VolumeId::value).ifPresent(out::setDataVolume);
+    if (format != SharedFileSystem.FIRST_FORMAT) {
+      out.setFormat(format);
+    }
+    if (!descent.equals(Descent.NONE)) {
+      out.setDescent(descent.write());
+    }
     switch (phase) {
+      case Phase.Retained(boolean keepObjects) ->
+          out.setRetained(StoredFileSystem.Retained.newBuilder().setKeepObjects(keepObjects));
       case Phase.Creating _ -> out.setCreating(StoredFileSystem.Creating.getDefaultInstance());
       case Phase.Ready _ -> out.setReady(StoredFileSystem.Ready.getDefaultInstance());
       case Phase.Deleted(Binned stay) ->
@@ -120,6 +150,7 @@ public record FileSystemRecord(long id, Origin origin, String name, long quotaBy
                       Instant.ofEpochMilli(in.getDeleted().getDeletedMillis()),
                       in.getDeleted().getAtMillis(),
                       Duration.ofMillis(in.getDeleted().getRetentionMillis())));
+          case RETAINED -> new Phase.Retained(in.getRetained().getKeepObjects());
           case EMPTYING -> new Phase.Emptying();
           case DESTROYING ->
               new Phase.Destroying(
@@ -128,7 +159,14 @@ public record FileSystemRecord(long id, Origin origin, String name, long quotaBy
                       in.getDestroying().getCreationFailure()));
           case PHASE_NOT_SET -> throw new IllegalArgumentException("it has no phase");
         };
-    return new FileSystemRecord(in.getId(), origin, in.getName(), in.getQuotaBytes(), phase);
+    return new FileSystemRecord(
+        in.getId(),
+        origin,
+        in.getName(),
+        in.getQuotaBytes(),
+        phase,
+        in.hasFormat() ? in.getFormat() : SharedFileSystem.FIRST_FORMAT,
+        Descent.read(in.getDescent()));
   }
 
   private static Bucket bucket(String url) {

@@ -1,23 +1,26 @@
 package io.kurve.mds.filesystem;
 
+import static io.kurve.mds.filesystem.FileSystemTable.notFound;
+
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
+import io.kurve.core.metadata.FileSystemSnapshot;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.HostReport;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.BackingVolume;
-import io.kurve.core.metadata.SharedFileSystem.Report;
-import io.kurve.core.metadata.SharedFileSystem.Session;
-import io.kurve.core.time.EventLoop;
+import io.kurve.core.metadata.Snapshots.NewClone;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.snapshot.BackingSnapshots;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.volume.BackingVolumes;
 import io.kurve.mds.volume.RecycleBin;
@@ -25,56 +28,49 @@ import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeRules;
 import io.kurve.mds.volume.VolumeTable;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /** The life of file systems: create, grow, delete, restore, purge. See {@link Phase}. */
-public final class FileSystemService implements FileSystems, NoSnapshots {
-  /** Below the time that a client gives one MDS, so that the client hears why it must wait. */
-  private static final Duration LONGEST_WAIT = Duration.ofSeconds(3);
-
-  private static final Duration POLL = Duration.ofMillis(50);
-  private static final String CHECK_METASERVERS =
-      "check that a metaserver is running; see `kurve cluster status`";
-
+public final class FileSystemService implements FileSystems {
   private final LeaderContext context;
   private final FileSystemTable table;
   private final BackingVolumes volumes;
   private final RecycleBin bin;
   private final Assignments assignments;
   private final FileSystemViews views;
+  private final Creations creations;
+  private final FileSystemFormats formats;
+  private final SnapshotCatalog catalog;
+  private final FileSystemCuts cuts;
+  private final FileSystemClones clones;
 
-  public FileSystemService(LeaderContext context, FileSystemViews views) {
+  public FileSystemService(LeaderContext context, FileSystemViews views, BackingSnapshots blocks) {
     this.context = context;
     this.table = context.table(FileSystemTable.class);
     this.volumes = views.volumes();
     this.bin = views.bin();
     this.assignments = views.assignments();
     this.views = views;
+    this.creations = new Creations(context, table, views);
+    this.formats = new FileSystemFormats(context, table, views);
+    this.catalog = new SnapshotCatalog(table, views, blocks);
+    this.cuts = new FileSystemCuts(context, catalog);
+    this.clones = new FileSystemClones(context, catalog, cuts, creations);
   }
 
   @Override
   public CompletionStage<SharedFileSystem> createFileSystem(
       String requestId, NewFileSystem wanted) {
-    VolumeRules.label("a request id", requestId);
-    VolumeRules.name("file system", wanted.name());
-    FileSystemSizes.checkQuota(wanted.quotaBytes());
-    wanted.retention().ifPresent(VolumeRules::retention);
+    Creations.check(requestId, wanted);
     return context
         .gate()
         .write(() -> decideCreate(requestId, wanted))
-        .thenCompose(_ -> {
-          assignments.start();
-          return patiently(() -> Decision.reply(created(requestId, wanted.name())));
-        });
+        .thenCompose(_ -> creations.await(requestId, wanted.name()));
   }
 
   @Override
@@ -86,9 +82,19 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
 
   @Override
   public CompletionStage<SharedFileSystem> fileSystemById(long id) {
-    return context
-        .gate()
-        .read(() -> views.describe(table.byId(id).orElseThrow(() -> notFound(id))));
+    return context.gate().read(() -> visible(table.byId(id), id));
+  }
+
+  @Override
+  public CompletionStage<SharedFileSystem> currentFileSystem(long anyId) {
+    return context.gate().read(() -> visible(table.current(anyId), anyId));
+  }
+
+  private SharedFileSystem visible(Optional<FileSystemRecord> found, long id) {
+    return views.describe(
+        found
+            .filter(one -> !(one.phase() instanceof Phase.Retained))
+            .orElseThrow(() -> notFound(id)));
   }
 
   @Override
@@ -99,19 +105,20 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
   @Override
   public CompletionStage<SharedFileSystem> resizeFileSystem(long id, long quotaBytes) {
     FileSystemSizes.checkQuota(quotaBytes);
-    return context.gate().write(() -> decideResize(named(id), quotaBytes));
+    return context.gate().write(() -> decideResize(table.currentNamed(id), quotaBytes));
   }
 
   @Override
   public CompletionStage<Void> deleteFileSystem(
       long id, Optional<Duration> retention, boolean force) {
     retention.ifPresent(VolumeRules::retention);
-    Map<String, Long> heartbeatsBefore = new TreeMap<>();
-    return patiently(
+    MountCheck mounts = new MountCheck(assignments, "or delete it with --force");
+    return Polling.decide(
+            context,
             () -> {
-              Optional<FileSystemRecord> found = known(id);
+              Optional<FileSystemRecord> found = table.current(id).or(() -> known(id));
               if (!force && found.isPresent() && found.get().phase() instanceof Phase.Ready) {
-                refuseMounted(found.get(), heartbeatsBefore);
+                mounts.refuseMounted(found.get());
               }
               return put(found.flatMap(record -> deleted(record, retention)));
             })
@@ -150,7 +157,7 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
     return context
         .gate()
         .read(() -> {
-          FileSystemRecord record = named(id);
+          FileSystemRecord record = table.named(id);
           return assignments
               .heard(record)
               .filter(_ -> record.phase() instanceof Phase.Ready)
@@ -159,7 +166,7 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
                   new KurveException(
                       ErrorCode.UNAVAILABLE,
                       "no metaserver serves file system " + record.name() + " yet",
-                      CHECK_METASERVERS));
+                      Creations.CHECK_METASERVERS));
         });
   }
 
@@ -174,19 +181,88 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
     return context.gate().read(() -> views.notices(table, fileSystem));
   }
 
+  @Override
+  public CompletionStage<Taken> createFileSystemSnapshots(
+      String requestId, NewSnapshots snapshots) {
+    return cuts.create(requestId, snapshots);
+  }
+
+  @Override
+  public CompletionStage<List<FileSystemSnapshot>> listFileSystemSnapshots(
+      Optional<Long> fileSystem) {
+    return context
+        .gate()
+        .read(() ->
+            fileSystem
+                .map(catalog::listed)
+                .orElseGet(catalog::listed)
+                .map(catalog::describe)
+                .toList());
+  }
+
+  @Override
+  public CompletionStage<FileSystemSnapshot> fileSystemSnapshotById(SnapshotId snapshot) {
+    return context.gate().read(() -> catalog.describe(catalog.byId(snapshot)));
+  }
+
+  @Override
+  public CompletionStage<FileSystemSnapshot> fileSystemSnapshotByName(
+      String fileSystem, String name) {
+    return context.gate().read(() -> catalog.describe(catalog.byName(fileSystem, name)));
+  }
+
+  @Override
+  public CompletionStage<Void> deleteFileSystemSnapshot(SnapshotId snapshot) {
+    return change(() ->
+        table.snapshot(snapshot).filter(catalog::isListed).map(catalog::delete).orElse(List.of()));
+  }
+
+  @Override
+  public CompletionStage<Void> dropBlockSnapshots(SnapshotId recoveryPoint) {
+    return change(() -> catalog.dropBlocksOfPoint(recoveryPoint));
+  }
+
+  @Override
+  public CompletionStage<SharedFileSystem> cloneFileSystem(String requestId, NewClone clone) {
+    return clones.create(requestId, clone);
+  }
+
+  @Override
+  public CompletionStage<SharedFileSystem> adoptFileSystem(String requestId, Adoption adoption) {
+    return clones.adopt(requestId, adoption);
+  }
+
+  @Override
+  public CompletionStage<SharedFileSystem> rollbackFileSystem(
+      String requestId, SnapshotId snapshot) {
+    return clones.rollBack(requestId, snapshot);
+  }
+
+  @Override
+  public CompletionStage<Void> flattenFileSystem(long id) {
+    return change(() -> SnapshotSweep.flatten(table.currentNamed(id), catalog.blocks()));
+  }
+
+  @Override
+  public CompletionStage<SharedFileSystem> upgradeFileSystem(long id) {
+    return formats.upgrade(id);
+  }
+
+  @Override
+  public CompletionStage<Void> releasePin(long fileSystem, long pin) {
+    return change(
+        () -> new PinOrders(table).release(table.named(fileSystem), pin, creations.now()));
+  }
+
+  private CompletionStage<Void> change(Supplier<List<Change>> decide) {
+    return context.gate().write(() -> new Decision<>(decide.get(), () -> true)).thenAccept(_ -> {});
+  }
+
   private Decision<Boolean> decideCreate(String requestId, NewFileSystem wanted) {
-    Optional<FileSystemRecord> same = table.byRequest(requestId);
-    if (same.isPresent()) {
-      refuseDifferent(same.get(), wanted);
+    if (creations.isRecorded(requestId, wanted.name(), made -> matches(made, wanted))) {
       return Decision.reply(true);
     }
-    refuseFailed(requestId, wanted.name());
-    if (table.byName(wanted.name()).isPresent()) {
-      throw new KurveException(
-          ErrorCode.ALREADY_EXISTS,
-          "file system " + wanted.name() + " exists already",
-          "choose another name, or delete it first");
-    }
+    creations.requireFree(wanted.name());
     boolean onVolume = wanted.bucket().isEmpty();
     if (onVolume) {
       FileSystemSizes.checkQuotaWithoutBucket(wanted.name(), wanted.quotaBytes());
@@ -207,9 +283,9 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
     Optional<VolumeId> data = Optional.of(new VolumeId(id + 2)).filter(_ -> onVolume);
     FileSystemRecord.Origin origin =
         new FileSystemRecord.Origin(
-            new UUID(context.random().nextLong(), context.random().nextLong()),
+            creations.newUuid(),
             requestId,
-            context.now().truncatedTo(ChronoUnit.MILLIS),
+            creations.now(),
             wanted.bucket(),
             wanted.cacheMode(),
             wanted.retention(),
@@ -219,7 +295,13 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
     changes.add(
         new Change.Put(
             new FileSystemRecord(
-                id, origin, wanted.name(), wanted.quotaBytes(), new Phase.Creating())));
+                id,
+                origin,
+                wanted.name(),
+                wanted.quotaBytes(),
+                new Phase.Creating(),
+                formats.ofNewFileSystem(),
+                Descent.NONE)));
     changes.addAll(volumes.create(metadata, id, "metadata", metadataBytes, wanted.pool()));
     data.ifPresent(
         volume -> changes.addAll(volumes.create(volume, id, "data", dataBytes, wanted.pool())));
@@ -227,62 +309,13 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
   }
 
   /** The file system may have grown since. */
-  private void refuseDifferent(FileSystemRecord made, NewFileSystem wanted) {
-    if (!made.name().equals(wanted.name())
-        || made.quotaBytes() < wanted.quotaBytes()
-        || !made.origin().bucket().equals(wanted.bucket())
-        || !volumes.poolOf(made.origin().metadataVolume()).equals(wanted.pool())
-        || made.origin().cacheMode() != wanted.cacheMode()) {
-      throw new KurveException(
-          ErrorCode.ALREADY_EXISTS,
-          "the same request id already created file system "
-              + made.name()
-              + " with different parameters",
-          "use a new request id for another file system");
-    }
-  }
-
-  private void refuseFailed(String requestId, String name) {
-    Optional<String> reason = assignments.failures().tell(requestId);
-    if (reason.isPresent()) {
-      throw new KurveException(
-          ErrorCode.INVALID_ARGUMENT,
-          "file system " + name + " was not created: " + reason.get(),
-          "correct the cause, then create it again");
-    }
-  }
-
-  /** A failure is reported only when the record is gone, so that nothing is left behind. */
-  private SharedFileSystem created(String requestId, String name) {
-    Optional<FileSystemRecord> found = table.byRequest(requestId);
-    if (found.isEmpty()) {
-      refuseFailed(requestId, name);
-      throw notFound(name);
-    }
-    FileSystemRecord record = found.get();
-    return switch (record.phase()) {
-      case Phase.Ready _ -> views.describe(record);
-      case Phase.Creating _ ->
-          throw new KurveException(
-              ErrorCode.UNAVAILABLE,
-              "the MDS is waiting for a metaserver to format file system "
-                  + name
-                  + assignments
-                      .report(record)
-                      .flatMap(Report::problem)
-                      .map(": "::concat)
-                      .orElse(""),
-              CHECK_METASERVERS);
-      case Phase.Destroying(Optional<String> failure) when failure.isPresent() ->
-          throw new KurveException(
-              ErrorCode.UNAVAILABLE,
-              "the MDS is removing file system "
-                  + name
-                  + ", which was not created: "
-                  + failure.get(),
-              "see `kurve cluster status`");
-      case Phase.Deleted _, Phase.Emptying _, Phase.Destroying _ -> throw notFound(name);
-    };
+  private boolean matches(FileSystemRecord made, NewFileSystem wanted) {
+    return made.name().equals(wanted.name())
+        && made.quotaBytes() >= wanted.quotaBytes()
+        && made.origin().bucket().equals(wanted.bucket())
+        && volumes.poolOf(made.origin().metadataVolume()).equals(wanted.pool())
+        && made.origin().cacheMode() == wanted.cacheMode()
+        && !(made.descent().cloned() && made.descent().replaced().isEmpty());
   }
 
   private Decision<SharedFileSystem> decideResize(FileSystemRecord record, long quotaBytes) {
@@ -299,9 +332,7 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
                   new ByteSize(quotaBytes).toExact()),
           "file systems can only grow; create a smaller one and copy the files");
     }
-    FileSystemRecord grown =
-        new FileSystemRecord(
-            record.id(), record.origin(), record.name(), quotaBytes, record.phase());
+    FileSystemRecord grown = record.with(record.name(), quotaBytes);
     List<Change> changes = new ArrayList<>(List.of(new Change.Put(grown)));
     record
         .origin()
@@ -320,54 +351,6 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
     return new Decision<>(changes, () -> views.describe(grown));
   }
 
-  /**
-   * Trusts only a report that was made after the request arrived: that of the second heartbeat
-   * since. An older one could miss a new mount, or show one that has just ended.
-   *
-   * @param heartbeatsBefore each metaserver's count when this request first saw it
-   */
-  private void refuseMounted(FileSystemRecord record, Map<String, Long> heartbeatsBefore) {
-    boolean fresh =
-        assignments
-            .heard(record)
-            .filter(known -> {
-              String name = known.last().metaserver().name();
-              heartbeatsBefore.putIfAbsent(name, known.count());
-              return known.count() >= heartbeatsBefore.getOrDefault(name, 0L) + 2;
-            })
-            .isPresent();
-    Report report =
-        assignments
-            .report(record)
-            .filter(latest -> fresh && latest.serving())
-            .orElseThrow(() -> mayBeMounted(record));
-    List<String> hosts =
-        report.sessions().stream().filter(Session::isLive).map(Session::host).distinct().toList();
-    if (!hosts.isEmpty()) {
-      throw new KurveException(
-          ErrorCode.IN_USE,
-          "file system " + record.name() + " is mounted on " + String.join(", ", hosts),
-          "unmount it first; if the host is dead, run `kurve fs evict %s --host %s`"
-              .formatted(record.name(), hosts.getFirst()));
-    }
-  }
-
-  /** UNAVAILABLE, which is retried, only while a report can be expected soon. */
-  private KurveException mayBeMounted(FileSystemRecord record) {
-    boolean broken =
-        assignments
-            .report(record)
-            .filter(one -> !one.serving())
-            .flatMap(Report::problem)
-            .isPresent();
-    boolean abandoned =
-        assignments.isUnserved(record) && assignments.metaservers().available().isEmpty();
-    return new KurveException(
-        broken || abandoned ? ErrorCode.IN_USE : ErrorCode.UNAVAILABLE,
-        "file system " + record.name() + " may be mounted: no metaserver serves it and can tell",
-        CHECK_METASERVERS + "; or delete it with --force");
-  }
-
   /** Empty when nothing changes. */
   private Optional<FileSystemRecord> deleted(FileSystemRecord record, Optional<Duration> asked) {
     Duration retention =
@@ -375,34 +358,37 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
             .or(() -> record.origin().retention())
             .orElse(context.table(VolumeTable.class).policy().retention());
     return switch (record.phase()) {
-      case Phase.Creating _ -> Optional.of(record.purging(false));
+      case Phase.Creating _ -> Optional.of(table.purging(record, false));
       case Phase.Ready _ ->
           Optional.of(
               retention.isZero()
-                  ? record.purging(false)
+                  ? table.purging(record, false)
                   : record.in(new Phase.Deleted(bin.begin(retention))));
       // A repeated request must not shorten the stay that the first one granted.
-      case Phase.Deleted _ -> asked.filter(Duration::isZero).map(_ -> record.purging(false));
-      case Phase.Emptying _, Phase.Destroying _ -> Optional.empty();
+      case Phase.Deleted _ -> asked.filter(Duration::isZero).map(_ -> table.purging(record, false));
+      case Phase.Retained _, Phase.Emptying _, Phase.Destroying _ -> Optional.empty();
     };
   }
 
   /** Empty when nothing changes. */
-  private static Optional<FileSystemRecord> purged(FileSystemRecord record, boolean keepObjects) {
+  private Optional<FileSystemRecord> purged(FileSystemRecord record, boolean keepObjects) {
     return switch (record.phase()) {
       case Phase.Creating _, Phase.Ready _ ->
           throw new KurveException(
               ErrorCode.IN_USE,
               "file system " + record.name() + " is not deleted",
               "delete it first with `kurve fs delete " + record.name() + "`");
-      case Phase.Deleted _, Phase.Emptying _ -> Optional.of(record.purging(keepObjects));
+      case Phase.Deleted _, Phase.Emptying _ -> Optional.of(table.purging(record, keepObjects));
+      case Phase.Retained _ ->
+          Optional.of(record.in(new Phase.Retained(true))).filter(_ -> keepObjects);
       case Phase.Destroying _ -> Optional.empty();
     };
   }
 
   private Decision<SharedFileSystem> decideRestore(long id, String name) {
     Optional<FileSystemRecord> found =
-        known(id).filter(record -> record.phase().state() != SharedFileSystem.State.PURGING);
+        known(id)
+            .filter(record -> record.phase().hasName() || record.phase() instanceof Phase.Deleted);
     if (found.isEmpty()) {
       throw new KurveException(
           ErrorCode.NOT_FOUND,
@@ -420,8 +406,7 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
       return Decision.reply(views.describe(record));
     }
     requireFree(name);
-    FileSystemRecord back =
-        new FileSystemRecord(id, record.origin(), name, record.quotaBytes(), new Phase.Ready());
+    FileSystemRecord back = record.with(name, record.quotaBytes()).in(new Phase.Ready());
     return new Decision<>(List.of(new Change.Put(back)), () -> views.describe(back));
   }
 
@@ -466,7 +451,14 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
             metadata,
             data);
     FileSystemRecord record =
-        new FileSystemRecord(id, origin, name, copy.quotaBytes(), new Phase.Ready());
+        new FileSystemRecord(
+            id,
+            origin,
+            name,
+            copy.quotaBytes(),
+            new Phase.Ready(),
+            copy.format(),
+            Descent.of(copy.ancestry()));
     changes.add(new Change.Put(record));
     return new Decision<>(changes, () -> views.describe(record));
   }
@@ -486,33 +478,8 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
     return blank;
   }
 
-  /** Decides again and again while the answer is UNAVAILABLE, for a limited time. */
-  private <T> CompletionStage<T> patiently(Supplier<Decision<T>> decide) {
-    return retry(decide, context.loop().nanoTime() + LONGEST_WAIT.toNanos());
-  }
-
-  private <T> CompletionStage<T> retry(Supplier<Decision<T>> decide, long untilNanos) {
-    return context
-        .gate()
-        .write(decide)
-        .exceptionallyCompose(failure -> {
-          if (LeaderContext.cause(failure) instanceof KurveException known
-              && known.code() == ErrorCode.UNAVAILABLE
-              && context.loop().nanoTime() - untilNanos < 0) {
-            CompletableFuture<Boolean> paused = new CompletableFuture<>();
-            EventLoop.Timer _ = context.loop().schedule(POLL, () -> paused.complete(true));
-            return paused.thenCompose(_ -> retry(decide, untilNanos));
-          }
-          return CompletableFuture.failedStage(failure);
-        });
-  }
-
   private static Decision<Boolean> put(Optional<FileSystemRecord> changed) {
     return new Decision<>(changed.stream().<Change>map(Change.Put::new).toList(), () -> true);
-  }
-
-  private FileSystemRecord named(long id) {
-    return table.byId(id).filter(one -> one.phase().hasName()).orElseThrow(() -> notFound(id));
   }
 
   /** Empty: it was destroyed before, since ids are not given twice. */
@@ -533,12 +500,5 @@ public final class FileSystemService implements FileSystems, NoSnapshots {
             "file system " + name + " is in the recycle bin",
             "restore it with `kurve fs restore " + name + "`")
         : notFound(name);
-  }
-
-  private static KurveException notFound(Object nameOrId) {
-    return new KurveException(
-        ErrorCode.NOT_FOUND,
-        "file system " + nameOrId + " does not exist",
-        "list them with `kurve fs list`");
   }
 }

@@ -1,7 +1,6 @@
 package io.kurve.mds.filesystem;
 
 import io.kurve.core.failure.ExceptionNames;
-import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
@@ -25,7 +24,7 @@ public record FileSystemViews(
         origin.bucket(),
         origin.cacheMode(),
         volumes.describe(origin.metadataVolume()),
-        origin.dataVolume().map(volumes::describe),
+        origin.dataVolume().flatMap(volumes::find),
         record.phase().state(),
         origin.created(),
         record.phase() instanceof Phase.Deleted(Binned stay)
@@ -34,8 +33,8 @@ public record FileSystemViews(
         assignments.heard(record).map(known -> known.last().metaserver()),
         assignments.report(record).map(last -> shown(record, last)),
         volumes.poolOf(origin.metadataVolume()),
-        SharedFileSystem.FIRST_FORMAT,
-        Ancestry.NONE);
+        record.format(),
+        record.descent().describe());
   }
 
   /**

@@ -12,6 +12,7 @@ import io.kurve.mds.volume.VolumeRules;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /** What metaservers ask of the MDS. */
 public final class MetaserverService implements MetaserverRegistry {
@@ -44,7 +45,10 @@ public final class MetaserverService implements MetaserverRegistry {
                 .flatMap(record ->
                     assignments.holder(record).filter(holder -> holder.host().equals(name)).stream()
                         .map(holder ->
-                            new Assignment(holder.id(), views.describe(record), List.of())))
+                            new Assignment(
+                                holder.id(),
+                                views.describe(record),
+                                new PinOrders(table).orders(record))))
                 .toList());
   }
 
@@ -56,7 +60,17 @@ public final class MetaserverService implements MetaserverRegistry {
   @Override
   public CompletionStage<Void> creationFailed(AssignmentId assignment, String reason) {
     String kept = reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARACTERS));
-    return advance(assignment, Phase.Creating.class, new Phase.Destroying(Optional.of(kept)));
+    return change(
+        assignment,
+        record -> {
+          if (!(record.phase() instanceof Phase.Creating)) {
+            return List.of();
+          }
+          // The result of a rollback is all that its user has left, so it is assigned again.
+          return record.descent().replaced().isEmpty()
+              ? List.of(new Change.Put(record.in(new Phase.Destroying(Optional.of(kept)))))
+              : assignments.release(record, "its first start has failed: " + kept);
+        });
   }
 
   @Override
@@ -66,12 +80,17 @@ public final class MetaserverService implements MetaserverRegistry {
 
   @Override
   public CompletionStage<Void> pinOrderDone(AssignmentId assignment, PinOrder order) {
-    return NoSnapshots.unsupported();
+    return change(assignment, record -> new PinOrders(table).confirm(record, order));
   }
 
   @Override
   public CompletionStage<Void> flattened(AssignmentId assignment) {
-    return NoSnapshots.unsupported();
+    return change(
+        assignment,
+        record ->
+            record.descent().flattening()
+                ? List.of(new Change.Put(record.with(record.descent().withoutAncestors())))
+                : List.of());
   }
 
   @Override
@@ -89,14 +108,17 @@ public final class MetaserverService implements MetaserverRegistry {
   /** A file system in another phase stays as it is: the call is a repetition, or comes too late. */
   private CompletionStage<Void> advance(
       AssignmentId assignment, Class<? extends Phase> from, Phase to) {
+    return change(
+        assignment,
+        record ->
+            from.isInstance(record.phase()) ? List.of(new Change.Put(record.in(to))) : List.of());
+  }
+
+  private CompletionStage<Void> change(
+      AssignmentId assignment, Function<FileSystemRecord, List<Change>> decide) {
     return context
         .gate()
-        .write(() -> {
-          FileSystemRecord record = assigned(assignment);
-          return from.isInstance(record.phase())
-              ? new Decision<>(List.of(new Change.Put(record.in(to))), () -> true)
-              : Decision.reply(false);
-        })
+        .write(() -> new Decision<>(decide.apply(assigned(assignment)), () -> true))
         .thenAccept(_ -> {});
   }
 

@@ -73,6 +73,10 @@ final class Metaservers {
         .toList();
   }
 
+  boolean supports(String name, int format) {
+    return heard(name).filter(known -> known.last().newestFormat() >= format).isPresent();
+  }
+
   private Duration since(long nanos) {
     return Duration.ofNanos(loop.nanoTime() - nanos);
   }

@@ -16,6 +16,9 @@ import java.util.Optional;
  *      |
  *      +--its metaserver is fenced--> the record is removed and the volumes are purged
  * </pre>
+ *
+ * A file system that snapshots or clones need is Retained until then, between its purge or its
+ * replacement by a rollback and Emptying.
  */
 public sealed interface Phase {
   record Creating() implements Phase {}
@@ -23,6 +26,8 @@ public sealed interface Phase {
   record Ready() implements Phase {}
 
   record Deleted(Binned stay) implements Phase {}
+
+  record Retained(boolean keepObjects) implements Phase {}
 
   record Emptying() implements Phase {}
 
@@ -33,6 +38,7 @@ public sealed interface Phase {
       case Creating _ -> State.CREATING;
       case Ready _ -> State.READY;
       case Deleted _ -> State.DELETED;
+      case Retained _ -> State.RETAINED;
       case Emptying _, Destroying _ -> State.PURGING;
     };
   }

@@ -210,7 +210,12 @@ final class Comparison {
             .flatMap(id -> volumeTable.volume(id).stream())
             .filter(volume -> volume.state() == Volume.State.ACTIVE)
             .toList();
-    if (left.size() < fileSystem.volumes().size()) {
+    // A retained file system has given up its data volume.
+    boolean complete =
+        fileSystem.phase() instanceof Phase.Retained
+            ? left.stream().anyMatch(VolumeRecord::isFileSystemMetadata)
+            : left.size() == fileSystem.volumes().size();
+    if (!complete) {
       List<Change> changes = new ArrayList<>(List.of(new Change.Remove(fileSystem)));
       left.forEach(volume -> changes.add(new Change.Put(volume.deleting())));
       return Optional.of(
@@ -220,7 +225,9 @@ final class Comparison {
                   new Finding(name, "was destroyed after the backup and cannot be restored"))));
     }
     boolean formatted = !volumeTable.segmentsOf(fileSystem.origin().metadataVolume()).isEmpty();
-    return fileSystem.phase() instanceof Phase.Creating && formatted
+    return fileSystem.phase() instanceof Phase.Creating
+            && formatted
+            && !fileSystem.descent().cloned()
         ? Optional.of(
             new Step(
                 List.of(new Change.Put(fileSystem.in(new Phase.Ready()))),

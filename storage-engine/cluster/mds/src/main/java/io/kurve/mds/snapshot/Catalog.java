@@ -8,6 +8,7 @@ import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Volume;
 import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.state.Change;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.SnapshotRecord.State;
@@ -129,15 +130,49 @@ final class Catalog {
     if (volume.isHidden()) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
-          "volume "
-              + volume.name()
-              + " belongs to a shared file system, which can't have snapshots",
-          "back up the files of the mounted file system instead");
+          "volume " + volume.name() + " belongs to a shared file system",
+          "use `kurve fs snapshot` and `kurve fs flatten` instead");
     }
     if (volume.isInternal()) {
       throw VolumeRules.notFound(id.toString());
     }
     return volume;
+  }
+
+  VolumeRecord backingOrUserVolume(VolumeId id) {
+    return volumeTable
+        .volume(id)
+        .filter(one -> one.isHidden() && one.state() == Volume.State.ACTIVE)
+        .orElseGet(() -> userVolume(id));
+  }
+
+  /**
+   * Whether it is a part of a file system's snapshot. One that a recovery has found is not, so that
+   * users can see and delete it.
+   */
+  boolean isBacking(SnapshotRecord snapshot) {
+    return owner(snapshot).isHidden() && !snapshot.request().id().isEmpty();
+  }
+
+  /**
+   * @throws KurveException UNSUPPORTED for a part of a file system's snapshot
+   */
+  void refuseBacking(SnapshotId id) {
+    if (snapshotTable.snapshot(id).filter(one -> isListed(one) && isBacking(one)).isPresent()) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          id + " is a part of a shared file system's snapshot",
+          "manage it through that snapshot; see `kurve fs snapshot list`");
+    }
+  }
+
+  /** No change unless the snapshot is listed. */
+  List<Change> deleting(SnapshotId id) {
+    return snapshotTable.snapshot(id).filter(Catalog::isListed).stream()
+        .<Change>map(snapshot ->
+            new Change.Put(
+                snapshot.in(snapshotTable.hasDependants(snapshot) ? State.HIDDEN : State.DROPPING)))
+        .toList();
   }
 
   VolumeRecord owner(SnapshotRecord snapshot) {

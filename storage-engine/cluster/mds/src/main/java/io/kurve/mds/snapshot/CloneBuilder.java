@@ -72,7 +72,7 @@ final class CloneBuilder {
   }
 
   /** What differs between clones, readers and rollbacks. The methods run inside decisions. */
-  interface Plan {
+  interface Start {
     /** For messages, such as "clone db2". */
     String subject();
 
@@ -84,12 +84,21 @@ final class CloneBuilder {
 
     /** Whether the copy of this segment of the origin needs free space. */
     boolean needsSpace(SegmentMap segment);
+  }
 
+  /** For a volume that is finished alone. */
+  interface Plan extends Start {
     /** Checks the request again, and returns the changes that hand the volume to its user. */
     List<Change> finish(VolumeRecord volume, SnapshotRecord origin);
   }
 
   CompletionStage<Volume> build(Plan plan) {
+    return prepare(plan)
+        .thenCompose(clone -> context.gate().write(() -> decideFinish(plan, clone)));
+  }
+
+  /** Steps 1 to 3. */
+  CompletionStage<CloneRecord> prepare(Start plan) {
     Set<VolumeId> proposed = new TreeSet<>();
     return context
         .gate()
@@ -98,13 +107,13 @@ final class CloneBuilder {
             map(plan, clone)
                 .thenCompose(
                     _ -> grants.ensureSoon(clone.volume(), volumeTable.everGranted(clone.volume())))
-                .thenCompose(_ -> context.gate().write(() -> decideFinish(plan, clone))));
+                .thenApply(_ -> clone));
   }
 
   /**
    * @param proposed the ids of earlier runs of this decision, whose outcome was unknown
    */
-  private Decision<CloneRecord> decideBegin(Plan plan, Set<VolumeId> proposed) {
+  private Decision<CloneRecord> decideBegin(Start plan, Set<VolumeId> proposed) {
     Optional<CloneRecord> begun =
         proposed.stream().flatMap(id -> snapshotTable.asClone(id).stream()).findFirst();
     if (begun.isPresent()) {
@@ -128,15 +137,15 @@ final class CloneBuilder {
     return new Decision<>(changes, () -> clone);
   }
 
-  private CompletionStage<Void> map(Plan plan, CloneRecord clone) {
+  private CompletionStage<Void> map(Start plan, CloneRecord clone) {
     return context
         .gate()
         .write(() -> decideMap(plan, clone))
         .thenCompose(more -> more ? map(plan, clone) : CompletableFuture.completedStage(null));
   }
 
-  private Decision<Boolean> decideMap(Plan plan, CloneRecord clone) {
-    VolumeRecord volume = unfinished(plan, clone);
+  private Decision<Boolean> decideMap(Start plan, CloneRecord clone) {
+    VolumeRecord volume = unfinished(plan.subject(), clone);
     SortedMap<Long, SegmentRecord> mapped = volumeTable.segmentsOf(volume.id());
     List<SegmentMap> next =
         volumeTable
@@ -161,7 +170,8 @@ final class CloneBuilder {
     return new Decision<>(changes, () -> true);
   }
 
-  private void reserve(Plan plan, VolumeRecord volume, List<SegmentMap> segments, long addedBytes) {
+  private void reserve(
+      Start plan, VolumeRecord volume, List<SegmentMap> segments, long addedBytes) {
     long chunks = volume.sizeBytes() / Geometry.CHUNK_BYTES;
     spaces
         .allocator(volume.pool())
@@ -179,13 +189,10 @@ final class CloneBuilder {
   private Decision<Volume> decideFinish(Plan plan, CloneRecord clone) {
     Supplier<Volume> result =
         () -> volumeTable.describe(volumeTable.volume(clone.volume()).orElseThrow());
-    if (snapshotTable
-        .asClone(clone.volume())
-        .filter(now -> now.phase() != CloneRecord.Phase.MAPPING)
-        .isPresent()) {
+    if (isFinished(clone)) {
       return Decision.reply(result.get());
     }
-    VolumeRecord volume = unfinished(plan, clone);
+    VolumeRecord volume = unfinished(plan.subject(), clone);
     SnapshotRecord origin = snapshotTable.originOf(clone);
     catalog.requireReadable(origin);
     List<Change> changes = new ArrayList<>(plan.finish(volume, origin));
@@ -193,14 +200,21 @@ final class CloneBuilder {
     return new Decision<>(changes, result);
   }
 
-  private VolumeRecord unfinished(Plan plan, CloneRecord clone) {
+  boolean isFinished(CloneRecord clone) {
+    return snapshotTable
+        .asClone(clone.volume())
+        .filter(now -> now.phase() != CloneRecord.Phase.MAPPING)
+        .isPresent();
+  }
+
+  VolumeRecord unfinished(String subject, CloneRecord clone) {
     return volumeTable
         .volume(clone.volume())
         .filter(volume -> volume.state() == Volume.State.ACTIVE)
         .orElseThrow(() ->
             new KurveException(
                 ErrorCode.UNAVAILABLE,
-                plan.subject() + " was deleted before it was complete",
+                subject + " was deleted before it was complete",
                 "try again"));
   }
 }

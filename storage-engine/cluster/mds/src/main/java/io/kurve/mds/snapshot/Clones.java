@@ -112,8 +112,10 @@ final class Clones {
 
   private CompletionStage<Volume> build(String requestId, NewClone clone) {
     return switch (clone.source()) {
-      case Source.OfSnapshot(SnapshotId id) ->
-          builder.build(new ClonePlan(requestId, clone, () -> catalog.byId(id)));
+      case Source.OfSnapshot(SnapshotId id) -> {
+        catalog.refuseBacking(id);
+        yield builder.build(new ClonePlan(requestId, clone, () -> catalog.byId(id)));
+      }
       case Source.OfVolume(VolumeId id) -> {
         // A clone that will be refused must not pause the source's writes.
         VolumeRecord source = catalog.userVolume(id);

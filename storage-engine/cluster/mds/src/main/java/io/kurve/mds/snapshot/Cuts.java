@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,8 +82,19 @@ final class Cuts {
 
   /**
    * @param name empty for a hidden snapshot
+   * @param fileSystems present if volumes of file systems take part; returns the changes that
+   *     complete the snapshots of those file systems
    */
-  record Order(String requestId, List<VolumeId> volumes, String name, boolean group) {
+  record Order(
+      String requestId,
+      List<VolumeId> volumes,
+      String name,
+      boolean group,
+      Optional<Function<List<SnapshotRecord>, List<Change>>> fileSystems) {
+    Order(String requestId, List<VolumeId> volumes, String name, boolean group) {
+      this(requestId, volumes, name, group, Optional.empty());
+    }
+
     static Order hidden(VolumeId volume) {
       return new Order("", List.of(volume), "", false);
     }
@@ -188,7 +200,13 @@ final class Cuts {
       return Decision.reply(begun);
     }
     catalog.requireFormat();
-    List<VolumeRecord> volumes = order.volumes().stream().map(catalog::userVolume).toList();
+    List<VolumeRecord> volumes =
+        order.volumes().stream()
+            .map(
+                order.fileSystems().isPresent()
+                    ? catalog::backingOrUserVolume
+                    : catalog::userVolume)
+            .toList();
     if (Set.copyOf(volumes).size() < volumes.size()) {
       throw VolumeRules.invalid(
           "a volume is named twice in the group " + names(order), "name each volume once");
@@ -312,6 +330,9 @@ final class Cuts {
       if (stored.isPresent()) {
         changes.add(new Change.Put(finished.getLast()));
       }
+    }
+    if (!changes.isEmpty()) {
+      order.fileSystems().ifPresent(finish -> changes.addAll(finish.apply(finished)));
     }
     return new Decision<>(changes, () -> finished);
   }

@@ -95,7 +95,7 @@ final class Flattens {
     return start(snapshotTable.clones().stream().filter(this::isDue).limit(STARTS_AT_ONCE));
   }
 
-  private static Decision<Boolean> start(Stream<CloneRecord> clones) {
+  static Decision<Boolean> start(Stream<CloneRecord> clones) {
     return new Decision<>(
         clones.<Change>map(clone -> new Change.Put(clone.in(Phase.FLATTENING))).toList(),
         () -> true);
@@ -107,7 +107,7 @@ final class Flattens {
         volume.state() == Volume.State.ACTIVE
             || snapshotTable.snapshotsOf(volume.id()).stream().anyMatch(Catalog::isListed);
     return clone.phase() == Phase.READY
-        && !volume.isInternal()
+        && (!volume.isInternal() || volume.isHidden())
         && inUse
         && (depth(clone) > DEEPEST_CHAIN || keepsReplacedVolume(clone));
   }

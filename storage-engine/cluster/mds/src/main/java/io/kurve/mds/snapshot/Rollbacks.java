@@ -52,6 +52,7 @@ final class Rollbacks {
         .gate()
         .read(() -> {
           catalog.requireFormat();
+          catalog.refuseBacking(snapshot);
           // A retry also succeeds if the snapshot has been deleted since.
           return snapshotTable.snapshot(snapshot).orElseGet(() -> catalog.byId(snapshot)).volume();
         })

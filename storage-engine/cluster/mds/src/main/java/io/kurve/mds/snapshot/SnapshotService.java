@@ -10,13 +10,11 @@ import io.kurve.core.metadata.VolumeSync;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.space.SnapshotAdmission;
-import io.kurve.mds.state.Change;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.volume.CloneRecord;
 import io.kurve.mds.volume.Grants;
 import io.kurve.mds.volume.PoolSpaces;
 import io.kurve.mds.volume.Purge;
-import io.kurve.mds.volume.SnapshotRecord.State;
 import io.kurve.mds.volume.SnapshotTable;
 import io.kurve.mds.volume.SyncRounds;
 import io.kurve.mds.volume.VolumeRules;
@@ -49,6 +47,7 @@ public final class SnapshotService implements Snapshots {
   private final Rollbacks rollbacks;
   private final Flattens flattens;
   private final Diffs diffs;
+  private final BackingSnapshots backing;
   private boolean started;
 
   /** The services for volumes that snapshots build on. */
@@ -88,6 +87,11 @@ public final class SnapshotService implements Snapshots {
     this.flattens = new Flattens(context, catalog, calls);
     this.diffs = new Diffs(context, catalog, calls);
     this.syncedCuts = new SyncedCuts(context, catalog, cuts, services.syncs());
+    this.backing = new BackingSnapshots(context, turns, syncedCuts, builder, services.volumes());
+  }
+
+  public BackingSnapshots backing() {
+    return backing;
   }
 
   @Override
@@ -117,7 +121,11 @@ public final class SnapshotService implements Snapshots {
     return context
         .gate()
         .read(() ->
-            volume.map(catalog::listed).orElseGet(catalog::listed).map(catalog::describe).toList());
+            volume
+                .map(catalog::listed)
+                .orElseGet(() -> catalog.listed().filter(one -> !catalog.isBacking(one)))
+                .map(catalog::describe)
+                .toList());
   }
 
   @Override
@@ -136,13 +144,8 @@ public final class SnapshotService implements Snapshots {
   }
 
   private Decision<Boolean> decideDelete(SnapshotId id) {
-    return snapshotTable
-        .snapshot(id)
-        .filter(Catalog::isListed)
-        .map(snapshot ->
-            snapshot.in(snapshotTable.hasDependants(snapshot) ? State.HIDDEN : State.DROPPING))
-        .map(deleted -> new Decision<>(List.of(new Change.Put(deleted)), () -> true))
-        .orElseGet(() -> Decision.reply(false));
+    catalog.refuseBacking(id);
+    return new Decision<>(catalog.deleting(id), () -> true);
   }
 
   @Override

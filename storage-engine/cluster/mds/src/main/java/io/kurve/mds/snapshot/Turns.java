@@ -65,6 +65,10 @@ final class Turns {
         });
   }
 
+  boolean isTaken(VolumeId volume) {
+    return lastTurn.containsKey(snapshotTable.firstId(volume));
+  }
+
   private Set<VolumeId> keys(List<VolumeId> volumes) {
     return volumes.stream()
         .map(snapshotTable::firstId)

@@ -60,12 +60,21 @@ public final class SnapshotAdmission {
     for (String name : volumes.stream().map(VolumeRecord::pool).distinct().toList()) {
       VolumeSpace pool = spaces.of(name);
       List<VolumeRecord> own = volumes.stream().filter(one -> one.pool().equals(name)).toList();
-      Optional<String> shortage = pool.reservePercent().flatMap(_ -> pool.reserveShortage(ids));
+      Optional<String> shortage =
+          pool.reservePercent().isPresent()
+                  || own.stream().anyMatch(VolumeRecord::isFileSystemMetadata)
+              ? pool.reserveShortage(ids)
+              : Optional.empty();
       if (shortage.isPresent()) {
         throw new KurveException(
             ErrorCode.NO_SPACE, refused(own) + shortage.get(), pool.reserveRemedy());
       }
-      own.forEach(volume -> disks.requireSpaceForSnapshot(volume, pool.reservePercent()));
+      own.forEach(volume ->
+          disks.requireSpaceForSnapshot(
+              volume,
+              volume.isFileSystemMetadata()
+                  ? Optional.of(FULL_RESERVE_PERCENT)
+                  : pool.reservePercent()));
     }
   }
 
@@ -87,9 +96,10 @@ public final class SnapshotAdmission {
   }
 
   private boolean hasFullReserve(VolumeRecord volume) {
-    return Optional.ofNullable(context.table(TopologyTable.class).pools().get(volume.pool()))
-        .flatMap(PoolRecord::snapshotReservePercent)
-        .equals(Optional.of(FULL_RESERVE_PERCENT));
+    return volume.isFileSystemMetadata()
+        || Optional.ofNullable(context.table(TopologyTable.class).pools().get(volume.pool()))
+            .flatMap(PoolRecord::snapshotReservePercent)
+            .equals(Optional.of(FULL_RESERVE_PERCENT));
   }
 
   private CompletionStage<Void> awaitReports(List<VolumeRecord> volumes, int polls) {

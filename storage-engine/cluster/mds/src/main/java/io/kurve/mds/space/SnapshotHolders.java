@@ -66,13 +66,20 @@ final class SnapshotHolders {
         .findFirst()
         .ifPresent(first ->
             remedies.add(
-                "permanently delete snapshots that you no longer need until the writes continue, for example with `kurve snapshot delete %s@%s --id %d`"
-                    .formatted(volumeName(first), first.name(), first.id().value())));
+                "permanently delete snapshots that you no longer need until the writes continue, for example with "
+                    + deleteCommand(first)));
     ranked.stream()
         .filter(snapshotTable::hasDependants)
         .findFirst()
         .ifPresent(kept -> remedies.add(release(kept)));
     return remedies;
+  }
+
+  private String deleteCommand(SnapshotRecord snapshot) {
+    return snapshotTable.owner(snapshot, volumeTable).isHidden()
+        ? "`kurve fs snapshot delete`"
+        : "`kurve snapshot delete %s@%s --id %d`"
+            .formatted(volumeName(snapshot), snapshot.name(), snapshot.id().value());
   }
 
   private String release(SnapshotRecord kept) {

@@ -11,6 +11,7 @@ import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.state.Change;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -51,10 +52,8 @@ public final class BackingVolumes {
   /** A new epoch keeps out every host without a publication. */
   public List<Change> create(
       VolumeId id, long fileSystem, String purpose, long sizeBytes, String pool) {
-    String name = VolumeRecord.HIDDEN_PREFIX + fileSystem + "/" + purpose;
-    if (volumeTable.volume(id).isEmpty()) {
-      volumeTable.requireWithinLimits(name, 1, sizeBytes);
-    }
+    String name = name(fileSystem, purpose);
+    volumeTable.requireWithinLimits(name, 1, sizeBytes);
     // No request id is blank, so no request to create a volume can match this one.
     VolumeRecord volume =
         VolumeRecord.create(
@@ -78,9 +77,54 @@ public final class BackingVolumes {
         .filter(found -> found.requestId().equals(VolumeRecord.recoveredName(id)))
         .map(found -> {
           requireUnused(found);
-          return create(
-              id, fileSystem, purpose, Math.max(sizeBytes, found.sizeBytes()), found.pool());
+          return hide(
+              found.withSize(Math.max(sizeBytes, found.sizeBytes())), fileSystem, purpose, 0);
         });
+  }
+
+  private static String name(long fileSystem, String purpose) {
+    return VolumeRecord.HIDDEN_PREFIX + fileSystem + "/" + purpose;
+  }
+
+  /** Gives a volume that has content to a file system, with at least this size. */
+  public List<Change> hide(VolumeRecord volume, long fileSystem, String purpose, long sizeBytes) {
+    VolumeRecord hidden = volume.named(name(fileSystem, purpose), "");
+    List<Change> changes =
+        new ArrayList<>(
+            sizeBytes > hidden.sizeBytes()
+                ? volumes.decideResize(hidden, sizeBytes).changes()
+                : List.of(new Change.Put(hidden)));
+    changes.add(new Change.Put(attachmentTable.provision(volume.id()).published(List.of())));
+    return changes;
+  }
+
+  /**
+   * A user's volume that {@link #hide} may take.
+   *
+   * @throws KurveException NOT_FOUND, IN_USE or INVALID_ARGUMENT
+   */
+  public VolumeRecord adoptable(VolumeId id, String pool) {
+    VolumeRecord volume =
+        volumeTable
+            .volume(id)
+            .filter(one -> !one.isInternal())
+            .orElseThrow(() -> VolumeRules.notFound(id.toString()));
+    requireUnused(volume);
+    SnapshotTable snapshots = context.table(SnapshotTable.class);
+    if (snapshots.hasSnapshots(id) || !snapshots.firstId(id).equals(id)) {
+      throw new KurveException(
+          ErrorCode.IN_USE,
+          "volume "
+              + volume.name()
+              + " has snapshots or was rolled back, and can't become a part of a file system",
+          "use a new volume");
+    }
+    if (volume.shared() || !volume.pool().equals(pool)) {
+      throw VolumeRules.invalid(
+          "volume " + volume.name() + " can't become a part of a file system in pool " + pool,
+          "use a volume in that pool that is not shared");
+    }
+    return volume;
   }
 
   private void requireUnused(VolumeRecord volume) {
@@ -99,8 +143,21 @@ public final class BackingVolumes {
   }
 
   public BackingVolume describe(VolumeId id) {
-    VolumeRecord volume = volumes.active(id);
-    return new BackingVolume(id, volume.name(), volume.sizeBytes());
+    return find(id).orElseThrow(() -> VolumeRules.notFound(id.toString()));
+  }
+
+  /** In any state, because snapshots can keep a destroyed volume. */
+  public Optional<BackingVolume> find(VolumeId id) {
+    return volumeTable
+        .volume(id)
+        .map(volume -> new BackingVolume(id, volume.name(), volume.sizeBytes()));
+  }
+
+  public boolean isActive(VolumeId id) {
+    return volumeTable
+        .volume(id)
+        .filter(volume -> volume.state() == Volume.State.ACTIVE)
+        .isPresent();
   }
 
   /** No change when the volume is large enough. */
@@ -110,6 +167,12 @@ public final class BackingVolumes {
       return List.of();
     }
     VolumeRules.size(volume.name(), sizeBytes);
+    if (volume.isFileSystemMetadata() && context.table(SnapshotTable.class).hasSnapshots(id)) {
+      // Its full snapshot reserve grows by as much again.
+      volumes
+          .space(volume.pool())
+          .refuseTooMuch(volume.name(), 2 * sizeBytes - volume.sizeBytes(), volume.sizeBytes());
+    }
     return volumes.decideResize(volume, sizeBytes).changes();
   }
 

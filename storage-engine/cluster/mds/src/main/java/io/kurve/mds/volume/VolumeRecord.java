@@ -106,6 +106,11 @@ public record VolumeRecord(
     return name.startsWith(HIDDEN_PREFIX);
   }
 
+  /** If its writes wait for space, its file system can't even delete files. */
+  public boolean isFileSystemMetadata() {
+    return isHidden() && name.endsWith("/metadata");
+  }
+
   /** Whether it only shows a snapshot: it is never written, and so it reserves no space. */
   public boolean isReader() {
     return name.startsWith(READER_PREFIX);

@@ -157,16 +157,28 @@ public final class VolumeSpace {
    * @param next volumes that are about to get a snapshot
    */
   public long reserveBytes(List<VolumeId> next) {
+    return reserveBytes(volumes(), next);
+  }
+
+  private long reserveBytes(Stream<VolumeRecord> among, List<VolumeId> next) {
     SnapshotTable snapshots = image.table(SnapshotTable.class);
-    VolumeTable table = image.table(VolumeTable.class);
-    int percent = reservePercent().orElse(Pool.DEFAULT_SNAPSHOT_RESERVE_PERCENT);
     return Geometry.CHUNK_BYTES
-        * volumes()
+        * among
             .filter(volume -> volume.state() != Volume.State.DELETING)
-            .map(VolumeRecord::id)
-            .filter(id -> snapshots.hasSnapshots(id) || next.contains(id))
-            .mapToLong(id -> table.snapshotReserveSlots(id, percent))
+            .filter(volume -> snapshots.hasSnapshots(volume.id()) || next.contains(volume.id()))
+            .mapToLong(this::reserveSlots)
             .sum();
+  }
+
+  /** A file system's metadata has its full reserve under every policy, mapped yet or not. */
+  private long reserveSlots(VolumeRecord volume) {
+    VolumeTable table = image.table(VolumeTable.class);
+    if (volume.isFileSystemMetadata()) {
+      long unmappedBytes = volume.sizeBytes() - table.describe(volume).mappedBytes();
+      return table.snapshotReserveSlots(volume.id(), 100) + unmappedBytes / Geometry.CHUNK_BYTES;
+    }
+    return table.snapshotReserveSlots(
+        volume.id(), reservePercent().orElse(Pool.DEFAULT_SNAPSHOT_RESERVE_PERCENT));
   }
 
   /**
@@ -212,7 +224,8 @@ public final class VolumeSpace {
                 volume.state() == Volume.State.ACTIVE && snapshots.hasSnapshots(volume.id()))
             .mapToLong(volume -> headroom(volume.sizeBytes() / Geometry.CHUNK_BYTES))
             .sum();
-    return Math.max(extentBytes(), headroomChunks * Geometry.CHUNK_BYTES);
+    return Math.max(extentBytes(), headroomChunks * Geometry.CHUNK_BYTES)
+        + reserveBytes(volumes().filter(VolumeRecord::isFileSystemMetadata), List.of());
   }
 
   /** A destroyed volume that stays for its snapshots can't map any more than it has. */

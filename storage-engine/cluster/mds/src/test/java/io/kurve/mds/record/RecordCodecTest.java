@@ -20,6 +20,7 @@ import io.kurve.core.id.StoreId;
 import io.kurve.core.id.StoreStart;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
+import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
 import io.kurve.core.metadata.DiskLabels;
 import io.kurve.core.metadata.FailureDomain;
@@ -48,7 +49,9 @@ import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.cluster.RecoveryRecord;
 import io.kurve.mds.cluster.RevisionsRecord;
 import io.kurve.mds.cluster.RevisionsRecord.Gap;
+import io.kurve.mds.filesystem.Descent;
 import io.kurve.mds.filesystem.FileSystemRecord;
+import io.kurve.mds.filesystem.FileSystemSnapshotRecord;
 import io.kurve.mds.filesystem.Phase;
 import io.kurve.mds.repair.MoveRecord;
 import io.kurve.mds.repair.MoveStep;
@@ -214,11 +217,41 @@ public class RecordCodecTest {
         fileSystem("creating", true, new Phase.Creating()),
         fileSystem("ready", false, new Phase.Ready()),
         fileSystem("deleted", false, new Phase.Deleted(new Binned(WHEN, 7, Duration.ofHours(1)))),
+        fileSystem(
+            "retained",
+            true,
+            new Phase.Retained(true),
+            2,
+            new Descent(
+                true,
+                Optional.of(new Descent.Parent(30, 35, "home@s")),
+                List.of(new Ancestry.Ancestor(new ClusterId(STORE.value()), STORE.value(), 35)),
+                true,
+                List.of(new Descent.Replaced(30, "first")))),
+        Arguments.of(
+            "filesystem-snapshot-v1.hex",
+            new FileSystemSnapshotRecord(
+                new SnapshotId(50),
+                40,
+                new FileSystemSnapshotRecord.Request(
+                    "request", "s", FileSystemSnapshotRecord.Purpose.RECOVERY_POINT),
+                FileSystemSnapshotRecord.State.READY,
+                FileSystemSnapshotRecord.Pin.CLOSED,
+                new FileSystemSnapshotRecord.Content(
+                    1 << 30,
+                    WHEN,
+                    Optional.of(new SnapshotId(51)),
+                    List.of(new SnapshotId(52), new SnapshotId(53))))),
         fileSystem("emptying", true, new Phase.Emptying()),
         fileSystem("destroying", true, new Phase.Destroying(Optional.of("403"))));
   }
 
   private static Arguments fileSystem(String name, boolean onS3, Phase phase) {
+    return fileSystem(name, onS3, phase, 1, Descent.NONE);
+  }
+
+  private static Arguments fileSystem(
+      String name, boolean onS3, Phase phase, int format, Descent descent) {
     FileSystemRecord.Origin origin =
         new FileSystemRecord.Origin(
             STORE.value(),
@@ -230,7 +263,8 @@ public class RecordCodecTest {
             new VolumeId(41),
             Optional.of(new VolumeId(42)).filter(_ -> !onS3));
     return Arguments.of(
-        "filesystem-" + name + "-v1.hex", new FileSystemRecord(40, origin, "home", 1 << 30, phase));
+        "filesystem-" + name + "-v1.hex",
+        new FileSystemRecord(40, origin, "home", 1 << 30, phase, format, descent));
   }
 
   private static Stream<Arguments> fixedLayouts() {

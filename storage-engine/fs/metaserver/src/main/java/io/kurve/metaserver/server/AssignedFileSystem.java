@@ -106,7 +106,7 @@ final class AssignedFileSystem {
         switch (record.state()) {
           case CREATING, READY -> serve(attempt);
           case PURGING -> purge(attempt);
-          case DELETED -> attempt.awaitEnd();
+          case DELETED, RETAINED -> attempt.awaitEnd();
         }
       } catch (KurveException e) {
         if (!attempt.isOver()) {

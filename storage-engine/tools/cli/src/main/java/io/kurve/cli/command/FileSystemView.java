@@ -33,7 +33,11 @@ record FileSystemView(
     @Nullable String problem,
     @Nullable Long leftS,
     String pool,
-    List<Reason> notices) {
+    List<Reason> notices,
+    int format,
+    @Nullable String origin,
+    boolean flattening,
+    @Nullable Long heldBytes) {
   record SessionView(long id, String host, long unresponsiveSeconds) {}
 
   static FileSystemView of(SharedFileSystem fileSystem) {
@@ -60,7 +64,14 @@ record FileSystemView(
         fileSystem.report().flatMap(Report::problem).orElse(null),
         fileSystem.bin().map(bin -> bin.left().toSeconds()).orElse(null),
         fileSystem.pool(),
-        notices);
+        notices,
+        fileSystem.format(),
+        fileSystem.ancestry().origin().orElse(null),
+        fileSystem.ancestry().flattening(),
+        served
+            .filter(_ -> fileSystem.bucket().isPresent())
+            .map(report -> report.pins().heldBytes())
+            .orElse(null));
   }
 
   static String table(List<FileSystemView> all) {
@@ -86,6 +97,9 @@ record FileSystemView(
     data        %s
     pool        %s
     cache mode  %s
+    format      %d
+    origin      %s
+    held        %s
     metaserver  %s
     mounted on  %s
     problem     %s\
@@ -98,6 +112,9 @@ record FileSystemView(
                 data(),
                 pool,
                 cacheMode,
+                format,
+                Objects.requireNonNullElse(origin, "-") + (flattening ? " (being flattened)" : ""),
+                human(heldBytes),
                 Objects.requireNonNullElse(metaserver, "-"),
                 orDash(sessions.stream().map(one -> one.host + " (session " + one.id + ")")),
                 Objects.requireNonNullElse(problem, "-"))

@@ -4,6 +4,8 @@ import io.kurve.admin.Connections;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.FileSystemSnapshots.NewClone;
+import io.kurve.core.metadata.FileSystemSnapshots.Source;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
@@ -24,9 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -42,12 +43,9 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true)
 public final class FsCommand {
   private static final Duration LIMIT = Duration.ofSeconds(60);
-  private static final Duration CREATE_LIMIT = Duration.ofMinutes(3);
-  private static final Set<ErrorCode> UNFINISHED =
-      Set.of(ErrorCode.UNKNOWN_OUTCOME, ErrorCode.UNAVAILABLE, ErrorCode.DEADLINE_EXCEEDED);
   private static final Duration CHECK_LIMIT = Duration.ofDays(1);
   private static final String DESTROYED =
-      "is being destroyed and cannot be restored; `kurve fs list` shows it until its data is gone";
+      "is being destroyed and cannot be restored; `kurve fs list` shows it until its data is gone, unless snapshots or clones keep that data";
 
   private final Session session;
 
@@ -58,6 +56,10 @@ public final class FsCommand {
   /** The verbs that are classes of their own. */
   public List<Object> subcommands() {
     return List.of(
+        new FsSnapshotCommand(session),
+        new FsCloneCommands.Rollback(session),
+        new FsCloneCommands.Flatten(session),
+        new FsCloneCommands.Upgrade(session),
         new FsMountCommands.Mount(session),
         new FsMountCommands.Unmount(session),
         new FsMountCommands.Warmup(session));
@@ -65,17 +67,25 @@ public final class FsCommand {
 
   @Command(
       name = "create",
-      description = "Creates a file system, with its data in S3 or on a volume.",
+      description = "Creates a file system, with its data in S3 or on a volume, or as a clone.",
       mixinStandardHelpOptions = true)
   int create(
       @Parameters(paramLabel = "NAME") String name,
       @Option(
               names = "--size",
-              required = true,
               paramLabel = "SIZE",
-              description = "the quota, such as 2GiB; at most 8TiB without a bucket",
+              description =
+                  "the quota, such as 2GiB; at most 8TiB without a bucket; required without --from",
               converter = SizeConverter.class)
-          ByteSize size,
+          @Nullable ByteSize size,
+      @Option(
+              names = "--from",
+              paramLabel = "NAME[@SNAPSHOT]",
+              description =
+                  "start with the files of this snapshot, or of this file system as it is now; the clone has the same bucket and pool")
+          @Nullable String from,
+      @Option(names = "--snapshot-id", paramLabel = "N", description = FsSnapshotCommand.ID_HELP)
+          @Nullable Long snapshotId,
       @Option(
               names = "--s3",
               paramLabel = "URL",
@@ -85,22 +95,50 @@ public final class FsCommand {
       @Option(
               names = "--cache-mode",
               paramLabel = "through|back",
-              defaultValue = "through",
               description =
-                  "through (default): closing a file uploads it; back: uploads happen later, and a lost node loses even synced data")
-          String cacheMode,
+                  "through (default, unless a clone's source has back): closing a file uploads it; back: uploads happen later, and a lost node loses even synced data")
+          @Nullable String cacheMode,
       @Mixin PoolOption pool,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
-    FileSystems.NewFileSystem wanted =
-        new FileSystems.NewFileSystem(
-            name,
-            size.bytes(),
-            Optional.ofNullable(s3).map(Bucket::parse),
-            cacheMode(cacheMode),
-            Optional.empty(),
-            pool.existing(() -> session.connections().cluster(cluster.cluster())));
-    SharedFileSystem created = create(fileSystems(cluster), wanted);
+    Optional<CacheMode> mode = Optional.ofNullable(cacheMode).map(FsCommand::cacheMode);
+    Optional<Long> quota = Optional.ofNullable(size).map(ByteSize::bytes);
+    if (snapshotId != null && (from == null || !from.contains("@"))) {
+      throw invalid("--snapshot-id needs a snapshot", "add --from NAME@SNAPSHOT");
+    }
+    Function<String, CompletionStage<SharedFileSystem>> attempt;
+    if (from == null) {
+      FileSystems.NewFileSystem wanted =
+          new FileSystems.NewFileSystem(
+              name,
+              quota.orElseThrow(() ->
+                  invalid(
+                      "file system " + name + " needs a quota",
+                      "add --size SIZE, or --from NAME@SNAPSHOT for a clone")),
+              Optional.ofNullable(s3).map(Bucket::parse),
+              mode.orElse(CacheMode.THROUGH),
+              Optional.empty(),
+              pool.existing(() -> session.connections().cluster(cluster.cluster())));
+      attempt = request -> fileSystems(cluster).createFileSystem(request, wanted);
+    } else {
+      if (s3 != null || pool.given().isPresent()) {
+        throw invalid(
+            "a clone shares data with its source, so it has the same bucket and pool",
+            "omit --s3 and --pool");
+      }
+      Source source =
+          from.contains("@")
+              ? new Source.OfSnapshot(
+                  FsSnapshotCommand.find(fileSystems(cluster), from, snapshotId).id())
+              : new Source.OfFileSystem(named(cluster, from).id());
+      attempt =
+          request ->
+              fileSystems(cluster)
+                  .cloneFileSystem(
+                      request, new NewClone(name, source, quota, mode, Optional.empty()));
+    }
+    SharedFileSystem created =
+        new FileSystemCreation(fileSystems(cluster), session.console()).await(name, attempt);
     created.report().stream()
         .flatMap(report -> report.notices().stream())
         .forEach(notice ->
@@ -108,29 +146,8 @@ public final class FsCommand {
     return show(output, created, "is created");
   }
 
-  /** Trying a bucket that is slow or unreachable takes longer than one call to the MDS may. */
-  private SharedFileSystem create(FileSystems mds, FileSystems.NewFileSystem wanted) {
-    String request = UUID.randomUUID().toString();
-    long begin = System.nanoTime();
-    while (true) {
-      try {
-        return call(mds.createFileSystem(request, wanted));
-      } catch (KurveException e) {
-        if (!UNFINISHED.contains(e.code()) || System.nanoTime() - begin > CREATE_LIMIT.toNanos()) {
-          throw e;
-        }
-        if (call(mds.listFileSystems()).stream()
-            .filter(one -> one.name().equals(wanted.name()) && one.state() == State.CREATING)
-            .anyMatch(one -> one.metaserver().isEmpty())) {
-          throw new KurveException(
-              ErrorCode.UNAVAILABLE,
-              "file system " + wanted.name() + " waits for a metaserver, which then completes it",
-              "start a metaserver; see `kurve cluster status`",
-              e);
-        }
-        session.console().progress("waiting for file system " + wanted.name() + " ...");
-      }
-    }
+  private static KurveException invalid(String text, String remedy) {
+    return new KurveException(ErrorCode.INVALID_ARGUMENT, text, remedy);
   }
 
   private static CacheMode cacheMode(String text) {
@@ -150,7 +167,10 @@ public final class FsCommand {
       mixinStandardHelpOptions = true)
   int list(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
     List<FileSystemView> all =
-        call(fileSystems(cluster).listFileSystems()).stream().map(FileSystemView::of).toList();
+        call(fileSystems(cluster).listFileSystems()).stream()
+            .filter(one -> one.state() != State.RETAINED)
+            .map(FileSystemView::of)
+            .toList();
     session
         .console()
         .result(output.json(), Map.of("file_systems", all), () -> FileSystemView.table(all));
@@ -441,17 +461,27 @@ public final class FsCommand {
   }
 
   private List<SharedFileSystem> deleted(ClusterOptions cluster, String name) {
+    List<SharedFileSystem> all = call(fileSystems(cluster).listFileSystems());
     List<SharedFileSystem> found =
-        call(fileSystems(cluster).listFileSystems()).stream()
-            .filter(one ->
-                one.name().equals(name)
-                    && (one.state() == State.DELETED || one.state() == State.PURGING))
-            .toList();
+        all.stream().filter(one -> one.name().equals(name) && isDeleted(one, all)).toList();
     if (found.isEmpty()) {
       throw new KurveException(
           ErrorCode.NOT_FOUND, "the recycle bin has no file system " + name, "see `kurve fs list`");
     }
     return found;
+  }
+
+  /** What a rollback has replaced is deleted only with its successor. */
+  private static boolean isDeleted(SharedFileSystem fileSystem, List<SharedFileSystem> all) {
+    return switch (fileSystem.state()) {
+      case CREATING, READY -> false;
+      case DELETED, PURGING -> true;
+      case RETAINED ->
+          all.stream()
+              .noneMatch(one ->
+                  one.firstId() == fileSystem.firstId()
+                      && (one.state() == State.READY || one.state() == State.CREATING));
+    };
   }
 
   private int show(OutputOption output, SharedFileSystem fileSystem, String outcome) {

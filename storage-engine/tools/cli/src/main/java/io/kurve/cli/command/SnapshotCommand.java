@@ -82,14 +82,14 @@ public final class SnapshotCommand {
     return 0;
   }
 
-  private static String commonName(List<SnapshotName> names) {
+  static String commonName(List<SnapshotName> names) {
     SnapshotName first = names.getFirst();
     for (SnapshotName other : names) {
       if (!other.name().equals(first.name())) {
         throw new KurveException(
             ErrorCode.INVALID_ARGUMENT,
             first + " and " + other + " can't form a group, because their names differ",
-            "use one NAME for all volumes, or take the snapshots separately");
+            "use one name after every @, or take the snapshots separately");
       }
     }
     return first.name();

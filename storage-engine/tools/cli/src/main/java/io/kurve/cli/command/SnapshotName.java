@@ -11,12 +11,16 @@ record SnapshotName(String volume, String name) {
    * @throws KurveException INVALID_ARGUMENT unless the text is two names joined by one {@code @}
    */
   static SnapshotName parse(String text) {
+    return parse(text, LABEL);
+  }
+
+  static SnapshotName parse(String text, String label) {
     String[] parts = text.split("@", -1);
     if (parts.length != 2 || parts[0].isEmpty() || parts[1].isEmpty()) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
           "'" + text + "' is not the name of a snapshot",
-          "write " + LABEL + ", such as demo@monday");
+          "write " + label + ", such as demo@monday");
     }
     return new SnapshotName(parts[0], parts[1]);
   }

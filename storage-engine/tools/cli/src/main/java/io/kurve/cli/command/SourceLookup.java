@@ -19,8 +19,8 @@ record SourceLookup(Connections.Cluster servers) {
       if (failure.code() == ErrorCode.NOT_FOUND && isFileSystem(name)) {
         throw new KurveException(
             ErrorCode.UNSUPPORTED,
-            name + " is a shared file system; only block volumes have snapshots and clones",
-            "copy its files from a mount instead",
+            name + " is a shared file system, not a block volume",
+            "use `kurve fs snapshot`, or `kurve fs create NEW --from " + name + "`",
             failure);
       }
       throw failure;

@@ -6,6 +6,7 @@ import io.kurve.admin.Connections;
 import io.kurve.cli.dashboard.Feed.Source;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Provisioning.Provisioned;
+import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import java.time.Duration;
 import java.util.HashMap;
@@ -42,7 +43,15 @@ record ClusterSources(Connections.Cluster mds, UnaryOperator<String> commands) {
         new Source(
             "file_systems",
             ofSeconds(5),
-            () -> each(mds.fileSystems().listFileSystems(), Views::fileSystem)),
+            () ->
+                each(
+                    mds.fileSystems()
+                        .listFileSystems()
+                        .thenApply(all ->
+                            all.stream()
+                                .filter(one -> one.state() != SharedFileSystem.State.RETAINED)
+                                .toList()),
+                    Views::fileSystem)),
         new Source(
             "snapshots",
             ofSeconds(9),

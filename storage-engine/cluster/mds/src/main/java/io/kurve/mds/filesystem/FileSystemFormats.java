@@ -1,0 +1,95 @@
+package io.kurve.mds.filesystem;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.ClusterFormat;
+import io.kurve.core.metadata.MetaserverRegistry.Heartbeat;
+import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.leadership.Decision;
+import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.state.Change;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** Chooses the format of new file systems, and raises that of old ones (rule F21). */
+record FileSystemFormats(LeaderContext context, FileSystemTable table, FileSystemViews views) {
+
+  /** During a rolling upgrade, every metaserver must be able to take the new file system over. */
+  int ofNewFileSystem() {
+    return hasClusterFormat(context) && outdatedMetaserver().isEmpty()
+        ? SharedFileSystem.NEWEST_FORMAT
+        : SharedFileSystem.FIRST_FORMAT;
+  }
+
+  /** Ends when the metaserver has upgraded the metadata volume. */
+  CompletionStage<SharedFileSystem> upgrade(long id) {
+    return Polling.decide(context, () -> decideUpgrade(table.currentNamed(id)))
+        .thenCompose(
+            _ -> Polling.decide(context, () -> Decision.reply(upgraded(table.currentNamed(id)))));
+  }
+
+  private Decision<Boolean> decideUpgrade(FileSystemRecord record) {
+    if (record.format() == SharedFileSystem.NEWEST_FORMAT) {
+      return Decision.reply(true);
+    }
+    requireClusterFormat(context);
+    Heartbeat holder = views.assignments().heard(record).orElseThrow(() -> waiting(record)).last();
+    Optional<String> outdated =
+        holder.newestFormat() < SharedFileSystem.NEWEST_FORMAT
+            ? Optional.of(holder.metaserver().name())
+            : outdatedMetaserver();
+    if (outdated.isPresent()) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "file system %s can't be upgraded: metaserver %s can't read format %d"
+              .formatted(record.name(), outdated.get(), SharedFileSystem.NEWEST_FORMAT),
+          "upgrade all metaservers first");
+    }
+    return new Decision<>(
+        List.of(new Change.Put(record.withFormat(SharedFileSystem.NEWEST_FORMAT))), () -> true);
+  }
+
+  private SharedFileSystem upgraded(FileSystemRecord record) {
+    if (views
+        .assignments()
+        .report(record)
+        .filter(one -> one.serving() && one.format() == record.format())
+        .isEmpty()) {
+      throw waiting(record);
+    }
+    return views.describe(record);
+  }
+
+  private static KurveException waiting(FileSystemRecord record) {
+    return new KurveException(
+        ErrorCode.UNAVAILABLE,
+        "the MDS is waiting for a metaserver to upgrade file system " + record.name(),
+        Creations.CHECK_METASERVERS);
+  }
+
+  private Optional<String> outdatedMetaserver() {
+    Metaservers metaservers = views.assignments().metaservers();
+    return metaservers.available().stream()
+        .filter(name -> !metaservers.supports(name, SharedFileSystem.NEWEST_FORMAT))
+        .findFirst();
+  }
+
+  private static boolean hasClusterFormat(LeaderContext context) {
+    return context.table(ClusterTable.class).format() >= ClusterFormat.WITH_FILE_SYSTEM_SNAPSHOTS;
+  }
+
+  /**
+   * @throws KurveException UNSUPPORTED
+   */
+  static void requireClusterFormat(LeaderContext context) {
+    if (!hasClusterFormat(context)) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "file systems of format 2 need cluster format 3, and this cluster has format "
+              + context.table(ClusterTable.class).format(),
+          "run `kurve cluster upgrade`; on Kubernetes, set `spec.formatVersion` to 3");
+    }
+  }
+}

@@ -1,0 +1,72 @@
+package io.kurve.mds.filesystem;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.SharedFileSystem.Report;
+import io.kurve.core.metadata.SharedFileSystem.Session;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Refuses one request while its file system is mounted. */
+final class MountCheck {
+  private final Assignments assignments;
+  private final String otherwise;
+
+  /** Each metaserver's count when this request first saw it. */
+  private final Map<String, Long> heartbeatsBefore = new TreeMap<>();
+
+  /**
+   * @param otherwise ends the remedy when no metaserver can tell
+   */
+  MountCheck(Assignments assignments, String otherwise) {
+    this.assignments = assignments;
+    this.otherwise = otherwise;
+  }
+
+  /**
+   * Trusts only a report that was made after the request arrived: that of the second heartbeat
+   * since. An older one could miss a new mount, or show one that has just ended.
+   */
+  void refuseMounted(FileSystemRecord record) {
+    boolean fresh =
+        assignments
+            .heard(record)
+            .filter(known -> {
+              String name = known.last().metaserver().name();
+              heartbeatsBefore.putIfAbsent(name, known.count());
+              return known.count() >= heartbeatsBefore.getOrDefault(name, 0L) + 2;
+            })
+            .isPresent();
+    Report report =
+        assignments
+            .report(record)
+            .filter(latest -> fresh && latest.serving())
+            .orElseThrow(() -> mayBeMounted(record));
+    List<String> hosts =
+        report.sessions().stream().filter(Session::isLive).map(Session::host).distinct().toList();
+    if (!hosts.isEmpty()) {
+      throw new KurveException(
+          ErrorCode.IN_USE,
+          "file system " + record.name() + " is mounted on " + String.join(", ", hosts),
+          "unmount it first; if the host is dead, run `kurve fs evict %s --host %s`"
+              .formatted(record.name(), hosts.getFirst()));
+    }
+  }
+
+  /** UNAVAILABLE, which is retried, only while a report can be expected soon. */
+  private KurveException mayBeMounted(FileSystemRecord record) {
+    boolean broken =
+        assignments
+            .report(record)
+            .filter(one -> !one.serving())
+            .flatMap(Report::problem)
+            .isPresent();
+    boolean abandoned =
+        assignments.isUnserved(record) && assignments.metaservers().available().isEmpty();
+    return new KurveException(
+        broken || abandoned ? ErrorCode.IN_USE : ErrorCode.UNAVAILABLE,
+        "file system " + record.name() + " may be mounted: no metaserver serves it and can tell",
+        Creations.CHECK_METASERVERS + "; " + otherwise);
+  }
+}

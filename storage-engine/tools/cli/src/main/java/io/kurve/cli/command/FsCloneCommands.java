@@ -1,0 +1,165 @@
+package io.kurve.cli.command;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.FileSystemSnapshot;
+import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metadata.SharedFileSystem.Report;
+import io.kurve.core.metadata.SharedFileSystem.State;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code kurve fs rollback}, {@code flatten} and {@code upgrade}. */
+final class FsCloneCommands {
+  private FsCloneCommands() {}
+
+  @Command(
+      name = "rollback",
+      description = {
+        "Replaces a file system's content with that of its snapshot, without asking. Refuses while it is mounted.",
+        "It keeps its name, its quota and all of its snapshots, including later ones. To keep the current content, take a snapshot first."
+      },
+      mixinStandardHelpOptions = true)
+  static final class Rollback implements Callable<Integer> {
+    private final Session session;
+
+    @Parameters(paramLabel = FsSnapshotCommand.LABEL, description = "the snapshot to return to")
+    private String argument = "";
+
+    @Mixin private ClusterOptions cluster = new ClusterOptions();
+    @Mixin private OutputOption output = new OutputOption();
+
+    Rollback(Session session) {
+      this.session = session;
+    }
+
+    @Override
+    public Integer call() {
+      FileSystems mds = session.connections().cluster(cluster.cluster()).fileSystems();
+      FileSystemSnapshot snapshot = FsSnapshotCommand.find(mds, argument, null);
+      SharedFileSystem result =
+          new FileSystemCreation(mds, session.console())
+              .await(
+                  snapshot.fileSystemName(),
+                  request -> mds.rollbackFileSystem(request, snapshot.id()));
+      session
+          .console()
+          .result(
+              output.json(),
+              FileSystemView.of(result),
+              () -> "file system " + result.name() + " is rolled back to " + argument);
+      return 0;
+    }
+  }
+
+  @Command(
+      name = "flatten",
+      description = {
+        "Copies into a clone all the data that it shares with its origin, and waits until the copy is complete. The clone can be in use meanwhile.",
+        "If the command is interrupted, the copy continues in the background."
+      },
+      mixinStandardHelpOptions = true)
+  static final class Flatten implements Callable<Integer> {
+    private static final long POLL_MILLIS = 500;
+
+    private final Session session;
+
+    @Parameters(paramLabel = "NAME")
+    private String name = "";
+
+    @Mixin private ClusterOptions cluster = new ClusterOptions();
+    @Mixin private OutputOption output = new OutputOption();
+
+    Flatten(Session session) {
+      this.session = session;
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+      FileSystems mds = session.connections().cluster(cluster.cluster()).fileSystems();
+      SharedFileSystem clone = VolumeCommand.call(mds.fileSystemByName(name));
+      boolean depends =
+          clone.ancestry().origin().isPresent() || !clone.ancestry().ancestors().isEmpty();
+      if (depends) {
+        VolumeCommand.call(mds.flattenFileSystem(clone.id()));
+        session.console().progress("flattening " + name + " ...");
+        await(mds, clone.id());
+      }
+      session
+          .console()
+          .result(
+              output.json(),
+              Map.of("name", name, "flattened", true),
+              () ->
+                  "file system "
+                      + name
+                      + (depends ? " is flattened" : " has no origin: nothing to copy"));
+      return 0;
+    }
+
+    /** Shows each new problem, because the copy waits for as long as one lasts. */
+    private void await(FileSystems mds, long id) throws InterruptedException {
+      Optional<String> shown = Optional.empty();
+      while (true) {
+        SharedFileSystem now = VolumeCommand.call(mds.fileSystemById(id));
+        if (!now.ancestry().flattening()) {
+          return;
+        }
+        if (now.state() != State.READY) {
+          throw new KurveException(
+              ErrorCode.NOT_FOUND,
+              "file system " + name + " was deleted before it was flattened",
+              "see `kurve fs list`");
+        }
+        Optional<String> problem = now.report().flatMap(Report::problem);
+        if (!problem.equals(shown)) {
+          problem.ifPresent(session.console()::progress);
+          shown = problem;
+        }
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      }
+    }
+  }
+
+  @Command(
+      name = "upgrade",
+      description = {
+        "Raises a file system to the newest format, mounted or not. Snapshots and clones need format 2.",
+        "This can't be undone: metaservers of earlier releases can't serve the file system afterwards."
+      },
+      mixinStandardHelpOptions = true)
+  static final class Upgrade implements Callable<Integer> {
+    private final Session session;
+
+    @Parameters(paramLabel = "NAME")
+    private String name = "";
+
+    @Mixin private ClusterOptions cluster = new ClusterOptions();
+    @Mixin private OutputOption output = new OutputOption();
+
+    Upgrade(Session session) {
+      this.session = session;
+    }
+
+    @Override
+    public Integer call() {
+      FileSystems mds = session.connections().cluster(cluster.cluster()).fileSystems();
+      SharedFileSystem result =
+          VolumeCommand.call(
+              mds.upgradeFileSystem(VolumeCommand.call(mds.fileSystemByName(name)).id()));
+      session
+          .console()
+          .result(
+              output.json(),
+              FileSystemView.of(result),
+              () -> "file system " + name + " has format " + result.format());
+      return 0;
+    }
+  }
+}
