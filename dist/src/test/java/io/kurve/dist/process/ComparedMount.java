@@ -34,6 +34,11 @@ final class ComparedMount implements AutoCloseable {
     return isOpen(slot);
   }
 
+  void actAs(int user, int group) {
+    mounted.actAs(user, group);
+    local.actAs(user, group);
+  }
+
   boolean isOpen(Slot slot) {
     return local.isOpen(slot);
   }

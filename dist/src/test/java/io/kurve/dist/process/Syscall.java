@@ -30,6 +30,8 @@ record Syscall(String function, List<Argument> arguments) {
 
   record RandomBytes(long seed, int length) implements Argument {}
 
+  record Bytes(String hex) implements Argument {}
+
   /** A structure of 64-bit fields. */
   record Struct(List<Long> fields) implements Argument {}
 
@@ -57,6 +59,7 @@ record Syscall(String function, List<Argument> arguments) {
               case Rooted rooted -> "\"ROOT/" + rooted.path() + '"';
               case Slot slot -> "fd" + slot.number();
               case RandomBytes _ -> "data";
+              case Bytes bytes -> bytes.hex();
               case Struct struct -> struct.fields().toString();
               case Output _ -> "buffer";
             })

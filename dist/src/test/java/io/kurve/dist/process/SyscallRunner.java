@@ -7,6 +7,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.kurve.dist.process.Syscall.Argument;
+import io.kurve.dist.process.Syscall.Bytes;
 import io.kurve.dist.process.Syscall.Output;
 import io.kurve.dist.process.Syscall.RandomBytes;
 import io.kurve.dist.process.Syscall.Rooted;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -58,8 +60,17 @@ final class SyscallRunner implements AutoCloseable {
   private final MemorySegment buffer = memory.allocate(BUFFER_BYTES, Long.BYTES);
   private final Map<Slot, Integer> descriptors = new HashMap<>();
 
+  private int user;
+  private int group;
+
   SyscallRunner(Path root) {
     this.root = root;
+  }
+
+  /** Sets the file system ids of later calls. Only on a platform thread. */
+  void actAs(int user, int group) {
+    this.user = user;
+    this.group = group;
   }
 
   /** Returns the result and the output, or the errno's name. */
@@ -113,10 +124,29 @@ final class SyscallRunner implements AutoCloseable {
       for (int i = 0; i < call.arguments().size(); i++) {
         registers[i] = register(call.arguments().get(i), arena);
       }
-      return (long)
-          CALL.invokeExact(LINKER.defaultLookup().findOrThrow(call.function()), errno, registers);
+      MemorySegment function = LINKER.defaultLookup().findOrThrow(call.function());
+      if (user == 0) {
+        return (long) CALL.invokeExact(function, errno, registers);
+      }
+      setIds(user, group, arena);
+      try {
+        return (long) CALL.invokeExact(function, errno, registers);
+      } finally {
+        setIds(0, 0, arena);
+      }
     } catch (Throwable e) {
       throw new IllegalStateException("cannot call " + call, e);
+    }
+  }
+
+  /** These affect only the calling thread, and cannot fail for root. */
+  private static void setIds(int user, int group, Arena arena) throws Throwable {
+    MemorySegment ignored = arena.allocate(Linker.Option.captureStateLayout());
+    for (Map.Entry<String, Integer> id : Map.of("setfsuid", user, "setfsgid", group).entrySet()) {
+      long[] registers = Arrays.copyOf(new long[] {id.getValue()}, MAX_ARGUMENTS);
+      var _ =
+          (long)
+              CALL.invokeExact(LINKER.defaultLookup().findOrThrow(id.getKey()), ignored, registers);
     }
   }
 
@@ -135,6 +165,8 @@ final class SyscallRunner implements AutoCloseable {
           arena
               .allocateFrom(JAVA_LONG, fields.stream().mapToLong(Long::longValue).toArray())
               .address();
+      case Bytes bytes ->
+          arena.allocateFrom(JAVA_BYTE, HexFormat.of().parseHex(bytes.hex())).address();
       case Output _ -> buffer.address();
     };
   }

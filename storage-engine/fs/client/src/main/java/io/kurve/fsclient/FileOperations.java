@@ -76,6 +76,12 @@ public interface FileOperations {
   /** The entries' attributes lack the writes that are not committed yet. */
   DirectoryPage readDirectory(ReadDirectory page);
 
+  /** Whether the kernel must enforce ACLs. This never changes for a mount. */
+  boolean enforcesAcls();
+
+  /** Whether {@link #getXattr} is known to fail with ENODATA. Never waits. */
+  boolean isKnownAbsent(XattrRef xattr);
+
   ByteString getXattr(XattrRef xattr);
 
   /** Each name is followed by a zero byte. */
@@ -102,7 +108,8 @@ public interface FileOperations {
 
   /**
    * Without O_EXCL this opens a file that another node has just made. If that needs the kernel's
-   * judgement, it fails with ESTALE, upon which the kernel looks the name up again.
+   * judgement, it fails with ESTALE, upon which the kernel looks the name up again. Also makes the
+   * unnamed files of O_TMPFILE.
    *
    * @param flags those of open(2)
    */
@@ -112,6 +119,9 @@ public interface FileOperations {
 
   /** Fills the buffer up to its limit or the end of the file, and moves its position. */
   void read(long inode, long offset, ByteBuffer into);
+
+  /** SEEK_DATA or SEEK_HOLE. Fails with ENXIO at the file's end, or if no data follows. */
+  long seek(long inode, long offset, boolean hole);
 
   /**
    * Writes the remaining bytes. The buffer is free when the call returns.

@@ -23,6 +23,13 @@ public record MountSettings(
   /** The note that is "true" for a read-only mount. */
   public static final String READ_ONLY = "readOnly";
 
+  /** The note that is "true" if the mount's kernel connection enforces ACLs. */
+  public static final String ACLS = "acls";
+
+  public boolean enforcesAcls() {
+    return Boolean.parseBoolean(notes.get(ACLS));
+  }
+
   public boolean readOnly() {
     return Boolean.parseBoolean(notes.get(READ_ONLY));
   }

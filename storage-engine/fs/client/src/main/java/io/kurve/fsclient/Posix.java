@@ -53,7 +53,7 @@ public final class Posix {
 
   /**
    * Whether a CREATE may simply open a file that exists. The caller's further groups and
-   * capabilities are unknown here, so this says no where they could matter.
+   * capabilities are unknown here, so this says no where they or an ACL could matter.
    */
   public static boolean mayOpen(Attributes file, Make caller, int flags) {
     if (!isRegular(file) || ((flags & O_TRUNC) != 0 && file.getSize() > 0)) {
@@ -64,6 +64,8 @@ public final class Posix {
     int granted;
     if (caller.getUid() == file.getUid()) {
       granted = mode >> 6;
+    } else if (file.getAclVersion() != 0) {
+      return false;
     } else if (caller.getGid() == file.getGid()) {
       granted = mode >> 3;
     } else {

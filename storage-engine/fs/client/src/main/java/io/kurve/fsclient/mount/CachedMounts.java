@@ -32,6 +32,7 @@ import io.kurve.fsclient.v1.Started;
 import io.kurve.fsclient.write.Salvage;
 import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.fsprotocol.SliceStore;
+import io.kurve.fsprotocol.v1.Feature;
 import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -127,7 +128,8 @@ public final class CachedMounts implements Mounts {
   }
 
   @Override
-  public Mount start(MountSettings settings, FileMetadata metadata, SliceStore slices) {
+  public Mount start(MountSettings settings, FileMetadata connection, SliceStore slices) {
+    FileMetadata metadata = declaringFor(settings, connection);
     MountFolder folder = claim(settings.mountId());
     Lifetime lifetime = new Lifetime(settings.fileSystem(), timers);
     try {
@@ -152,6 +154,18 @@ public final class CachedMounts implements Mounts {
     } catch (IOException | KurveException e) {
       throw giveUp(folder, lifetime, e);
     }
+  }
+
+  /** A mount whose kernel would ignore ACLs must keep them from being enabled (F30). */
+  private static FileMetadata declaringFor(MountSettings settings, FileMetadata connection) {
+    if (settings.enforcesAcls()) {
+      return connection;
+    }
+    return request -> {
+      List<Feature> declared =
+          request.getFeaturesList().stream().filter(one -> one != Feature.ACLS).toList();
+      return connection.call(request.toBuilder().clearFeatures().addAllFeatures(declared).build());
+    };
   }
 
   private static Ledger newLedger(MountFolder folder, LogEntry first, Lifetime lifetime)
@@ -200,12 +214,13 @@ public final class CachedMounts implements Mounts {
   }
 
   @Override
-  public Mount resume(String mountId, FileMetadata metadata, SliceStore slices) {
+  public Mount resume(String mountId, FileMetadata connection, SliceStore slices) {
     MountFolder folder = claim(mountId);
     Lifetime lifetime = new Lifetime(mountId, timers);
     try {
       Ledger ledger = new Ledger(folder, read(folder), lifetime);
       long session = ledger.state().session();
+      FileMetadata metadata = declaringFor(ledger.state().settings(), connection);
       return serve(context(folder, lifetime, ledger, session, metadata, slices), metadata);
     } catch (IOException | KurveException e) {
       throw giveUp(folder, lifetime, e);

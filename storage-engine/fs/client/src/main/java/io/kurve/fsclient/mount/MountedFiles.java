@@ -9,6 +9,7 @@ import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.FileSystemMetrics;
 import io.kurve.fsclient.Posix;
 import io.kurve.fsclient.read.Reads;
+import io.kurve.fsclient.read.Seeks;
 import io.kurve.fsclient.session.AccessTimes;
 import io.kurve.fsclient.session.FileState;
 import io.kurve.fsclient.session.Handles;
@@ -18,6 +19,7 @@ import io.kurve.fsclient.v1.Handle;
 import io.kurve.fsclient.write.Uploads;
 import io.kurve.fsclient.write.Writes;
 import io.kurve.fsprotocol.FileLimits;
+import io.kurve.fsprotocol.PosixAcl;
 import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.DirectoryPage;
 import io.kurve.fsprotocol.v1.Empty;
@@ -60,6 +62,7 @@ final class MountedFiles implements FileOperations {
   private final Writes writes;
   private final Uploads uploads;
   private final Locks locks;
+  private final XattrReads xattrs;
   private final AccessTimes accessTimes;
   private final FileSystemMetrics.OfMount meter;
 
@@ -81,6 +84,7 @@ final class MountedFiles implements FileOperations {
     this.uploads = uploads;
     this.accessTimes = accessTimes;
     this.locks = new Locks(mount, inodes, uploads);
+    this.xattrs = new XattrReads(inodes);
   }
 
   @Override
@@ -150,14 +154,23 @@ final class MountedFiles implements FileOperations {
   }
 
   @Override
+  public boolean enforcesAcls() {
+    return mount.settings().enforcesAcls();
+  }
+
+  @Override
+  public boolean isKnownAbsent(XattrRef xattr) {
+    return xattrs.isKnownAbsent(xattr);
+  }
+
+  @Override
   public ByteString getXattr(XattrRef xattr) {
-    return call("getxattr", () -> inodes.ask(request().setGetXattr(xattr)).getValue());
+    return call("getxattr", () -> xattrs.get(xattr));
   }
 
   @Override
   public ByteString listXattrs(long inode) {
-    InodeRef.Builder file = InodeRef.newBuilder().setInode(inode);
-    return call("listxattr", () -> inodes.ask(request().setListXattrs(file)).getValue());
+    return call("listxattr", () -> xattrs.list(inode));
   }
 
   @Override
@@ -218,23 +231,35 @@ final class MountedFiles implements FileOperations {
 
   @Override
   public void setXattr(long request, SetXattr change) {
-    run("setxattr", () -> changeXattr(request, change.getInode(), request().setSetXattr(change)));
+    run(
+        "setxattr",
+        () ->
+            changeXattr(
+                request, change.getInode(), change.getName(), request().setSetXattr(change)));
   }
 
   @Override
   public void removeXattr(long request, XattrRef xattr) {
     run(
         "removexattr",
-        () -> changeXattr(request, xattr.getInode(), request().setRemoveXattr(xattr)));
+        () ->
+            changeXattr(
+                request, xattr.getInode(), xattr.getName(), request().setRemoveXattr(xattr)));
   }
 
   @Override
   public Opened create(long request, Make make, int flags) {
     return call(
-        "create",
-        () ->
-            handles.create(
-                request, make, flags, () -> changeNames(request, request().setMake(make))));
+        "create", () -> handles.create(request, make, flags, () -> makeFile(request, make)));
+  }
+
+  private FileReply makeFile(long request, Make make) {
+    FileReply reply = changeNames(request, request().setMake(make));
+    // From an older metaserver (F21). Programs then make a named file.
+    if (make.getUnnamed() && reply.getErrno() == Errno.ENOENT.number()) {
+      throw new ErrnoException(Errno.EOPNOTSUPP);
+    }
+    return reply;
   }
 
   @Override
@@ -247,6 +272,13 @@ final class MountedFiles implements FileOperations {
     int start = into.position();
     runOnFile("read", inode, file -> reads.read(file, offset, into));
     meter.read(into.position() - start);
+  }
+
+  @Override
+  public long seek(long inode, long offset, boolean hole) {
+    Seeks seeks = new Seeks(mount, inodes);
+    return onFile(
+        "lseek", inode, file -> hole ? seeks.nextHole(file, offset) : seeks.nextData(file, offset));
   }
 
   @Override
@@ -422,9 +454,23 @@ final class MountedFiles implements FileOperations {
         : reply;
   }
 
-  private void changeXattr(long request, long inode, FileRequest.Builder change) {
-    ErrnoException.check(mount.session().change(request, change));
-    inodes.forgetAttributes(inode);
+  private void changeXattr(long request, long inode, ByteString name, FileRequest.Builder change) {
+    if (name.equals(PosixAcl.ACCESS)) {
+      inodes.with(inode, this::orderLikeChmod);
+    }
+    ErrnoException.check(inodes.learnFrom(() -> mount.session().change(request, change)));
+  }
+
+  /** Waits for the pending data that a change of permissions must follow. */
+  private boolean orderLikeChmod(FileState file) {
+    file.writer.lock();
+    try {
+      var _ =
+          writes.order(file, SetAttributes.newBuilder().setInode(file.inode).setMode(0).build());
+      return true;
+    } finally {
+      file.writer.unlock();
+    }
   }
 
   private Attributes attributesOf(FileReply reply) {

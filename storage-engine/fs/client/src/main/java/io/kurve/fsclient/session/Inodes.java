@@ -115,6 +115,11 @@ public final class Inodes {
     return complete(cached.orElseGet(() -> fetch(inode)));
   }
 
+  /** As the metaserver gave them. Never waits. */
+  public Optional<Attributes> cached(long inode) {
+    return cache.get(inode);
+  }
+
   private Attributes fetch(long inode) {
     InodeRef.Builder which = InodeRef.newBuilder().setInode(inode);
     FileReply reply =

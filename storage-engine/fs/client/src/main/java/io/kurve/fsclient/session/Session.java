@@ -36,7 +36,8 @@ public final class Session {
   private static final Set<ErrorCode> DAMAGE = Set.of(ErrorCode.BAD_STORE, ErrorCode.DATA_LOST);
 
   /** The features that this release declares in every request (F21). */
-  private static final List<Feature> DECLARED = List.of(Feature.INLINE_SLICES, Feature.ANCESTORS);
+  private static final List<Feature> DECLARED =
+      List.of(Feature.INLINE_SLICES, Feature.ACLS, Feature.ANCESTORS);
 
   private final long id;
   private final FileMetadata metadata;

@@ -96,6 +96,10 @@ final class TestFileSystem implements AutoCloseable {
     });
   }
 
+  void upgrade() {
+    onLoop(namespace::upgrade);
+  }
+
   long inlineBytes() {
     return onLoop(() -> namespace.transact(records -> records.header().getInlineBytes()));
   }

@@ -61,6 +61,7 @@ final class TestHost {
   static final int O_SYNC = 04010000;
   static final long OWNER = 7;
   static final long MARGIN_BYTES = 50L << 30;
+  private static final Map<String, String> NOTES = Map.of(MountSettings.ACLS, "true");
 
   /** A file descriptor. */
   record Open(long inode, long handle, int flags, boolean keepPages) {}
@@ -93,7 +94,7 @@ final class TestHost {
     this.fileSystem = fileSystem;
     this.cache = cache;
     this.cacheBytes = cacheBytes;
-    settings = new MountSettings(name, "files", name, "boot", mode, Map.of("at", "/mnt"));
+    settings = new MountSettings(name, "files", name, "boot", mode, NOTES);
     mounts = process(cacheBytes, registry);
     mount = mounts.start(settings, metadata(), fileSystem.slices);
   }
@@ -165,7 +166,7 @@ final class TestHost {
     assertThat(mounts.leftBehind()).isEmpty();
     settings =
         new MountSettings(
-            settings.mountId() + "x", "files", settings.host(), boot, settings.mode(), Map.of());
+            settings.mountId() + "x", "files", settings.host(), boot, settings.mode(), NOTES);
     mount = mounts.start(settings, metadata(), fileSystem.slices);
   }
 

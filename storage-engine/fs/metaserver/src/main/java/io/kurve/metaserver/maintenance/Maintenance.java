@@ -14,7 +14,9 @@ import io.kurve.metaserver.namespace.Refusals;
 import io.kurve.metaserver.records.Block;
 import io.kurve.metaserver.slices.VolumeSlices;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -48,7 +50,7 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
   private final List<Chore> chores;
   private final long maxInlineBytes;
   private final AtomicLong batches = new AtomicLong();
-  private Optional<Check> check = Optional.empty();
+  private final Map<Check.Scope, Check> checks = new EnumMap<>(Check.Scope.class);
 
   private Maintenance(
       Namespace namespace,
@@ -147,7 +149,7 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
 
           @Override
           public void changed(long inode, long bytes, int inodes) {
-            check.ifPresent(running -> running.changed(inode, bytes, inodes));
+            checks.values().forEach(running -> running.changed(inode, bytes, inodes));
           }
         });
     chores.forEach(Chore::wake);
@@ -161,7 +163,10 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
     if (request.hasAdopt()) {
       return adopt();
     }
-    return request.hasCheck() ? check() : namespace.call(request);
+    if (request.hasCheckData()) {
+      return check(Check.Scope.DATA);
+    }
+    return request.hasCheck() ? check(Check.Scope.METADATA) : namespace.call(request);
   }
 
   private CompletionStage<FileReply> adopt() {
@@ -173,17 +178,17 @@ public final class Maintenance implements FileMetadata, AutoCloseable {
         .orElse(CompletableFuture.completedFuture(Refusals.reply(Errno.EINVAL).build()));
   }
 
-  private CompletionStage<FileReply> check() {
+  private CompletionStage<FileReply> check(Check.Scope scope) {
     CompletableFuture<FileReply> answer = new CompletableFuture<>();
     loop.execute(() -> {
       // A repeated request joins the check that is running.
-      Check running = check.orElseGet(() -> Check.start(namespace, slices, loop));
-      check = Optional.of(running);
+      Check running =
+          checks.computeIfAbsent(scope, _ -> Check.start(namespace, slices, loop, scope));
       var _ =
           running
               .result()
               .whenComplete((report, failure) -> {
-                check = Optional.empty();
+                checks.remove(scope);
                 if (failure == null) {
                   answer.complete(FileReply.newBuilder().setCheck(report).build());
                 } else {

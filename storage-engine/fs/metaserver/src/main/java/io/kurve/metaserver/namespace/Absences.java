@@ -59,6 +59,7 @@ final class Absences {
     }
     if (changed) {
       records.transaction().useReserve();
+      records.transaction().markNeededByReaders();
     }
     return changed;
   }

@@ -80,6 +80,9 @@ final class Attempt {
 
   Outcome run() {
     Kind kind = kind();
+    if (kind == Kind.ADMINISTRATION || kind == Kind.READ) {
+      records.transaction().markNeededByReaders();
+    }
     Optional<SessionRecord> session = records.session(request.getSession());
     if (session.isPresent()) {
       records.transaction().whenApplied(() -> liveness.heardFrom(request.getSession()));
@@ -209,6 +212,7 @@ final class Attempt {
           LIST_SESSIONS,
           EVICT,
           CHECK,
+          CHECK_DATA,
           ADOPT,
           PUBLISH,
           UNPUBLISH,
@@ -225,6 +229,7 @@ final class Attempt {
           GET_XATTR,
           LIST_XATTRS,
           READ_MAP,
+          SEEK,
           READ_INLINE,
           TEST_LOCK ->
           Kind.READ;
@@ -271,6 +276,7 @@ final class Attempt {
       case GET_XATTR -> Optional.of(xattrs.get(request.getGetXattr()));
       case LIST_XATTRS -> Optional.of(xattrs.list(request.getListXattrs().getInode()));
       case READ_MAP -> Optional.of(contents.readMap(request.getReadMap()));
+      case SEEK -> Optional.of(new Seeks(records).seek(request.getSeek()));
       case TEST_LOCK -> Optional.of(locks.test(request.getTestLock()));
       case GET_USAGE -> usage();
       case MAKE -> Optional.of(directories.make(request.getMake()));
@@ -308,7 +314,7 @@ final class Attempt {
       case LIST_ANCESTORS ->
           Optional.of(FileReply.newBuilder().setAncestors(new Lineage(records).ancestors()));
       // These need the slices, and are answered by the maintenance package.
-      case CHECK, ADOPT, OPERATION_NOT_SET -> Optional.of(Refusals.reply(Errno.ENOSYS));
+      case CHECK, CHECK_DATA, ADOPT, OPERATION_NOT_SET -> Optional.of(Refusals.reply(Errno.ENOSYS));
     };
   }
 

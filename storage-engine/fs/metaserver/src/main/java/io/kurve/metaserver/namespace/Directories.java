@@ -91,22 +91,26 @@ final class Directories {
   FileReply.Builder make(Make make) {
     Inode parent = directory(make.getParent());
     Refusals.when(Errno.EEXIST, isDot(make.getName()));
-    Optional<EntryRecord> taken = find(parent, make.getName());
+    Optional<EntryRecord> taken =
+        make.getUnnamed() ? Optional.empty() : find(parent, make.getName());
     if (taken.isPresent()) {
       return Refusals.reply(Errno.EEXIST).setAttributes(target(taken.get()).attributes());
     }
     int type = make.getMode() & Inode.TYPE_MASK;
     Refusals.unless(Errno.EINVAL, DEVICES.contains(type) || OTHER_TYPES.contains(type));
+    Refusals.when(Errno.EINVAL, make.getUnnamed() && type != Inode.REGULAR);
     ByteString linkTarget = make.getSymlinkTarget();
     if (type == Inode.SYMLINK) {
       Refusals.when(Errno.ENOENT, linkTarget.isEmpty());
       Refusals.when(Errno.ENAMETOOLONG, linkTarget.size() > FileLimits.SYMLINK_BYTES);
       Refusals.when(Errno.EINVAL, contains(linkTarget, '\0'));
     }
-    quota.require(FileLimits.PAGE_BYTES);
+    Xattrs xattrs = new Xattrs(records, quota);
+    Xattrs.Inheritance acls = xattrs.inheritance(parent, make);
+    quota.require(FileLimits.PAGE_BYTES + (long) acls.bytes());
 
     boolean inherits = (parent.attributes().getMode() & SET_GROUP_ID) != 0;
-    int permissions = type == Inode.SYMLINK ? 0777 : make.getMode() & Inodes.PERMISSIONS;
+    int permissions = type == Inode.SYMLINK ? 0777 : acls.permissions();
     int inherited = inherits && type == Inode.DIRECTORY ? SET_GROUP_ID : 0;
     Inode inode = records.newInode(type | permissions | inherited);
     inode.attributes().setUid(make.getUid());
@@ -118,9 +122,15 @@ final class Directories {
       inode.attributes().setSize(linkTarget.size());
       records.putSplit(Table.SYMLINKS.key(inode.id()), linkTarget);
     }
-    attach(parent, make.getName(), nextCookie(parent), inode);
+    xattrs.store(inode, acls.xattrs());
+    if (make.getUnnamed()) {
+      inode.record().setLinkable(true);
+      unlink(inode);
+    } else {
+      attach(parent, make.getName(), nextCookie(parent), inode);
+      parent.modified(records.now());
+    }
     records.save(inode);
-    parent.modified(records.now());
     return saved().setAttributes(inode.attributes());
   }
 
@@ -129,9 +139,14 @@ final class Directories {
     Inode parent = directory(link.getParent());
     Refusals.when(Errno.EEXIST, isDot(link.getName()) || find(parent, link.getName()).isPresent());
     Refusals.when(Errno.EPERM, inode.isDirectory());
-    Refusals.when(Errno.ENOENT, inode.isOrphan());
+    Refusals.when(Errno.ENOENT, inode.isOrphan() && !inode.record().getLinkable());
     Refusals.when(Errno.EMLINK, inode.attributes().getLinks() >= FileLimits.LINKS);
-    quota.require(FileLimits.PAGE_BYTES);
+    if (inode.isOrphan()) {
+      records.delete(Table.ORPHANS.key(inode.record().getOrphanedAt(), inode.id()));
+      inode.record().clearLinkable().clearOrphanedAt();
+    } else {
+      quota.require(FileLimits.PAGE_BYTES);
+    }
 
     attach(parent, link.getName(), nextCookie(parent), inode);
     inode.addLinks(1);

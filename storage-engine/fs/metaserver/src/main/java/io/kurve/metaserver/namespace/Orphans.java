@@ -36,6 +36,7 @@ record Orphans(Records records, Liveness liveness) {
         records.inode(id).orElseThrow(() -> Records.damaged("orphan " + id + " has no inode"));
     records.transaction().useReserve();
     if (inode.attributes().getAllocated() > 0 && !contents.truncate(inode, 0)) {
+      inode.record().clearLinkable();
       records.save(inode);
       return false;
     }

@@ -3,7 +3,10 @@ package io.kurve.metaserver.namespace;
 import com.google.protobuf.ByteString;
 import io.kurve.core.failure.Errno;
 import io.kurve.fsprotocol.FileLimits;
+import io.kurve.fsprotocol.PosixAcl;
+import io.kurve.fsprotocol.v1.Feature;
 import io.kurve.fsprotocol.v1.FileReply;
+import io.kurve.fsprotocol.v1.Make;
 import io.kurve.fsprotocol.v1.SetXattr;
 import io.kurve.fsprotocol.v1.XattrRef;
 import io.kurve.metaserver.records.Inode;
@@ -20,6 +23,9 @@ record Xattrs(Records records, Quota quota) {
   private static final int REPLACE = 2;
   private static final int RECORD_BYTES = 128 << 10;
 
+  /** The kernel reads an ACL of a FUSE file system into one page. */
+  private static final int MAX_ACL_BYTES = 4096;
+
   /** The longest list of names that Linux returns. */
   private static final int LIST_BYTES = 64 << 10;
 
@@ -28,10 +34,41 @@ record Xattrs(Records records, Quota quota) {
   private static final List<ByteString> PREFIXES =
       List.of(USER, ByteString.copyFromUtf8("trusted."), ByteString.copyFromUtf8("security."));
 
+  /** What a new inode gets from its parent's default ACL, or else from the umask. */
+  record Inheritance(int permissions, Map<ByteString, ByteString> xattrs) {
+    int bytes() {
+      return encode(xattrs).size();
+    }
+  }
+
+  Inheritance inheritance(Inode parent, Make make) {
+    int type = make.getMode() & Inode.TYPE_MASK;
+    ByteString value =
+        parent.attributes().getAclVersion() == 0 || type == Inode.SYMLINK
+            ? null
+            : read(parent).get(PosixAcl.DEFAULT);
+    Map<ByteString, ByteString> inherited = new LinkedHashMap<>();
+    if (value == null) {
+      return new Inheritance(make.getMode() & Inodes.PERMISSIONS, inherited);
+    }
+    PosixAcl acl = storedAcl(parent, value);
+    if (type == Inode.DIRECTORY) {
+      inherited.put(PosixAcl.DEFAULT, value);
+    }
+    if (acl.isExtended()) {
+      inherited.put(PosixAcl.ACCESS, value);
+    }
+    int requested = make.hasUnmaskedMode() ? make.getUnmaskedMode() : make.getMode();
+    return new Inheritance(acl.modeOfNewFile(requested), inherited);
+  }
+
   FileReply.Builder get(XattrRef xattr) {
     Inode inode = Inodes.require(records, xattr.getInode());
     validate(xattr.getName());
     ByteString value = read(inode).get(xattr.getName());
+    if (value != null && xattr.getName().equals(PosixAcl.ACCESS)) {
+      value = storedAcl(inode, value).withMode(inode.attributes().getMode());
+    }
     return value == null ? Refusals.reply(Errno.ENODATA) : FileReply.newBuilder().setValue(value);
   }
 
@@ -44,6 +81,9 @@ record Xattrs(Records records, Quota quota) {
     Refusals.when(Errno.EINVAL, (set.getFlags() & ~(CREATE | REPLACE)) != 0);
     validate(set.getName());
     Refusals.when(Errno.E2BIG, set.getValue().size() > FileLimits.XATTR_VALUE_BYTES);
+    if (PosixAcl.isName(set.getName())) {
+      return setAcl(inode, set);
+    }
     Refusals.when(
         Errno.EPERM,
         set.getName().startsWith(USER) && inode.type() != Inode.REGULAR && !inode.isDirectory());
@@ -54,19 +94,51 @@ record Xattrs(Records records, Quota quota) {
     return write(inode, xattrs);
   }
 
+  /** Mode and ACL change in one transaction (F30). Linux ignores the flags for ACLs. */
+  private FileReply.Builder setAcl(Inode inode, SetXattr set) {
+    boolean access = set.getName().equals(PosixAcl.ACCESS);
+    Refusals.when(Errno.EOPNOTSUPP, inode.type() == Inode.SYMLINK);
+    Refusals.unless(Errno.EACCES, access || inode.isDirectory());
+    Refusals.when(Errno.E2BIG, set.getValue().size() > MAX_ACL_BYTES);
+    PosixAcl acl = PosixAcl.parse(set.getValue()).orElseThrow(() -> Refusals.of(Errno.EINVAL));
+    Map<ByteString, ByteString> xattrs = read(inode);
+    if (access) {
+      int mode = acl.modeAfterSetting(inode.attributes().getMode(), set.getClearsSetGroupId());
+      inode.attributes().setMode(inode.type() | mode);
+    }
+    if (access && !acl.isExtended()) {
+      xattrs.remove(set.getName());
+    } else {
+      xattrs.put(set.getName(), set.getValue());
+    }
+    return write(inode, xattrs);
+  }
+
+  private static PosixAcl storedAcl(Inode inode, ByteString value) {
+    return PosixAcl.parse(value)
+        .orElseThrow(() -> Records.damaged("inode " + inode.id() + " has an invalid ACL"));
+  }
+
   FileReply.Builder remove(XattrRef xattr) {
     Inode inode = Inodes.require(records, xattr.getInode());
     validate(xattr.getName());
     Map<ByteString, ByteString> xattrs = read(inode);
-    Refusals.when(Errno.ENODATA, xattrs.remove(xattr.getName()) == null);
+    if (xattrs.remove(xattr.getName()) == null) {
+      Refusals.unless(Errno.ENODATA, PosixAcl.isName(xattr.getName()));
+      return Inodes.reply(inode);
+    }
     records.transaction().useReserve();
     return write(inode, xattrs);
   }
 
-  private static void validate(ByteString name) {
+  private void validate(ByteString name) {
     Refusals.when(Errno.ERANGE, name.isEmpty() || name.size() > FileLimits.NAME_BYTES);
     Refusals.when(Errno.EINVAL, Directories.contains(name, '\0') || PREFIXES.contains(name));
-    Refusals.unless(Errno.EOPNOTSUPP, PREFIXES.stream().anyMatch(name::startsWith));
+    Refusals.unless(
+        Errno.EOPNOTSUPP,
+        PosixAcl.isName(name)
+            ? records.isEnabled(Feature.ACLS)
+            : PREFIXES.stream().anyMatch(name::startsWith));
   }
 
   private Map<ByteString, ByteString> read(Inode inode) {
@@ -85,18 +157,34 @@ record Xattrs(Records records, Quota quota) {
         xattrs.keySet().stream().map(name -> name.concat(TERMINATOR)).toList());
   }
 
-  private FileReply.Builder write(Inode inode, Map<ByteString, ByteString> xattrs) {
+  private static ByteString encode(Map<ByteString, ByteString> xattrs) {
     XattrsRecord.Builder record = XattrsRecord.newBuilder();
     xattrs.forEach((name, value) ->
         record.addXattrs(XattrsRecord.Xattr.newBuilder().setName(name).setValue(value)));
-    ByteString encoded = record.build().toByteString();
+    return record.build().toByteString();
+  }
+
+  private FileReply.Builder write(Inode inode, Map<ByteString, ByteString> xattrs) {
+    ByteString encoded = encode(xattrs);
     Refusals.when(Errno.ENOSPC, encoded.size() > RECORD_BYTES || names(xattrs).size() > LIST_BYTES);
     quota.require(encoded.size() - (long) inode.record().getXattrBytes());
 
-    records.putSplit(Table.XATTRS.key(inode.id()), encoded);
-    inode.record().setXattrBytes(encoded.size());
+    store(inode, xattrs);
     inode.changed(records.now());
     records.save(inode);
     return Inodes.reply(inode);
+  }
+
+  /** The caller has checked the quota, and saves the inode. */
+  void store(Inode inode, Map<ByteString, ByteString> xattrs) {
+    ByteString encoded = encode(xattrs);
+    if (!encoded.isEmpty() || inode.record().getXattrBytes() > 0) {
+      records.putSplit(Table.XATTRS.key(inode.id()), encoded);
+    }
+    inode.record().setXattrBytes(encoded.size());
+    boolean hasAcl = xattrs.keySet().stream().anyMatch(PosixAcl::isName);
+    inode.attributes().setAclVersion(hasAcl ? records.nextPosition() : 0);
+    // In format 1, an older metaserver could add an extended attribute and leave the flag set.
+    inode.attributes().setNoXattrs(xattrs.isEmpty() && records.isUpgraded());
   }
 }

@@ -321,7 +321,13 @@ final class OpenFileSystem implements AutoCloseable {
             usage.getUsage().getInodes(),
             all,
             HeldSpace.problem(opened, all, parts.namespace()::blocksWrites));
-    return parts.maintenance().problem().map(report::withProblem).orElse(report);
+    return parts
+        .tree()
+        .damage()
+        .map(SharedFileSystem.Problem::of)
+        .or(parts.maintenance()::problem)
+        .map(report::withProblem)
+        .orElse(report);
   }
 
   @Override

@@ -16,6 +16,7 @@ public final class BufferedTransaction implements Transaction {
       new TreeMap<>(Arrays::compareUnsigned);
   private final List<Runnable> effects = new ArrayList<>();
   private int bytes;
+  private boolean neededByReaders;
   private ReserveUse reserveUse = ReserveUse.NONE;
 
   public BufferedTransaction(SortedView base, long position) {
@@ -87,6 +88,15 @@ public final class BufferedTransaction implements Transaction {
   @Override
   public void useReserveForWrites() {
     reserveUse = ReserveUse.FOR_WRITES;
+  }
+
+  @Override
+  public void markNeededByReaders() {
+    neededByReaders = true;
+  }
+
+  public boolean isNeededByReaders() {
+    return neededByReaders;
   }
 
   @Override

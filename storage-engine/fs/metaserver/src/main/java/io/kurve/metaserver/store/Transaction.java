@@ -23,6 +23,9 @@ public interface Transaction {
   /** Lets the records of answered writes use most of that space, so that deleting still works. */
   void useReserveForWrites();
 
+  /** Lets this transaction write while damage keeps the store read-only. */
+  void markNeededByReaders();
+
   /** Runs once, when this transaction has taken effect and before any other operation runs. */
   void whenApplied(Runnable effect);
 

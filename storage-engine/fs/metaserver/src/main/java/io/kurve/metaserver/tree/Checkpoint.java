@@ -1,8 +1,10 @@
 package io.kurve.metaserver.tree;
 
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.time.EventLoop;
 import io.kurve.metaserver.volume.Checksums;
 import io.kurve.metaserver.volume.LoopVolume;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -11,6 +13,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Merges a frozen memtable into the tree, in steps of bounded size.
@@ -22,10 +25,14 @@ import java.util.concurrent.CompletionStage;
  * When free pages run out midway, the tree so far is published with the old replay mark, which
  * frees the pages that it replaced. Such a tree has only some of the writes. That is harmless:
  * readers see the memtable above the tree, and a replay writes them all again.
+ *
+ * <p>A step that needs a damaged page is repeated until the page is readable. The memtable and the
+ * journal keep its writes meanwhile.
  */
 final class Checkpoint {
   private static final int STEP_LEAVES = 32;
   private static final int STEP_BYTES = 512 << 10;
+  private static final Duration RETRY_AFTER_DAMAGE = Duration.ofSeconds(10);
 
   /** The parts of a store that every checkpoint uses. */
   record Parts(
@@ -44,6 +51,8 @@ final class Checkpoint {
   private NavigableMap<byte[], Optional<byte[]>> remaining;
   private Superblock published;
   private PageRef root;
+  private Optional<KurveException> damage = Optional.empty();
+  private Runnable whenStalled = () -> {};
 
   /**
    * @param mark the place in the journal after the memtable's last write
@@ -68,8 +77,17 @@ final class Checkpoint {
     return published;
   }
 
-  /** The journal must be durable up to the mark. A failure ends the store, and not the stage. */
-  CompletionStage<Void> run() {
+  /** Why the checkpoint cannot proceed. */
+  Optional<KurveException> damage() {
+    return damage;
+  }
+
+  /**
+   * The journal must be durable up to the mark. A failure other than a damaged page ends the store,
+   * and not the stage.
+   */
+  CompletionStage<Void> run(Runnable whenStalled) {
+    this.whenStalled = whenStalled;
     next();
     return done;
   }
@@ -93,8 +111,12 @@ final class Checkpoint {
       byte[] last = lastKeyOfStep(reader);
       root = merge.apply(root, remaining.headMap(last, true));
       remaining = remaining.tailMap(last, false);
+      damage = Optional.empty();
     } catch (PageReader.PageMissing _) {
-      parts.lifetime().after(reader.loadMissing(), () -> step(reader));
+      var _ =
+          reader
+              .loadMissing()
+              .whenComplete((_, failure) -> parts.lifetime().run(() -> loaded(reader, failure)));
       return;
     } catch (TreeMerge.OutOfPages _) {
       findPages();
@@ -109,6 +131,29 @@ final class Checkpoint {
           writes.add(parts.pages().write(ref, page));
         });
     parts.lifetime().after(parts.volume().onLoop(LoopVolume.all(writes)), this::next);
+  }
+
+  private void loaded(PageReader reader, @Nullable Throwable failure) {
+    if (failure == null) {
+      step(reader);
+      return;
+    }
+    damage = Damage.in(failure).map(Checkpoint::readOnly);
+    if (damage.isEmpty()) {
+      parts.lifetime().end(failure);
+      return;
+    }
+    var _ = parts.loop().schedule(RETRY_AFTER_DAMAGE, () -> parts.lifetime().run(this::next));
+    whenStalled.run();
+  }
+
+  private static KurveException readOnly(KurveException damage) {
+    return new KurveException(
+        damage.code(),
+        "the file system is read-only, because a checkpoint cannot read a page: " + damage.text(),
+        "bring back any missing disks (see `kurve cluster status`); otherwise run `kurve fs check`,"
+            + " and restore a backup or copy the readable files to a new file system",
+        damage);
   }
 
   /** Chooses the writes of the next step, and requires their leaves. */

@@ -1,5 +1,6 @@
 package io.kurve.metaserver.tree;
 
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.time.EventLoop;
 import io.kurve.metaserver.memory.MemtableBudget;
 import io.kurve.metaserver.store.Overlay;
@@ -27,7 +28,10 @@ final class Contents {
   private final Journal journal;
   private final int checkpointKeys;
   private final MemtableBudget.Account heap;
+
+  /** Also runs when a checkpoint stalls on damage. */
   private final Runnable afterCheckpoint;
+
   private Superblock superblock;
   private byte[] record;
   private Memtable active;
@@ -91,6 +95,11 @@ final class Contents {
     checkpointIfDue();
   }
 
+  /** While this is present, the journal is not trimmed. */
+  Optional<KurveException> damage() {
+    return checkpoint == null ? Optional.empty() : checkpoint.damage();
+  }
+
   boolean isCheckpointing() {
     return checkpoint != null;
   }
@@ -132,7 +141,7 @@ final class Contents {
         journal.allWritten(),
         () ->
             lifetime.after(
-                started.run(),
+                started.run(afterCheckpoint),
                 () -> {
                   superblock = started.published();
                   checkpoint = null;

@@ -57,6 +57,11 @@ final class Journal {
     return usedBlocks() + Frame.blocksFor(bytes) < layout.journalBlocks();
   }
 
+  /** Leaves an eighth of the ring for the frames of later starts. */
+  boolean hasSpareSpaceFor(int bytes) {
+    return usedBlocks() + Frame.blocksFor(bytes) < layout.journalBlocks() / 8 * 7L;
+  }
+
   boolean needsCheckpoint() {
     return usedBlocks() > layout.journalBlocks() / 3;
   }

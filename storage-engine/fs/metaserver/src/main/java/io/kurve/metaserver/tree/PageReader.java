@@ -1,5 +1,7 @@
 package io.kurve.metaserver.tree;
 
+import io.kurve.core.failure.KurveException;
+import io.kurve.metaserver.store.UnreadablePage;
 import io.kurve.metaserver.volume.LoopVolume;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,14 +19,23 @@ final class PageReader {
   private final Pages pages;
   private final Map<PageRef, Page> pinned = new HashMap<>();
   private final List<PageRef> missing = new ArrayList<>();
+  private byte @Nullable [] endOfMissing;
 
   PageReader(Pages pages) {
     this.pages = pages;
   }
 
   Page get(PageRef ref) {
+    return get(ref, null);
+  }
+
+  /**
+   * @param end the lowest key after the page, if there is one
+   */
+  Page get(PageRef ref, byte @Nullable [] end) {
     Page page = find(ref);
     if (page == null) {
+      endOfMissing = end;
       throw new PageMissing();
     }
     return page;
@@ -36,6 +47,12 @@ final class PageReader {
     if (hasMissed()) {
       throw new PageMissing();
     }
+  }
+
+  /** The failure for work whose last missing page is damaged. */
+  KurveException unreadable(KurveException damage) {
+    return new KurveException(
+        damage.code(), damage.text(), damage.cure(), new UnreadablePage(endOfMissing, damage));
   }
 
   boolean hasMissed() {

@@ -197,6 +197,11 @@ public final class TreeStore implements KeyValueStore {
         });
   }
 
+  /** Why the store accepts only the writes that readers need. */
+  public Optional<KurveException> damage() {
+    return contents.damage();
+  }
+
   /** Replaces the copy of the file system's record, in the background. */
   public void updateRecord(byte[] record) {
     byte[] accepted = checked(record);
@@ -331,12 +336,10 @@ public final class TreeStore implements KeyValueStore {
         if (attempt(reader, true)) {
           return;
         }
-      } else if (LoopVolume.hasCode(failure, ErrorCode.DATA_LOST)
-          || LoopVolume.hasCode(failure, ErrorCode.BAD_STORE)) {
-        // The other pages remain usable.
-        fail(LoopVolume.cause(failure));
       } else {
-        lifetime.end(failure);
+        Damage.in(failure)
+            .map(reader::unreadable)
+            .ifPresentOrElse(this::fail, () -> lifetime.end(failure));
       }
       loadingOperations--;
       while (loadingOperations < MAX_LOADING_OPERATIONS && !waitingToLoad.isEmpty()) {
@@ -347,12 +350,17 @@ public final class TreeStore implements KeyValueStore {
     private void commit(BufferedTransaction transaction, T result) {
       if (!transaction.writes().isEmpty()) {
         byte[] encoded = Memtable.encode(transaction.writes());
-        if (!contents.accepts(encoded)) {
+        Optional<KurveException> damage = contents.damage();
+        if (damage.isPresent()) {
+          if (!transaction.isNeededByReaders() || !journal.hasSpareSpaceFor(encoded.length)) {
+            fail(damage.get());
+            return;
+          }
+        } else if (!contents.accepts(encoded)) {
           waitingForSpace.add(this);
           contents.startCheckpoint();
           return;
-        }
-        if (!securePages(transaction)) {
+        } else if (!securePages(transaction)) {
           return;
         }
         contents.apply(transaction.writes(), encoded);

@@ -27,7 +27,7 @@ final class TreeView implements SortedView {
     byte[] end = null;
     PageRef ref = root;
     for (int level = reader.get(root).level(); level > 0; level--) {
-      Page page = reader.get(ref);
+      Page page = reader.get(ref, end);
       int cell = page.route(key);
       if (cell + 1 < page.size()) {
         end = page.key(cell + 1);
@@ -71,7 +71,7 @@ final class TreeView implements SortedView {
           return null;
         }
         Leaf leaf = leafFor(start);
-        page = reader.get(leaf.ref());
+        page = reader.get(leaf.ref(), leaf.end());
         int found = page.search(start);
         cell = found >= 0 ? found : -found - 1;
         nextLeaf = leaf.end();

@@ -15,9 +15,7 @@ import io.kurve.fsprotocol.v1.ReadDirectory;
 import io.kurve.fsprotocol.v1.Remove;
 import io.kurve.fsprotocol.v1.Rename;
 import io.kurve.fsprotocol.v1.SetAttributes;
-import io.kurve.fsprotocol.v1.SetXattr;
 import io.kurve.fsprotocol.v1.Time;
-import io.kurve.fsprotocol.v1.XattrRef;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -33,7 +31,7 @@ import java.util.function.Supplier;
  *   MKDIR        mode, umask, name                LINK       u64 inode, name
  *   CREATE       flags, mode, umask, -, name      RENAME     u64 new parent, name, new name
  *   OPEN         flags                            RENAME2    u64 new parent, flags, -, names
- *   SETXATTR     size, flags, name, value         GETXATTR   size, -, name
+ *   TMPFILE      as CREATE                        LSEEK      u64 fh, offset; whence
  *   FLUSH        u64 fh, -, -, u64 lock owner     RELEASE    u64 fh
  *   FALLOCATE    u64 fh, offset, length; mode     FSYNC      u64 fh
  *   GETATTR      flags, -; u64 fh
@@ -65,14 +63,13 @@ final class FileCalls {
   private static final int WRITE_KILL_SUIDGID = 1 << 2;
   private static final int LK_FLOCK = 1;
   private static final int RENAME_EXCHANGE = 2;
-
-  private static final ByteString CAPABILITY = ByteString.copyFromUtf8("security.capability");
-  private static final ByteString SYSTEM_PREFIX = ByteString.copyFromUtf8("system.");
+  private static final int SEEK_HOLE = 4;
 
   private final FileOperations files;
   private final LongConsumer invalidateAttributes;
   private final KernelAttributes cached;
   private final DirectoryNodes nodes;
+  private final XattrCalls xattrs;
   private final OpenFlags openFlags = OpenFlags.ofKernel(System.getProperty("os.version"));
 
   /**
@@ -81,6 +78,7 @@ final class FileCalls {
    */
   FileCalls(FileOperations files, LongConsumer invalidateAttributes) {
     this.files = files;
+    this.xattrs = new XattrCalls(files);
     this.invalidateAttributes = invalidateAttributes;
     this.nodes = new DirectoryNodes(invalidateAttributes);
     this.cached = new KernelAttributes(files.inodesInUse(), invalidateAttributes);
@@ -90,9 +88,15 @@ final class FileCalls {
   static boolean isImmediate(KernelRequest request) {
     return switch (request.opcode()) {
       case FuseWire.OPENDIR, FuseWire.RELEASEDIR, FuseWire.FSYNCDIR -> true;
-      case FuseWire.GETXATTR -> isUnsupported(request.name(8));
       default -> false;
     };
+  }
+
+  /** The error for a request that needs no thread, because its failure is known without waiting. */
+  Optional<Errno> immediateRefusal(KernelRequest request) {
+    return request.opcode() == FuseWire.GETXATTR
+        ? xattrs.immediateRefusal(request)
+        : Optional.empty();
   }
 
   /**
@@ -113,29 +117,34 @@ final class FileCalls {
       case FuseWire.READLINK -> files.readLink(inode).toByteArray();
       case FuseWire.SYMLINK -> symlink(request);
       case FuseWire.MKNOD ->
-          make(request, newFile(request, 16, request.u32(0)).setDevice(request.u32(4)));
+          make(
+              request,
+              newFile(request, 16, request.u32(0), request.u32(8)).setDevice(request.u32(4)));
       case FuseWire.MKDIR ->
-          make(request, newFile(request, 8, S_IFDIR | (request.u32(0) & PERMISSIONS)));
+          make(
+              request,
+              newFile(request, 8, S_IFDIR | (request.u32(0) & PERMISSIONS), request.u32(4)));
       case FuseWire.LINK -> link(request);
       case FuseWire.UNLINK, FuseWire.RMDIR -> done(() -> remove(request));
       case FuseWire.RENAME -> done(() -> rename(request, 8, 0));
       case FuseWire.RENAME2 -> done(() -> rename(request, 16, request.u32(8)));
-      case FuseWire.CREATE -> create(request);
+      case FuseWire.CREATE, FuseWire.TMPFILE -> create(request);
       case FuseWire.OPEN -> open(request);
       case FuseWire.FLUSH -> done(() -> files.flush(inode, request.u64(0), request.u64(16)));
       case FuseWire.FSYNC -> done(() -> files.fsync(inode, request.u64(0)));
       case FuseWire.RELEASE -> done(() -> files.release(request.u64(0)));
       case FuseWire.FALLOCATE -> done(() -> fallocate(request));
+      case FuseWire.LSEEK ->
+          FileReplies.offset(files.seek(inode, request.u64(8), request.u32(16) == SEEK_HOLE));
       case FuseWire.OPENDIR -> FileReplies.openedDirectory();
       case FuseWire.READDIRPLUS -> readDirectory(request);
       // A change of names is durable when it is answered.
       case FuseWire.FSYNCDIR, FuseWire.RELEASEDIR, FuseWire.DESTROY -> FileReplies.empty();
       case FuseWire.STATFS -> FileReplies.statistics(files.usage());
-      case FuseWire.GETXATTR ->
-          FileReplies.sized(files.getXattr(xattr(request, 8)), request.u32(0));
+      case FuseWire.GETXATTR -> xattrs.get(request);
       case FuseWire.LISTXATTR -> FileReplies.sized(files.listXattrs(inode), request.u32(0));
-      case FuseWire.SETXATTR -> done(() -> setXattr(request));
-      case FuseWire.REMOVEXATTR -> done(() -> files.removeXattr(number, xattr(request, 0)));
+      case FuseWire.SETXATTR -> done(() -> xattrs.set(request));
+      case FuseWire.REMOVEXATTR -> done(() -> xattrs.remove(request));
       case FuseWire.GETLK -> FileReplies.conflict(files.testLock(lock(request)));
       case FuseWire.SETLK, FuseWire.SETLKW -> done(() -> setLock(request, interrupted));
       // The kernel stops asking, and falls back to its generic code where it has any.
@@ -227,11 +236,13 @@ final class FileCalls {
     return FileReplies.empty();
   }
 
-  private static Make.Builder newFile(KernelRequest request, int nameOffset, int mode) {
+  /** The kernel has applied the umask already, unless it enforces ACLs. */
+  private static Make.Builder newFile(KernelRequest request, int nameOffset, int mode, int umask) {
     return Make.newBuilder()
         .setParent(request.inode())
         .setName(request.name(nameOffset))
-        .setMode(mode)
+        .setMode(mode & ~umask)
+        .setUnmaskedMode(mode & PERMISSIONS)
         .setUid(request.uid())
         .setGid(request.gid());
   }
@@ -241,7 +252,7 @@ final class FileCalls {
   }
 
   private byte[] symlink(KernelRequest request) {
-    Make.Builder link = newFile(request, 0, S_IFLNK | 0777);
+    Make.Builder link = newFile(request, 0, S_IFLNK | 0777, 0);
     return make(request, link.setSymlinkTarget(request.name(link.getName().size() + 1)));
   }
 
@@ -283,12 +294,12 @@ final class FileCalls {
   }
 
   private byte[] create(KernelRequest request) {
+    Make.Builder make = newFile(request, 16, request.u32(4), request.u32(8));
+    if (request.opcode() == FuseWire.TMPFILE) {
+      make.clearName().setUnnamed(true);
+    }
     long ticket = cached.ticket();
-    Opened file =
-        files.create(
-            request.number(),
-            newFile(request, 16, request.u32(4)).build(),
-            openFlags.effective(request.u32(0)));
+    Opened file = files.create(request.number(), make.build(), openFlags.effective(request.u32(0)));
     return FileReplies.created(
         file, isCacheable(file.attributes().getInode(), file.attributes(), ticket));
   }
@@ -354,35 +365,6 @@ final class FileCalls {
       change.setMtime(Time.newBuilder().setSeconds(request.u64(40)).setNanos(request.u32(60)));
     }
     return change.build();
-  }
-
-  /**
-   * ACLs would be stored and not enforced. File capabilities have no effect on a nosuid mount, and
-   * the kernel asks for them before every write.
-   */
-  private static boolean isUnsupported(ByteString xattr) {
-    return xattr.equals(CAPABILITY) || xattr.startsWith(SYSTEM_PREFIX);
-  }
-
-  private static XattrRef xattr(KernelRequest request, int nameOffset) {
-    ByteString name = request.name(nameOffset);
-    if (isUnsupported(name)) {
-      boolean absent = name.equals(CAPABILITY) && request.opcode() != FuseWire.SETXATTR;
-      throw new ErrnoException((absent ? Errno.ENODATA : Errno.EOPNOTSUPP).number());
-    }
-    return XattrRef.newBuilder().setInode(request.inode()).setName(name).build();
-  }
-
-  private void setXattr(KernelRequest request) {
-    ByteString name = xattr(request, 8).getName();
-    files.setXattr(
-        request.number(),
-        SetXattr.newBuilder()
-            .setInode(request.inode())
-            .setName(name)
-            .setValue(request.value(8 + name.size() + 1, request.u32(0)))
-            .setFlags(request.u32(4))
-            .build());
   }
 
   private static Lock lock(KernelRequest request) {

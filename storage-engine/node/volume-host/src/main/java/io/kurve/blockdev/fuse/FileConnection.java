@@ -50,6 +50,13 @@ public final class FileConnection {
           | DIRECT_IO_ALLOW_MMAP
           | ALLOW_IDMAP;
 
+  private static final long DONT_MASK = 1 << 6;
+  private static final long POSIX_ACL = 1 << 20;
+  private static final long SETXATTR_EXT = 1 << 29;
+
+  /** Earlier releases cannot serve a connection that has these. */
+  private static final long ACL_FEATURES = DONT_MASK | POSIX_ACL | SETXATTR_EXT;
+
   private static final Duration STOP_DEADLINE = Duration.ofSeconds(5);
 
   /** A mount that completes no long transfer for this time is stalled, not busy. */
@@ -74,6 +81,7 @@ public final class FileConnection {
 
   private final FuseDevice device;
   private final FuseLimits limits;
+  private final long features;
   private final BufferPool pool;
   private final FuseReplies replies;
   private final FileRequests requests;
@@ -94,6 +102,7 @@ public final class FileConnection {
       throws PosixException {
     this.device = new FuseDevice(resources.posix(), resources.device());
     this.limits = limits;
+    this.features = FEATURES | (files.enforcesAcls() ? ACL_FEATURES : 0);
     this.faults = resources.faults();
     this.reader = new ReaderThreads(resources.posix());
     this.pool = new BufferPool(resources.buffers(), file, inherited, Size.TINY.slots);
@@ -259,7 +268,7 @@ public final class FileConnection {
       return;
     }
     boolean resends = FuseWire.kernelResends(request);
-    replies.done(buffer, unique, FuseWire.putInit(buffer.body(), request, limits, FEATURES));
+    replies.done(buffer, unique, FuseWire.putInit(buffer.body(), request, limits, features));
     negotiated.complete(resends);
   }
 }

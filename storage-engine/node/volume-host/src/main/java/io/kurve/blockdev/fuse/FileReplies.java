@@ -126,6 +126,11 @@ final class FileReplies {
         .array();
   }
 
+  /** fuse_lseek_out */
+  static byte[] offset(long offset) {
+    return body(8).putLong(offset).array();
+  }
+
   /** fuse_lk_out */
   static byte[] conflict(Optional<Lock> conflict) {
     Lock lock = conflict.orElse(Lock.getDefaultInstance());

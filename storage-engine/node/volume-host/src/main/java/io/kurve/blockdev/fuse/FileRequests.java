@@ -9,6 +9,7 @@ import io.kurve.fsclient.Posix;
 import io.kurve.fsclient.SuspendedException;
 import java.lang.foreign.MemorySegment;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
@@ -132,7 +133,11 @@ final class FileRequests {
       case FuseWire.WRITE -> start(call, () -> write(call));
       case FuseWire.GETLK, FuseWire.SETLK -> startAfterReleases(call);
       default -> {
-        if (call.waitsForLock() && !call.repeated() && running.size() >= MAX_LOCK_WAITS) {
+        Optional<Errno> refusal = calls.immediateRefusal(call.request());
+        if (refusal.isPresent()) {
+          fail(call.request(), refusal.get().number());
+          pool.giveBack(call.buffer());
+        } else if (call.waitsForLock() && !call.repeated() && running.size() >= MAX_LOCK_WAITS) {
           fail(call.request(), Errno.ENOLCK.number());
           pool.giveBack(call.buffer());
         } else if (!FileCalls.isImmediate(call.request())) {

@@ -88,6 +88,8 @@ final class FuseWire {
   static final int FALLOCATE = 43;
   static final int READDIRPLUS = 44;
   static final int RENAME2 = 45;
+  static final int LSEEK = 46;
+  static final int TMPFILE = 51;
 
   static final int IN_HEADER_BYTES = 40;
   static final int WRITE_IN_BYTES = 40;

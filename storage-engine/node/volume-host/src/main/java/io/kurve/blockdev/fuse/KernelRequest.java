@@ -58,6 +58,10 @@ record KernelRequest(MemorySegment bytes) {
     return bytes.get(JAVA_INT_UNALIGNED, 28);
   }
 
+  int bodyBytes() {
+    return (int) bytes.byteSize() - FuseWire.IN_HEADER_BYTES;
+  }
+
   int u32(int offset) {
     return bytes.get(JAVA_INT_UNALIGNED, (long) FuseWire.IN_HEADER_BYTES + offset);
   }

@@ -5,6 +5,7 @@ import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
 import io.kurve.fsclient.CacheMode;
+import io.kurve.fsclient.MountSettings;
 import io.kurve.fsprotocol.BucketSlices;
 import io.kurve.fsprotocol.CloneSlices;
 import io.kurve.fsprotocol.net.MetaserverClient;
@@ -31,6 +32,8 @@ public record ClusterBackends(ClusterId cluster, FileSystems mds, MetaserverClie
   private Found found(SharedFileSystem fileSystem) {
     Map<String, String> address = new HashMap<>();
     address.put(ID, Long.toString(fileSystem.id()));
+    address.put(
+        MountSettings.ACLS, Boolean.toString(fileSystem.format() > SharedFileSystem.FIRST_FORMAT));
     fileSystem
         .bucket()
         .ifPresent(bucket -> {
