@@ -744,7 +744,7 @@ enum RuleBug {
 
   COMMIT_BEFORE_THE_UPLOAD(
       "fsclient",
-      "write/Uploads",
+      "write/Deliveries",
       "lifetime.await(put);",
       "",
       "mount/WritingTest",
@@ -798,16 +798,16 @@ enum RuleBug {
 
   TRUNCATION_OVERTAKES_PENDING_WRITES(
       "fsclient",
-      "mount/MountedFiles",
-      "uploads.drain(file);\n      return attributesOf(",
-      "return attributesOf(",
+      "write/AttributeOrder",
+      "uploads.drain(file);",
+      "",
       "mount/WritingTest",
       "f13TruncatedBytesNeverReturn",
       "but was: [115, -43, 26"),
 
   COPY_OF_A_TRUNCATED_BLOCK_KEPT(
       "metaserver",
-      "maintenance/Compactor",
+      "maintenance/BlockCompaction",
       "current.record().getGeneration() == copied.record().getGeneration()",
       "true",
       "maintenance/MaintenanceTest",
@@ -834,7 +834,7 @@ enum RuleBug {
 
   SHORT_VOLUME_NOT_COMPACTED(
       "metaserver",
-      "maintenance/Compactor",
+      "maintenance/CompactionQueue",
       "? Block.Urgency.WASTEFUL :",
       "? Block.Urgency.DUE :",
       "maintenance/ShortVolumeTest",
@@ -966,6 +966,24 @@ enum RuleBug {
       "maintenance/ClonesTest",
       "f26FlatteningCopiesWhatOnlyTheClonesSnapshotsNeed",
       "Expected size: 100 but was: 0"),
+
+  COPY_OF_AN_INLINE_SLICE_SWEPT(
+      "metaserver",
+      "records/SliceIds",
+      "|| new InlineSlices(records).has(slice)",
+      "",
+      "maintenance/InlineSlicesTest",
+      "f23NeitherASweepNorAFailoverLosesACopyThatIsNotRecordedYet",
+      "could not find the following elements"),
+
+  INCOMPLETE_COPY_GETS_ITS_TIMES(
+      "fsclient",
+      "cache/MountState",
+      "later.dropTimes();",
+      "",
+      "mount/DeferredTimesTest",
+      "f33AnIncompleteCopyDoesNotGetItsTimes",
+      "not to be equal to"),
 
   LATE_DATA_COMMITTED(
       "metaserver",
