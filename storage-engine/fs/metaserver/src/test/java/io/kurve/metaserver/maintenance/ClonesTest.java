@@ -16,6 +16,7 @@ import io.kurve.metaserver.maintenance.Family.Member;
 import io.kurve.metaserver.maintenance.Family.Snapshot;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.Inode;
+import io.kurve.metaserver.volume.SimulatedVolume;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,6 +66,30 @@ final class ClonesTest {
     assertThat(clone.check().getProblemsList()).isEmpty();
     assertThat(clone.check().getInodes()).isEqualTo(2);
     assertThat(clone.openSession("any")).isGreaterThan(rig.session);
+  }
+
+  @Test
+  void aCloneOnVolumesFreesWhatItsOriginHadNotCommittedAndServesOldMounts() {
+    SimulatedVolume data = new SimulatedVolume(64 << 20);
+    Rig first = Rig.start(data, Rig.Start.EMPTY, 1);
+    first.mount();
+    long inode = first.make(Rig.ROOT, "file", Inode.REGULAR);
+    SliceId committed = first.write(inode, 0, new byte[] {1, 2});
+    first.upload(new byte[] {3});
+
+    Rig clone =
+        Rig.start(
+            data.afterCrash(_ -> false),
+            new Rig.Start("clone", Optional.of(first.cut()), Optional.of(List.of())),
+            2);
+    clone.mount();
+    clone.rest();
+    assertThat(clone.stored()).containsExactly(committed);
+    clone.write(inode, 1, new byte[] {4});
+
+    assertThat(clone.read(inode)).containsExactly(1, 4);
+    assertThat(first.read(inode)).containsExactly(1, 2);
+    assertThat(clone.check().getProblemsList()).isEmpty();
   }
 
   @Test

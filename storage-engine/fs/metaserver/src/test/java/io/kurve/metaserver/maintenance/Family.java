@@ -2,13 +2,16 @@ package io.kurve.metaserver.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.kurve.core.metadata.MetaserverRegistry.PinOrder;
 import io.kurve.core.metadata.MetaserverRegistry.PinOrder.Step;
 import io.kurve.core.object.ObjectStore;
 import io.kurve.core.time.EventLoop;
 import io.kurve.fsprotocol.BucketSlices;
+import io.kurve.fsprotocol.v1.Batch;
 import io.kurve.fsprotocol.v1.Evict;
 import io.kurve.fsprotocol.v1.Feature;
+import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.fsprotocol.v1.SliceId;
@@ -145,7 +148,7 @@ final class Family {
     /** Fences the session, so that the sweep may take what it has not committed. */
     void remount() {
       loop = Optional.of(rig.loop);
-      rig.declared = List.of(Feature.ANCESTORS);
+      rig.declared = List.of(Feature.ANCESTORS, Feature.INLINE_SLICES);
       rig.call(FileRequest.newBuilder().setEvict(Evict.newBuilder().setHost("a")));
       rig.mount();
     }
@@ -164,11 +167,26 @@ final class Family {
     }
 
     SliceId write(long inode, int offset, byte[] bytes) {
+      expect(inode, offset, bytes);
+      return rig.write(inode, offset, bytes);
+    }
+
+    void writeInline(long inode, int offset, byte[] bytes) {
+      rig.upgrade(Feature.ANCESTORS, Feature.INLINE_SLICES);
+      expect(inode, offset, bytes);
+      Batch.Step.Builder step =
+          Batch.Step.newBuilder()
+              .setCommit(rig.committing(inode, offset, rig.describe(bytes)).getCommit())
+              .setContent(ByteString.copyFrom(bytes));
+      FileReply reply = rig.call(rig.request().setBatch(Batch.newBuilder().addSteps(step)));
+      assertThat(reply.getAppliedSteps()).isEqualTo(1);
+    }
+
+    private void expect(long inode, int offset, byte[] bytes) {
       byte[] old = files.getOrDefault(inode, new byte[0]);
       byte[] content = Arrays.copyOf(old, Math.max(old.length, offset + bytes.length));
       System.arraycopy(bytes, 0, content, offset, bytes.length);
       files.put(inode, content);
-      return rig.write(inode, offset, bytes);
     }
 
     void truncate(long inode, int size) {
@@ -213,6 +231,8 @@ final class Family {
     void purge() {
       rig.maintenance.close();
       rig.snapshots.stop();
+      // Lets the calls end that are under way.
+      rig.loop.advance(Duration.ofSeconds(1));
       rig.await(rig.ownership.emptyPrefix());
       members.remove(this);
     }
@@ -246,6 +266,9 @@ final class Family {
       for (Snapshot snapshot : snapshots) {
         if (snapshot.records.isPresent()) {
           Member reader = snapshot.cloned();
+          // Unlike a mount, the rig does not fetch a map again that compaction has outdated.
+          reader.rig.rest();
+          assertThat(reader.rig.maintenance.problem()).isEmpty();
           reader.files.forEach(
               (inode, content) -> assertThat(reader.rig.read(inode)).isEqualTo(content));
           reader.purge();

@@ -75,6 +75,7 @@ final class PinModelTest {
         }
       }
       case 14 -> runSome(member);
+      case 15, 16 -> member.writeInline(file, random.nextInt(4) * 100, bytes(100));
       default -> member.write(file, random.nextInt(4) * 100, bytes(100));
     }
   }

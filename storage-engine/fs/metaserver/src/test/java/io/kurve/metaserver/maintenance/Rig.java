@@ -140,6 +140,11 @@ final class Rig {
     return new Rig(objects, Optional.empty(), seed, start, CacheMode.THROUGH);
   }
 
+  /** On these volumes, without a session. */
+  static Rig start(SimulatedVolume data, Start start, long seed) {
+    return new Rig(new InMemoryObjectStore(), Optional.of(data), seed, start, CacheMode.THROUGH);
+  }
+
   /** The records as a snapshot of the metadata volume has them. */
   MemoryStore cut() {
     return store.copyOn(loop);
