@@ -217,6 +217,7 @@ final class Attempt {
           PUBLISH,
           UNPUBLISH,
           LIST_ANCESTORS,
+          MAKE_RECOVERY_POINT,
           OPERATION_NOT_SET ->
           Kind.ADMINISTRATION;
       case RENEW,
@@ -314,7 +315,8 @@ final class Attempt {
       case LIST_ANCESTORS ->
           Optional.of(FileReply.newBuilder().setAncestors(new Lineage(records).ancestors()));
       // These need the slices, and are answered by the maintenance package.
-      case CHECK, CHECK_DATA, ADOPT, OPERATION_NOT_SET -> Optional.of(Refusals.reply(Errno.ENOSYS));
+      case CHECK, CHECK_DATA, ADOPT, MAKE_RECOVERY_POINT, OPERATION_NOT_SET ->
+          Optional.of(Refusals.reply(Errno.ENOSYS));
     };
   }
 

@@ -27,6 +27,9 @@ final class AssignedFileSystem {
   /** The kubelet updates a mounted Secret up to about 90 s after it has changed. */
   private static final Duration STORE_FOLDER_LAG = Duration.ofMinutes(2);
 
+  /** A keep mark can hold a purge up for years. */
+  private static final Duration KEEP_MARK_PAUSE = Duration.ofSeconds(20);
+
   private final long startNanos = System.nanoTime();
   private final Resources resources;
   private final AssignmentId id;
@@ -111,6 +114,9 @@ final class AssignedFileSystem {
       } catch (KurveException e) {
         if (!attempt.isOver()) {
           noteProblem(e);
+          if (e.code() == ErrorCode.IN_USE && record.state() == State.PURGING) {
+            attempt.pause(KEEP_MARK_PAUSE);
+          }
           attempt.pause(
               Duration.ofMillis(
                   RETRY_MILLIS / 2 + ThreadLocalRandom.current().nextInt(RETRY_MILLIS)));

@@ -28,6 +28,7 @@ final class Assignments implements MetaserverEndpoint.Served {
   private final Resources resources;
   private final Loops loops;
   private final Gauge serving;
+  private final Gauge overdue;
   private final LateReports late = new LateReports();
   private final Map<Long, AssignedFileSystem> all = new ConcurrentHashMap<>();
   private final Map<Long, EventLoop> loopOf = new HashMap<>();
@@ -37,6 +38,11 @@ final class Assignments implements MetaserverEndpoint.Served {
     this.loops = loops;
     this.serving =
         Gauge.build("kurve_metaserver_file_systems", "File systems that this metaserver serves.")
+            .register(registry);
+    this.overdue =
+        Gauge.build(
+                "kurve_metaserver_overdue_recovery_points",
+                "File systems whose recovery point is more than an hour late.")
             .register(registry);
   }
 
@@ -69,6 +75,11 @@ final class Assignments implements MetaserverEndpoint.Served {
             REPORT_DEADLINE);
     Map<AssignmentId, Report> reports = late.settle(asked, System.nanoTime());
     serving.set((double) reports.values().stream().filter(Report::serving).count());
+    overdue.set(
+        (double)
+            all.values().stream()
+                .filter(one -> one.served().flatMap(OpenFileSystem::overduePoint).isPresent())
+                .count());
     return reports;
   }
 

@@ -1,5 +1,8 @@
 package io.kurve.metaserver.server;
 
+import io.kurve.backup.FileSystemPrefix;
+import io.kurve.backup.RecoveryPoints;
+import io.kurve.backup.Repository;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
@@ -8,18 +11,36 @@ import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
 import io.kurve.fsprotocol.BucketSlices;
+import io.kurve.objectstore.RetryingObjectStore;
 import io.kurve.objectstore.S3ObjectStore;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** A file system's part of its bucket. */
 record BucketPrefix(S3ObjectStore objects, String prefix) implements AutoCloseable {
+  /** Six retries from here on last about 13 s. */
+  private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
+
   static BucketPrefix of(ClusterId cluster, SharedFileSystem fileSystem, Bucket bucket) {
     return new BucketPrefix(
         new S3ObjectStore(bucket), BucketSlices.prefix(bucket, cluster, fileSystem.uuid()));
+  }
+
+  RecoveryPoints recoveryPoints(ClusterId cluster, SharedFileSystem fileSystem) {
+    return new RecoveryPoints(
+        new Repository(
+            new RetryingObjectStore(objects, FIRST_PAUSE),
+            fileSystem.bucket().orElseThrow().prefix(),
+            Thread.ofVirtual().name("recovery-points")::start,
+            InstantSource.system(),
+            new SecureRandom()),
+        new FileSystemPrefix(cluster, fileSystem.uuid()));
   }
 
   /** Tries each kind of call that a file system needs, and throws S3's answer if one fails. */

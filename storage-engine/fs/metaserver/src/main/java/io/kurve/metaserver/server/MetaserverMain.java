@@ -13,6 +13,7 @@ import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.fsprotocol.net.MetaserverEndpoint;
 import io.kurve.metaserver.memory.TaskLimit;
+import io.kurve.metaserver.recovery.PointMaker;
 import io.kurve.metaserver.tree.StoreMemory;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
@@ -52,6 +53,19 @@ public final class MetaserverMain {
   private static final Option<Path> READY_FILE =
       Option.path("--ready-file", "FILE", "receives the address once the metaserver listens");
 
+  private static final Option<Integer> RECOVERY_POINTS =
+      Option.number(
+              "--recovery-points",
+              0,
+              1000,
+              "how many hourly recovery points each file system in S3 keeps; with 0, points are made and deleted only on request")
+          .withDefault("24");
+  private static final Option<Path> RECOVERY_POINT_KEY_FILE =
+      Option.path(
+          "--recovery-point-key-file",
+          "FILE",
+          "the key that encrypts recovery points: a file with at least 16 random bytes");
+
   private static final Syntax SYNTAX =
       new Syntax(
           "metaserver",
@@ -59,7 +73,16 @@ public final class MetaserverMain {
           Serves the shared file systems that the MDS assigns to it. Needs no disk.
           Takes the keys for S3 from the AWS_* variables.
           """,
-          List.of(MDS, CLUSTER_ID, KEY_FILE, BIND, PORT, METRICS_PORT, READY_FILE));
+          List.of(
+              MDS,
+              CLUSTER_ID,
+              KEY_FILE,
+              BIND,
+              PORT,
+              METRICS_PORT,
+              READY_FILE,
+              RECOVERY_POINTS,
+              RECOVERY_POINT_KEY_FILE));
 
   private MetaserverMain() {}
 
@@ -81,15 +104,23 @@ public final class MetaserverMain {
             Runtime.getRuntime().availableProcessors(),
             thread -> new ThreadEventLoop(thread, faults).start());
     EventLoop loop = loops.all().getFirst();
+    KurveClient volumes =
+        new KurveClient(identity, name, mds.metadata(), registry, faults, 1, tracer);
     Resources resources =
         new Resources(
             cluster,
             mds.metaservers(),
-            new KurveClient(identity, name, mds.metadata(), registry, faults, 1, tracer),
+            volumes,
             loop,
             StoreMemory.forHeap(loop, Runtime.getRuntime().maxMemory()),
             new TaskLimit(loop),
             new TaskLimit(loop),
+            new PointMaker(
+                cluster,
+                mds,
+                volumes,
+                line.get(RECOVERY_POINTS),
+                line.find(RECOVERY_POINT_KEY_FILE)),
             faults);
     Assignments assignments = new Assignments(resources, loops, registry);
     DataServer server =

@@ -1,5 +1,6 @@
 package io.kurve.metaserver.server;
 
+import io.kurve.backup.RecoveryPoints;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -9,6 +10,7 @@ import io.kurve.core.metadata.MetaserverRegistry.Assignment;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.BackingVolume;
+import io.kurve.core.metadata.SharedFileSystem.Problem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.SystemRandom;
@@ -24,6 +26,7 @@ import io.kurve.metaserver.maintenance.Maintenance;
 import io.kurve.metaserver.maintenance.Ownership;
 import io.kurve.metaserver.maintenance.SnapshotChores;
 import io.kurve.metaserver.namespace.Namespace;
+import io.kurve.metaserver.recovery.PointKeeper;
 import io.kurve.metaserver.slices.VolumeSlices;
 import io.kurve.metaserver.tree.TreeStore;
 import java.time.Duration;
@@ -57,7 +60,8 @@ final class OpenFileSystem implements AutoCloseable {
       Orders orders,
       SliceStore slices,
       Optional<BlockVolume> dataVolume,
-      Optional<BucketPrefix> bucket) {}
+      Optional<BucketPrefix> bucket,
+      Optional<PointKeeper> points) {}
 
   private final EventLoop loop;
   private final Parts parts;
@@ -100,8 +104,13 @@ final class OpenFileSystem implements AutoCloseable {
       Opening opening = new Opening(resources, id, record, attempt, closers);
       Namespace namespace =
           opening.namespace(opening.tree(opening.volume(record.metadataVolume())));
-      Ownership ownership = opening.ownership(namespace, opening.bucket());
+      BucketPrefix bucket = opening.bucket();
+      Ownership ownership = opening.ownership(namespace, bucket);
+      RecoveryPoints points = bucket.recoveryPoints(resources.cluster(), record);
+      var _ = attempt.await(onLoop(resources.loop(), ownership::confirm));
+      points.retireAll();
       attempt.await(onLoop(resources.loop(), ownership::emptyPrefix));
+      points.release(record.ancestry().ancestors());
     } finally {
       closers.forEach(Runnable::run);
     }
@@ -130,9 +139,11 @@ final class OpenFileSystem implements AutoCloseable {
             tree,
             namespace,
             maintenance,
-            new Orders(resources.mds(), namespace, Optional.empty(), loop),
+            new Orders(
+                resources.mds(), namespace, Optional.empty(), CompletableFuture::allOf, loop),
             slices,
             data,
+            Optional.empty(),
             Optional.empty());
       }
       BucketPrefix bucket = bucket();
@@ -140,21 +151,37 @@ final class OpenFileSystem implements AutoCloseable {
           record.ancestry().ancestors().isEmpty()
               ? new BucketSlices(bucket.objects(), bucket.prefix())
               : CloneSlices.servedBy(bucket.objects(), bucket.prefix(), namespace);
+      Ownership ownership = ownership(namespace, bucket);
       Maintenance maintenance =
           Maintenance.onBucket(
               namespace,
               slices,
-              ownership(namespace, bucket),
+              ownership,
               loop,
               new SystemRandom(),
               resources.bucketCompactions());
       closers.push(maintenance::close);
-      SnapshotChores snapshots =
-          SnapshotChores.start(
-              namespace, slices, _ -> CompletableFuture.completedStage(true), loop);
+      PointKeeper points =
+          new PointKeeper(
+              resources.points(),
+              bucket.recoveryPoints(resources.cluster(), record),
+              () -> attempt.await(onLoop(loop, ownership::confirm)),
+              record);
+      closers.push(points::close);
+      SnapshotChores snapshots = SnapshotChores.start(namespace, slices, points, loop);
       closers.push(() -> loop.execute(snapshots::stop));
-      Orders orders = new Orders(resources.mds(), namespace, Optional.of(snapshots), loop);
-      return new Parts(tree, namespace, maintenance, orders, slices, data, Optional.of(bucket));
+      Orders orders =
+          new Orders(
+              resources.mds(), namespace, Optional.of(snapshots), points::releaseAncestors, loop);
+      return new Parts(
+          tree,
+          namespace,
+          maintenance,
+          orders,
+          slices,
+          data,
+          Optional.of(bucket),
+          Optional.of(points));
     }
 
     private boolean isCloning() {
@@ -241,7 +268,14 @@ final class OpenFileSystem implements AutoCloseable {
   }
 
   FileMetadata metadata() {
-    return parts.maintenance();
+    return parts
+        .points()
+        .map(points -> points.before(parts.maintenance()))
+        .orElse(parts.maintenance());
+  }
+
+  Optional<Problem> overduePoint() {
+    return parts.points().flatMap(PointKeeper::overdue);
   }
 
   Optional<BucketPrefix> bucket() {
@@ -271,6 +305,7 @@ final class OpenFileSystem implements AutoCloseable {
   /** A larger quota takes effect once the data volume is known to have grown. */
   void update(Assignment assignment) {
     SharedFileSystem latest = assignment.fileSystem();
+    parts.points().ifPresent(points -> points.update(latest));
     loop.execute(() -> parts.orders().follow(assignment));
     long wantedBytes = latest.dataVolume().map(BackingVolume::sizeBytes).orElse(0L);
     Optional<BlockVolume> small =
@@ -297,10 +332,17 @@ final class OpenFileSystem implements AutoCloseable {
               .thenCombineAsync(
                   ask(FileRequest.newBuilder().setListSessions(empty)), this::reportOf, loop)
               .thenComposeAsync(parts.orders()::complete, loop)
+              .thenApply(this::withOverduePoint)
               .exceptionally(failure -> Report.failed(Namespace.explained(failure)))
               .toCompletableFuture();
     }
     return report;
+  }
+
+  private Report withOverduePoint(Report known) {
+    return known.problem().isPresent()
+        ? known
+        : overduePoint().map(known::withProblem).orElse(known);
   }
 
   private CompletionStage<FileReply> ask(FileRequest.Builder request) {

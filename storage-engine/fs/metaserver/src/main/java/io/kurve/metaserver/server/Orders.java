@@ -24,6 +24,7 @@ final class Orders {
   private final MetaserverRegistry mds;
   private final Namespace namespace;
   private final Optional<SnapshotChores> snapshots;
+  private final Supplier<CompletionStage<Void>> releaseAncestors;
   private final EventLoop loop;
 
   /** One at a time, so that an old order never takes effect after a newer one. */
@@ -40,10 +41,12 @@ final class Orders {
       MetaserverRegistry mds,
       Namespace namespace,
       Optional<SnapshotChores> snapshots,
+      Supplier<CompletionStage<Void>> releaseAncestors,
       EventLoop loop) {
     this.mds = mds;
     this.namespace = namespace;
     this.snapshots = snapshots;
+    this.releaseAncestors = releaseAncestors;
     this.loop = loop;
   }
 
@@ -56,7 +59,11 @@ final class Orders {
       pinOrders.runIf(!assignment.pinOrders().isEmpty(), () -> obey(chores, assignment));
       flattening.runIf(
           record.ancestry().flattening() && !record.ancestry().ancestors().isEmpty(),
-          () -> chores.flatten().thenCompose(_ -> mds.flattened(assignment.id())));
+          () ->
+              chores
+                  .flatten()
+                  .thenCompose(_ -> releaseAncestors.get())
+                  .thenCompose(_ -> mds.flattened(assignment.id())));
     });
   }
 

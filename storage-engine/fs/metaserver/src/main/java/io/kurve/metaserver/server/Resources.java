@@ -6,6 +6,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.MetaserverRegistry;
 import io.kurve.core.time.EventLoop;
 import io.kurve.metaserver.memory.TaskLimit;
+import io.kurve.metaserver.recovery.PointMaker;
 import io.kurve.metaserver.tree.StoreMemory;
 
 /**
@@ -20,6 +21,7 @@ record Resources(
     StoreMemory memory,
     TaskLimit volumeCompactions,
     TaskLimit bucketCompactions,
+    PointMaker points,
     FaultHandler faults) {
 
   /** The same resources, for a file system on another loop. */
@@ -32,6 +34,7 @@ record Resources(
         memory.usedOn(other),
         volumeCompactions.usedOn(other),
         bucketCompactions.usedOn(other),
+        points,
         faults);
   }
 }

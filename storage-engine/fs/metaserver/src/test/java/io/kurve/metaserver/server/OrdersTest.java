@@ -63,6 +63,10 @@ final class OrdersTest {
                   new BucketSlices(new InMemoryObjectStore(), "fs/"),
                   _ -> CompletableFuture.completedStage(true),
                   loop)),
+          () -> {
+            calls.add("release the keep marks");
+            return CompletableFuture.allOf();
+          },
           loop);
 
   private Report follow(int format, Ancestry ancestry, PinOrder... pinOrders) {
@@ -128,6 +132,8 @@ final class OrdersTest {
     follow(2, flattening);
     follow(2, Ancestry.NONE);
 
-    assertThat(calls).containsExactly("flattened", "flattened");
+    assertThat(calls)
+        .containsExactly(
+            "release the keep marks", "flattened", "release the keep marks", "flattened");
   }
 }

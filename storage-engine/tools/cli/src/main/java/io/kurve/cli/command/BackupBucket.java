@@ -3,6 +3,7 @@ package io.kurve.cli.command;
 import io.kurve.backup.Repository;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.object.ObjectStore;
 import io.kurve.objectstore.RetryingObjectStore;
 import io.kurve.objectstore.S3ObjectStore;
 import io.kurve.playground.Playground;
@@ -37,6 +38,15 @@ final class BackupBucket implements AutoCloseable {
     }
     this.bucket = Bucket.parse(url);
     this.store = new S3ObjectStore(bucket, variables);
+  }
+
+  /** With the keys of the cluster's playground, if it is one. */
+  static BackupBucket open(String url, ClusterOptions cluster) throws IOException {
+    return new BackupBucket(url, Optional.ofNullable(cluster.file().toAbsolutePath().getParent()));
+  }
+
+  ObjectStore objects() {
+    return new RetryingObjectStore(store, FIRST_PAUSE);
   }
 
   Repository repository() {

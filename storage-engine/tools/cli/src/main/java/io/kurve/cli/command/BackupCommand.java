@@ -12,7 +12,6 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.mds.volume.VolumeRules;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,8 +20,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -40,16 +37,14 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true)
 public final class BackupCommand {
   private final Session session;
+  private final BackupOutput output;
 
   public BackupCommand(Session session) {
     this.session = session;
+    this.output = new BackupOutput(session.console());
   }
 
-  record ListView(List<BackupView> backups) {}
-
   record RestoreView(BackupView backup, String volume, long volumeId) {}
-
-  record DeletionView(List<BackupView> deleted, List<String> warnings) {}
 
   /** What every backup command takes. */
   static final class CommonOptions {
@@ -64,8 +59,7 @@ public final class BackupCommand {
     @Mixin OutputOption output = new OutputOption();
 
     BackupBucket bucket() throws IOException {
-      return new BackupBucket(
-          url, Optional.ofNullable(cluster.file().toAbsolutePath().getParent()));
+      return BackupBucket.open(url, cluster);
     }
   }
 
@@ -81,7 +75,7 @@ public final class BackupCommand {
     @Nullable String id;
 
     Selection selection() {
-      return new Selection(backupName(name), Optional.ofNullable(id).map(BackupId::new));
+      return new Selection(backupName("volume", name), Optional.ofNullable(id).map(BackupId::new));
     }
   }
 
@@ -144,18 +138,13 @@ public final class BackupCommand {
       @Mixin CommonOptions options)
       throws IOException {
     BackupCreator.Request request =
-        new BackupCreator.Request(backupName(snapshot), labels.labels(), key.read(), full);
+        new BackupCreator.Request(
+            backupName("volume", snapshot), labels.labels(), key.read(), full);
     try (BackupBucket bucket = options.bucket();
         Connections.BackupClient cluster = connect(options)) {
-      TransferProgress progress = progress("backing up " + snapshot);
-      BackupView backup =
-          BackupView.of(new BackupCreator(bucket.repository(), cluster).create(request, progress));
-      bucket.warnings().forEach(progress::warn);
-      // Only after success: Kubernetes reports a failed command's log only if this file is empty.
-      Optional.ofNullable(System.getenv("KURVE_WARNINGS_FILE"))
-          .map(Path::of)
-          .ifPresent(progress::saveWarnings);
-      return show(options, backup, backup.title() + " is complete: " + backup.summary());
+      TransferProgress progress = output.progress("backing up " + snapshot);
+      Backup backup = new BackupCreator(bucket.repository(), cluster).create(request, progress);
+      return output.created(options.output, bucket, backup, progress);
     }
   }
 
@@ -182,10 +171,15 @@ public final class BackupCommand {
       BackupRestorer.Restored restored =
           new BackupRestorer(bucket.repository(), cluster)
               .restore(
-                  selection, name, target, key.read(), progress("restoring " + selection.name()));
+                  selection,
+                  name,
+                  target,
+                  key.read(),
+                  output.progress("restoring " + selection.name()));
       RestoreView view =
           new RestoreView(BackupView.of(restored.backup()), name, restored.volume().id().value());
-      return show(options, view, "volume " + name + " is restored from " + view.backup().title());
+      return output.show(
+          options.output, view, "volume " + name + " is restored from " + view.backup().title());
     }
   }
 
@@ -202,16 +196,11 @@ public final class BackupCommand {
       throws IOException {
     try (BackupBucket bucket = options.bucket()) {
       Backups stored = new Backups(bucket.repository());
-      List<BackupView> backups =
-          time.select(views(stored.list(volumeName(volume), labels.labels())));
-      if (time.newest) {
-        backups.forEach(
-            chosen -> stored.requireNoUnknownAfter(chosen.volume(), new BackupId(chosen.id())));
-      }
-      return show(
-          options,
-          new ListView(backups),
-          backups.isEmpty() ? "no backups found" : BackupView.table(backups));
+      return output.listed(
+          options.output,
+          stored.list(checkedName("volume", volume), labels.labels()),
+          time,
+          stored::requireNoUnknownAfter);
     }
   }
 
@@ -227,11 +216,10 @@ public final class BackupCommand {
       throws IOException {
     Selection selection = backup.selection();
     try (BackupBucket bucket = options.bucket()) {
-      BackupView view =
-          BackupView.of(
-              new Backups(bucket.repository())
-                  .verify(selection, key.read(), progress("verifying " + selection.name())));
-      return show(options, view, view.title() + " is intact");
+      return output.verified(
+          options.output,
+          new Backups(bucket.repository())
+              .verify(selection, key.read(), output.progress("verifying " + selection.name())));
     }
   }
 
@@ -244,8 +232,8 @@ public final class BackupCommand {
       @Mixin SelectionOptions backup, @Mixin AbandonOption abandon, @Mixin CommonOptions options)
       throws IOException {
     try (BackupBucket bucket = options.bucket()) {
-      return show(
-          options,
+      return output.deleted(
+          options.output,
           bucket,
           new Backups(bucket.repository()).delete(backup.selection(), abandon.age),
           "backup " + backup.name + " is deleted");
@@ -273,63 +261,33 @@ public final class BackupCommand {
       @Mixin CommonOptions options)
       throws IOException {
     try (BackupBucket bucket = options.bucket()) {
-      return show(
-          options,
+      return output.deleted(
+          options.output,
           bucket,
           new Backups(bucket.repository())
-              .prune(volumeName(volume), labels.labels(), keep, abandon.age),
+              .prune(checkedName("volume", volume), labels.labels(), keep, abandon.age),
           "no backup needs to be deleted");
     }
   }
 
-  private static BackupName backupName(String text) {
+  /**
+   * @param kind of the object that the snapshot is of
+   */
+  static BackupName backupName(String kind, String text) {
     SnapshotName name = SnapshotName.parse(text);
-    VolumeRules.name("volume", name.volume());
+    VolumeRules.name(kind, name.volume());
     VolumeRules.name("snapshot", name.name());
     return new BackupName(name.volume(), name.name());
   }
 
-  private static Optional<String> volumeName(@Nullable String volume) {
-    if (volume != null) {
-      VolumeRules.name("volume", volume);
+  static Optional<String> checkedName(String kind, @Nullable String name) {
+    if (name != null) {
+      VolumeRules.name(kind, name);
     }
-    return Optional.ofNullable(volume);
+    return Optional.ofNullable(name);
   }
 
   private Connections.BackupClient connect(CommonOptions options) {
     return session.connections().cluster(options.cluster.cluster()).backupClient();
-  }
-
-  private TransferProgress progress(String activity) {
-    return new TransferProgress(session.console(), activity);
-  }
-
-  private static List<BackupView> views(List<Backup> backups) {
-    return backups.stream().map(BackupView::of).toList();
-  }
-
-  private void warn(String warning) {
-    session.console().progress("warning: " + warning);
-  }
-
-  private int show(
-      CommonOptions options, BackupBucket bucket, Backups.Deletion deletion, String ifNone) {
-    List<String> warnings =
-        Stream.concat(deletion.warnings().stream(), bucket.warnings().stream()).toList();
-    warnings.forEach(this::warn);
-    List<BackupView> deleted = views(deletion.deleted());
-    return show(
-        options,
-        new DeletionView(deleted, warnings),
-        deleted.isEmpty()
-            ? ifNone
-            : deleted.stream()
-                .map(backup -> backup.title() + " is deleted\n")
-                .collect(Collectors.joining()));
-  }
-
-  private int show(CommonOptions options, Object view, String text) {
-    session.console().result(options.output.json(), view, () -> text);
-    return 0;
   }
 }

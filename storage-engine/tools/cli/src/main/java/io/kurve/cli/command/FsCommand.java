@@ -60,6 +60,9 @@ public final class FsCommand {
         new FsCloneCommands.Rollback(session),
         new FsCloneCommands.Flatten(session),
         new FsCloneCommands.Upgrade(session),
+        new FsBackupCommand(session),
+        new RecoveryPointCommand(session),
+        new FsImportCommand(session),
         new FsMountCommands.Mount(session),
         new FsMountCommands.Unmount(session),
         new FsMountCommands.Warmup(session));
@@ -441,8 +444,7 @@ public final class FsCommand {
     return done(output, name, "adopted", "is adopted");
   }
 
-  private FileReply ask(
-      ClusterOptions cluster, String name, FileRequest.Builder request, Duration limit) {
+  FileReply ask(ClusterOptions cluster, String name, FileRequest.Builder request, Duration limit) {
     long id = named(cluster, name).id();
     // Fails if there is no metaserver, for which the call itself would wait.
     var _ = call(fileSystems(cluster).locate(id));

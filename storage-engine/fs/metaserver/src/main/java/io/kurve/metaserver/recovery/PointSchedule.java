@@ -1,0 +1,79 @@
+package io.kurve.metaserver.recovery;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+
+/**
+ * Says when one file system needs a recovery point: an hour after the last one, if files have
+ * changed since. A metaserver that has just opened the file system assumes that they have.
+ */
+final class PointSchedule {
+  static final Duration INTERVAL = Duration.ofHours(1);
+  static final Duration RETRY = Duration.ofMinutes(5);
+
+  private final InstantSource clock;
+  private Instant lastPoint;
+  private Instant nextTry = Instant.MIN;
+
+  /** Of the oldest change that no point has. */
+  private Optional<Instant> unsavedSince;
+
+  /** Of the oldest change that the latest attempt may lack. */
+  private Optional<Instant> changedSinceAttempt = Optional.empty();
+
+  /**
+   * @param created stands for the last point until one is known
+   */
+  PointSchedule(InstantSource clock, Instant created) {
+    this.clock = clock;
+    this.lastPoint = created;
+    this.unsavedSince = Optional.of(clock.instant());
+  }
+
+  /** Call it once the change is durable. */
+  synchronized void changed() {
+    if (changedSinceAttempt.isEmpty()) {
+      changedSinceAttempt = Optional.of(clock.instant());
+      unsavedSince = unsavedSince.or(() -> changedSinceAttempt);
+    }
+  }
+
+  /** Notes a point that is in the bucket, perhaps from another metaserver. */
+  synchronized void found(Instant point) {
+    lastPoint = point;
+  }
+
+  synchronized boolean isDue() {
+    return !clock.instant().isBefore(nextTry) && isLateBy(Duration.ZERO);
+  }
+
+  synchronized boolean isOverdue() {
+    return isLateBy(INTERVAL);
+  }
+
+  private boolean isLateBy(Duration delay) {
+    Instant latest = clock.instant().minus(delay);
+    // A point from the future, by a wrong clock, must not stop all later ones.
+    boolean recent =
+        lastPoint.plus(INTERVAL).isAfter(latest)
+            && lastPoint.isBefore(clock.instant().plus(INTERVAL));
+    return !recent && unsavedSince.filter(since -> !since.isAfter(latest)).isPresent();
+  }
+
+  /** Call it before the snapshot. Returns the time for {@link #succeeded}. */
+  synchronized Instant attempting() {
+    changedSinceAttempt = Optional.empty();
+    return clock.instant();
+  }
+
+  synchronized void succeeded(Instant attempt) {
+    lastPoint = attempt;
+    unsavedSince = changedSinceAttempt;
+  }
+
+  synchronized void failed() {
+    nextTry = clock.instant().plus(RETRY);
+  }
+}
