@@ -931,6 +931,15 @@ enum RuleBug {
       "f27InS3ARollbackFencesTheOldIdAndKeepsTheNameAndTheSnapshots",
       "served file systems"),
 
+  ACL_KEEPS_ITS_MASK_AFTER_A_CHMOD(
+      "metaserver",
+      "namespace/Xattrs",
+      "storedAcl(inode, value).withMode(inode.attributes().getMode());",
+      "value.substring(0);",
+      "maintenance/AclsTest",
+      "f30ModeAndAclChangeTogether",
+      "after chmod"),
+
   APPEND_PLACED_BY_THE_MOUNT(
       "fsclient",
       "write/Writes",

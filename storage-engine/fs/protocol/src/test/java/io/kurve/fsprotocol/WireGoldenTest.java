@@ -24,7 +24,8 @@ final class WireGoldenTest {
       List.of(FileRequest.getDescriptor().getFile(), MetaserverRequest.getDescriptor().getFile());
 
   @ParameterizedTest
-  @ValueSource(strings = {"wire-messages-v1", "wire-appends-v1", "wire-batches-v1"})
+  @ValueSource(
+      strings = {"wire-messages-v1", "wire-appends-v1", "wire-batches-v1", "wire-posix-v1"})
   void eachFieldIsEncodedAsInVersion1(String name) throws IOException {
     ByteArrayOutputStream encoded = new ByteArrayOutputStream();
     for (String line : samples(name)) {

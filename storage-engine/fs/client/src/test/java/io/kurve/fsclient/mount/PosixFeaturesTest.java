@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.kurve.core.failure.Errno;
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.fsclient.CacheMode;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.Mount;
@@ -146,6 +147,18 @@ final class PosixFeaturesTest {
       link.setName(ByteString.copyFromUtf8("f"));
       host.call((files, request) -> files.link(request, link.build()));
       assertThat(fs.mount("b").load("f")).containsExactly(1, 2);
+    }
+  }
+
+  @Test
+  void aMountReadsAFileSystemThatDamageKeepsReadOnly() {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      fs.mount("a").save("f", new byte[] {1, 2});
+      TestHost host = fs.mount("b");
+      assertThat(host.sent).noneMatch(FileRequest::hasSlot);
+      host.fail(FileRequest::hasSlot, ErrorCode.BAD_STORE);
+      assertThat(errno(() -> host.create("g"))).isEqualTo(Errno.EIO.number());
+      assertThat(host.load("f")).containsExactly(1, 2);
     }
   }
 

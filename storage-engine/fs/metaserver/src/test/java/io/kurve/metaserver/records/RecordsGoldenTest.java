@@ -2,6 +2,7 @@ package io.kurve.metaserver.records;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.kurve.core.metadata.MetaserverRegistry.PinOrder;
 import io.kurve.core.metadata.MetaserverRegistry.PinOrder.Step;
@@ -38,6 +39,13 @@ final class RecordsGoldenTest {
       new GoldenFile(RecordsGoldenTest.class, "namespace-records-v1.hex");
   private static final GoldenFile CLONE =
       new GoldenFile(RecordsGoldenTest.class, "clone-records-v2.hex");
+  private static final GoldenFile ACLS =
+      new GoldenFile(RecordsGoldenTest.class, "acl-records-v2.hex");
+
+  /** user::rwx, user:1001:r--, group::---, mask::r-x, other::--- */
+  private static final ByteString ACL =
+      ByteString.fromHex(
+          "0200000001000700ffffffff02000400e903000004000000ffffffff10000500ffffffff20000000ffffffff");
 
   private final ManualEventLoop loop = new ManualEventLoop();
   private final MemoryStore store = new MemoryStore(loop);
@@ -149,6 +157,31 @@ final class RecordsGoldenTest {
             new Pins(records).holdNeeded(records.all(Table.DOOMED, DeadSlice.parser()))));
 
     CLONE.assertWrites(image());
+  }
+
+  @Test
+  void theRecordsOfAclsAndUnnamedFilesAreWrittenAsBefore() throws TextFormat.ParseException {
+    await(namespace.upgrade());
+    call(0, "features: ACLS open_session { host: 'a' boot_id: 'boot' mount_id: 'm' }");
+    call(
+        1,
+        "features: ACLS set_xattr { inode: 1 name: 'system.posix_acl_default' value: '%s' }"
+            .formatted(TextFormat.escapeBytes(ACL)));
+    call(1, "features: ACLS make { parent: 1 mode: 0100700 unmasked_mode: 0777 unnamed: true }");
+
+    ACLS.assertWrites(image());
+  }
+
+  @Test
+  void theGoldenUnnamedFileKeepsItsAclAndCanBeLinked() throws TextFormat.ParseException {
+    load(ACLS);
+    sequence = 100;
+
+    call(1, "features: ACLS link { inode: 2 parent: 1 name: 'f' }");
+    assertThat(
+            call(1, "features: ACLS get_xattr { inode: 2 name: 'system.posix_acl_access' }")
+                .getValue())
+        .isEqualTo(ACL);
   }
 
   private void obey(long pin, Step step) {
