@@ -76,7 +76,7 @@ final class PosixFeaturesIT {
         .anyMatch(line -> line.contains("setxattr") && line.endsWith("= 0"))
         .anyMatch(line -> line.contains("openat") && line.endsWith("EACCES"))
         .anyMatch(line -> line.contains("SEEK_DATA") && line.endsWith("ENXIO"));
-    assertThat(playground.json("fs", "check", NAME).get("slices").asLong()).isPositive();
+    assertThat(playground.json("fs", "check", NAME, "--data").get("slices").asLong()).isPositive();
     playground.json("fs", "delete", NAME, "--retention", "0");
   }
 

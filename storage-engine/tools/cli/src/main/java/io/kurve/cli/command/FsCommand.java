@@ -2,6 +2,7 @@ package io.kurve.cli.command;
 
 import io.kurve.admin.Connections;
 import io.kurve.client.BlockVolume;
+import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.FileSystemSnapshots.NewClone;
@@ -346,6 +347,8 @@ public final class FsCommand {
       mixinStandardHelpOptions = true)
   int check(
       @Parameters(paramLabel = "NAME") String name,
+      @Option(names = "--data", description = "also read all data and verify its checksums")
+          boolean data,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     // A check may take a day, so a short call first finds out whether the metaserver answers.
@@ -359,7 +362,9 @@ public final class FsCommand {
         ask(
                 cluster,
                 name,
-                FileRequest.newBuilder().setCheck(Empty.getDefaultInstance()),
+                data
+                    ? FileRequest.newBuilder().setCheckData(Empty.getDefaultInstance())
+                    : FileRequest.newBuilder().setCheck(Empty.getDefaultInstance()),
                 CHECK_LIMIT)
             .getCheck();
     if (report.getProblemCount() > 0) {
@@ -368,7 +373,8 @@ public final class FsCommand {
       throw new KurveException(
           ErrorCode.BAD_STORE,
           "file system " + name + " is damaged; problems found: " + report.getProblemCount(),
-          "copy the readable files to a new file system");
+          "restore the listed files from a snapshot or backup; if"
+              + " metadata is damaged, copy the readable files to a new file system");
     }
     session
         .console()
@@ -453,6 +459,12 @@ public final class FsCommand {
             session.connections().cluster(cluster.cluster()).metaserver(id).call(request.build()),
             limit,
             "the metaserver");
+    if (reply.getErrno() == Errno.ENOSYS.number()) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "the metaserver of " + name + " is too old for this request",
+          "upgrade the metaservers");
+    }
     if (reply.getErrno() != 0) {
       throw new KurveException(
           ErrorCode.INTERNAL,
