@@ -1,7 +1,9 @@
 package io.kurve.fsclient.write;
 
 import io.kurve.fsclient.CacheMode;
+import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.cache.Ledger;
+import io.kurve.fsclient.cache.LoggedSlice;
 import io.kurve.fsclient.session.FileState;
 import io.kurve.fsclient.session.MountContext;
 import io.kurve.fsclient.session.PendingSlice;
@@ -47,6 +49,7 @@ final class AttributeOrder {
             : Optional.empty();
     if (waits || carrier.isEmpty()) {
       uploads.drain(file);
+      requireComplete(file, change);
       if (carrier.filter(slice -> slice.timesApplied).isEmpty()) {
         return Optional.of(change);
       }
@@ -59,14 +62,32 @@ final class AttributeOrder {
   /** A new mode or owner must not let anybody read bytes that were overwritten before. */
   private void awaitOverwrites(FileState file) {
     synchronized (ledger) {
-      for (PendingSlice slice : file.pending.reversed()) {
-        if (!slice.logged.isAppend()
-            && slice.logged.extents().stream()
-                .anyMatch(extent -> extent.getFileOffset() < file.committedSize())) {
-          uploads.seal(file);
-          uploads.await(slice::isSettled);
-          return;
+      // A file that is only known from a predecessor's log may have any size.
+      long end = file.isKnown() ? file.committedSize() : Long.MAX_VALUE;
+      Optional<PendingSlice> lastOverwrite = Optional.empty();
+      for (PendingSlice slice : file.pending) {
+        LoggedSlice logged = slice.logged;
+        long written = end;
+        if (!logged.isAppend()
+            && logged.extents().stream().anyMatch(extent -> extent.getFileOffset() < written)) {
+          lastOverwrite = Optional.of(slice);
         }
+        end = Math.max(end, logged.end());
+      }
+      if (lastOverwrite.isPresent()) {
+        uploads.seal(file);
+        uploads.await(lastOverwrite.get()::isSettled);
+      }
+    }
+  }
+
+  /** With its source's mtime, an incomplete copy would pass for a complete one (F33). */
+  private void requireComplete(FileState file, SetAttributes change) {
+    if (change.hasMtime() && !change.getMtimeNow() && !change.hasSize()) {
+      synchronized (ledger) {
+        ledger.state().handles().stream()
+            .filter(handle -> handle.getInode() == file.inode)
+            .forEach(handle -> ErrnoException.check(handle.getErrno()));
       }
     }
   }
@@ -84,6 +105,7 @@ final class AttributeOrder {
           || ledger.state().isSent(last.logged.number())) {
         return Optional.empty();
       }
+      requireComplete(file, change);
       TimesSet.Builder set =
           TimesSet.newBuilder().setSlice(last.logged.number()).setTime(Times.of(clock.instant()));
       SetAttributes.Builder times =

@@ -34,7 +34,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashSet;
-import java.util.List;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -217,14 +218,16 @@ public final class Writes {
 
   /** Makes the file's pending slices survive a power loss of this node (F9). */
   public void syncLocally(FileState file) {
-    List<PendingSlice> unsynced;
+    Map<PendingSlice, Optional<SetAttributes>> unsynced = new LinkedHashMap<>();
     // A slice is verified as a whole after a reboot, so nothing may be appended to a synced one.
     file.writer.lock();
     try {
       synchronized (ledger) {
         uploads.stopAwaitingRest(file);
         uploads.seal(file);
-        unsynced = file.pending.stream().filter(slice -> !slice.synced).toList();
+        file.pending.stream()
+            .filter(slice -> !slice.synced)
+            .forEach(slice -> unsynced.put(slice, slice.logged.times()));
       }
     } finally {
       file.writer.unlock();
@@ -233,16 +236,17 @@ public final class Writes {
       return;
     }
     try {
-      lifetime.inFolder(() -> sync(unsynced));
+      lifetime.inFolder(() -> sync(unsynced.keySet()));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     synchronized (ledger) {
-      unsynced.forEach(slice -> slice.synced = true);
+      // Times that were set meanwhile may have missed the log's sync.
+      unsynced.forEach((slice, times) -> slice.synced |= times.equals(slice.logged.times()));
     }
   }
 
-  private boolean sync(List<PendingSlice> slices) throws IOException {
+  private boolean sync(Set<PendingSlice> slices) throws IOException {
     for (PendingSlice slice : slices) {
       try {
         slice.content.force(false);

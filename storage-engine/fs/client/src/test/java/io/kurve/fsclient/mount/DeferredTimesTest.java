@@ -3,10 +3,12 @@ package io.kurve.fsclient.mount;
 import static io.kurve.fsclient.mount.TestFileSystem.MIB;
 import static io.kurve.fsclient.mount.TestFileSystem.await;
 import static io.kurve.fsclient.mount.TestFileSystem.bytes;
+import static io.kurve.fsclient.mount.TestFileSystem.errno;
 import static io.kurve.fsclient.mount.TestFileSystem.inBackground;
 import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.CacheMode;
 import io.kurve.fsclient.cache.Folders;
 import io.kurve.fsclient.mount.TestHost.Open;
@@ -112,12 +114,37 @@ final class DeferredTimesTest {
     }
   }
 
-  @Test
-  void aNewModeWaitsForBytesThatReplaceOthers() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void f33ACopyWithARefusedSliceIsRefusedItsTimes(boolean upgraded) throws IOException {
     try (TestFileSystem fs = new TestFileSystem(root)) {
-      fs.mount("owner").save("f", bytes(2, 100));
+      if (upgraded) {
+        fs.allowInlineSlices(MIB);
+      }
+      TestHost writer = fs.mount("a");
+      Open file = writer.create("f");
+      writer.write(file, 0, CONTENT);
+      Files.write(Folders.list(writer.pendingFolder()).getFirst(), new byte[CONTENT.length]);
+      writer.write(file, BLOCK_BYTES, CONTENT);
+
+      assertThat(errno(() -> writer.setMtime(file, MTIME))).isEqualTo(Errno.EIO.number());
+      writer.write(file, BLOCK_BYTES, CONTENT);
+      assertThat(errno(() -> writer.setMtime(file, MTIME))).isEqualTo(Errno.EIO.number());
+      assertThat(fs.mount("b").attributes("f").getMtime().getSeconds()).isNotEqualTo(MTIME);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNewModeWaitsForBytesThatReplaceOthers(boolean othersArePending) {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      fs.mount("owner").save("f", bytes(2, othersArePending ? 0 : 100));
       TestHost writer = writer(fs);
       Open file = writer.open("f", TestHost.O_RDWR);
+      if (othersArePending) {
+        writer.write(file, 0, bytes(2, 100));
+        writer.fsync(file);
+      }
       writer.write(file, 0, CONTENT);
       SetAttributes mode = SetAttributes.newBuilder().setInode(file.inode()).setMode(0666).build();
       CompletableFuture<Attributes> changed =
