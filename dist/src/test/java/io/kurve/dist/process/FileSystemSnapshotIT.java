@@ -75,6 +75,45 @@ class FileSystemSnapshotIT {
         () -> bucket.list("", "", 10).toCompletableFuture().join().isEmpty());
   }
 
+  @Test
+  void aCloneOfACloneOutlivesItsAncestorsAndTheirMetaserver() throws Exception {
+    playground.json("fs", "create", "first", "--size", "64MiB", "--s3", url);
+    Path first = mount("first", "host-1");
+    Files.write(first.resolve("oldest"), content(1));
+    playground.json("fs", "snapshot", "create", "first@cut");
+    Files.write(first.resolve("oldest"), content(2));
+    Deadline.await(
+        "the overwritten slice is held",
+        () -> playground.json("fs", "info", "first").path("held_bytes").asLong() == 50_000);
+    playground.json("fs", "create", "second", "--from", "first@cut");
+    Path second = mount("second", "host-1");
+    Files.write(second.resolve("younger"), content(4));
+    playground.json("fs", "snapshot", "create", "second@cut");
+    Files.delete(second.resolve("oldest"));
+    playground.kill9("metaserver-1");
+    playground.upAgain();
+    playground.json("fs", "create", "third", "--from", "second@cut");
+    // The mount learns the ancestors now, and reads the oldest file only when they are gone.
+    Path third = mount("third", "host-2");
+    Files.write(third.resolve("own"), content(5));
+    assertThat(third.resolve("younger")).hasBinaryContent(content(4));
+    unmount(first);
+    unmount(second);
+
+    playground.json("fs", "flatten", "third");
+    for (String name : List.of("second", "first")) {
+      playground.json("fs", "delete", name);
+      playground.json("fs", "snapshot", "delete", name + "@cut");
+    }
+    Deadline.await("only one prefix is left", () -> prefixes() == 1);
+
+    assertThat(third.resolve("oldest")).hasBinaryContent(content(1));
+    playground.json("fs", "check", "third");
+    unmount(third);
+    playground.json("fs", "delete", "third");
+    Deadline.await("no prefix is left", () -> prefixes() == 0);
+  }
+
   private void snapshotCloneAndRollBack(String name) throws Exception {
     String snapshot = name + "@cut";
     String clone = name + "-clone";
