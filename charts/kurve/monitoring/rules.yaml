@@ -252,6 +252,14 @@ groups:
           summary: A backup has failed its verification.
           description: Schedule {{ $labels.schedule }} could not read back the backups of {{ $value }} of its claims.
           runbook_url: docs/RUNBOOK.md#kurvebackupverificationfailed
+      - alert: KurveRecoveryPointOverdue
+        expr: sum by (kurve_cluster) (kurve_metaserver_overdue_recovery_points) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A recovery point is overdue.
+          description: In cluster {{ $labels.kurve_cluster }}, {{ $value }} of the file systems in S3 lack a recent recovery point.
+          runbook_url: docs/RUNBOOK.md#kurverecoverypointoverdue
       - alert: KurveScheduleSelectsNothing
         expr: min by (kurve_cluster, schedule) (last_over_time(kurve_schedule_selects_nothing[5m])) > 0
         for: 15m

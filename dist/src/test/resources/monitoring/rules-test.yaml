@@ -532,6 +532,23 @@ tests:
               runbook_url: docs/RUNBOOK.md#kurvewriteslost
       - {alertname: KurveWritesLost, eval_time: 6m, exp_alerts: []}
 
+  - name: an overdue recovery point fires until it is made
+    interval: 1m
+    input_series:
+      - {series: 'kurve_metaserver_overdue_recovery_points{kurve_cluster="a", pod="one"}', values: 0 2 2 2 0}
+      - {series: 'kurve_metaserver_overdue_recovery_points{kurve_cluster="a", pod="two"}', values: 0+0x4}
+    alert_rule_test:
+      - {alertname: KurveRecoveryPointOverdue, eval_time: 1m, exp_alerts: []}
+      - alertname: KurveRecoveryPointOverdue
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning, kurve_cluster: a}
+            exp_annotations:
+              summary: A recovery point is overdue.
+              description: In cluster a, 2 of the file systems in S3 lack a recent recovery point.
+              runbook_url: docs/RUNBOOK.md#kurverecoverypointoverdue
+      - {alertname: KurveRecoveryPointOverdue, eval_time: 4m, exp_alerts: []}
+
   - name: stuck uploads fire, and a busy mount does not
     interval: 1m
     input_series:

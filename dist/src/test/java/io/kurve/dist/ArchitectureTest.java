@@ -203,7 +203,7 @@ final class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("com.github.luben..")
-          .because("no server loads zstd's native code (ADR 101)");
+          .because("zstd's native code is loaded only for backups (ADRs 101, 168)");
 
   @ArchTest
   static final ArchRule backupsUseOnlyPortsAndTheClient =

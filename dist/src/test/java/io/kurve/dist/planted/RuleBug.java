@@ -1003,6 +1003,24 @@ enum RuleBug {
       "f32LateDataNeverReplacesAnotherHostsChange",
       "expected: 116 but was: 0"),
 
+  BACKUP_WITH_DAMAGED_DATA_COUNTED(
+      "backup",
+      "DataParts",
+      "problem.isEmpty() ? Backup.State.COMPLETE : Backup.State.DAMAGED,",
+      "Backup.State.COMPLETE,",
+      "FileSystemBackupsTest",
+      "f28AMissingObjectIsNamedAndPruningKeepsTheLastGoodBackup",
+      "Expecting empty but was"),
+
+  IMPORT_WITHOUT_A_LOOK_AT_THE_POINT(
+      "backup",
+      "Importer",
+      "requireListed(source, point);",
+      "",
+      "RecoveryPointsTest",
+      "f29AnImportKeepsItsObjectsOrFails",
+      "imported without its objects"),
+
   CREDIT_NOT_COUNTED_AGAINST_THE_QUOTA(
       "metaserver",
       "namespace/Quota",

@@ -58,7 +58,8 @@ final class FileSystemRecoveryIT {
         first.json("fs", "unmount", mount.toString());
         first.json("fs", "snapshot", "create", "local@a");
         first.json("fs", "backup", "create", "local@a", "--s3", backups);
-      }
+        // Closing the playground would also end the S3 server.
+        first.kurve("playground", "destroy", "--yes").ok();
 
       try (TestPlayground second = up(folder.resolve("second"));
           S3ObjectStore bucket = new S3ObjectStore(Bucket.parse(data), S3TestServer.KEYS)) {
@@ -94,6 +95,7 @@ final class FileSystemRecoveryIT {
         Deadline.await("the keep mark is gone", () -> keys(bucket, ".*/keep/.*").isEmpty());
         slices.forEach(slice -> await(bucket.delete(slice)));
         second.json("fs", "check", "web");
+      }
       }
     }
   }

@@ -109,6 +109,12 @@ public final class Importer {
                   },
                   prefix -> new KeepMarks(repository, prefix).remove(ancestors));
       return new FileSystemBackups.Restored(FileSystemLabels.shown(point, Map.of()), imported);
+    } catch (KurveException failure) {
+      // A purge deletes objects that are being read.
+      if (failure.code() == ErrorCode.BAD_STORE) {
+        requireListed(source, point);
+      }
+      throw failure;
     }
   }
 

@@ -64,7 +64,7 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
           FileRequest.OperationCase.PUBLISH,
           FileRequest.OperationCase.UNPUBLISH);
 
-  private final Executor threads = Thread.ofVirtual().name("recovery-points")::start;
+  private final Executor threads;
   private final PointMaker maker;
   private final RecoveryPoints points;
   private final Runnable confirmOwner;
@@ -86,11 +86,16 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
    */
   public PointKeeper(
       PointMaker maker, RecoveryPoints points, Runnable confirmOwner, SharedFileSystem record) {
+    this(maker, points, confirmOwner, record, InstantSource.system(), Thread.ofVirtual().name("recovery-points")::start);
+  }
+
+  PointKeeper(PointMaker maker, RecoveryPoints points, Runnable confirmOwner, SharedFileSystem record, InstantSource clock, Executor threads) {
+    this.threads = threads;
     this.maker = maker;
     this.points = points;
     this.confirmOwner = confirmOwner;
     this.record = record;
-    this.schedule = new PointSchedule(InstantSource.system(), record.created());
+    this.schedule = new PointSchedule(clock, record.created());
   }
 
   /** Answers requests for a point, and notes which of the others change files. */

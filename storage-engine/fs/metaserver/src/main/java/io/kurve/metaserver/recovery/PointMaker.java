@@ -1,146 +1,18 @@
 package io.kurve.metaserver.recovery;
 
-import static io.kurve.core.failure.Stages.await;
-
-import io.kurve.backup.ClusterAccess;
-import io.kurve.backup.EncryptionKey;
-import io.kurve.backup.Progress;
 import io.kurve.backup.RecoveryPoints;
-import io.kurve.client.BlockVolume;
-import io.kurve.client.cluster.KurveClient;
-import io.kurve.core.failure.ErrorCode;
-import io.kurve.core.failure.KurveException;
-import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.SharedFileSystem;
-import io.kurve.core.metadata.Snapshots;
-import io.kurve.core.metadata.TakeOver;
-import io.kurve.core.metadata.Volume;
-import io.kurve.core.metadata.VolumeAdmin;
-import io.kurve.protocol.control.MdsClient;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.UUID;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/**
- * Makes the recovery points of a metaserver's file systems, one at a time, which bounds the heap.
- */
-public final class PointMaker implements ClusterAccess {
-  private static final Logger LOG = LoggerFactory.getLogger(PointMaker.class);
+/** What the file systems of a metaserver share to make recovery points. Calls block. */
+public interface PointMaker {
+  boolean isHourly();
 
-  private final ClusterId cluster;
-  private final MdsClient mds;
-  private final KurveClient client;
-  private final int keep;
-  private final Optional<Path> keyFile;
-  private final ReentrantLock turn = new ReentrantLock(true);
+  /** Runs the work while no other point is being made. */
+  <T> T inTurn(Supplier<T> work);
 
-  /**
-   * @param keep the points of each file system; 0: none is made or retired unless on request
-   */
-  public PointMaker(
-      ClusterId cluster, MdsClient mds, KurveClient client, int keep, Optional<Path> keyFile) {
-    this.cluster = cluster;
-    this.mds = mds;
-    this.client = client;
-    this.keep = keep;
-    this.keyFile = keyFile;
-    var _ = key();
-  }
-
-  boolean isHourly() {
-    return keep > 0;
-  }
-
-  <T> T inTurn(Supplier<T> work) {
-    turn.lock();
-    try {
-      return work.get();
-    } finally {
-      turn.unlock();
-    }
-  }
-
-  long make(RecoveryPoints points, SharedFileSystem fileSystem, List<Ancestry.Ancestor> ancestors) {
-    Progress warnings =
-        new Progress() {
-          @Override
-          public void advanced(long doneBytes, long totalBytes) {}
-
-          @Override
-          public void warn(String warning) {
-            LOG.warn("a recovery point of file system {}: {}", fileSystem.name(), warning);
-          }
-        };
-    return points.add(
-        this,
-        mds.fileSystems(),
-        fileSystem,
-        ancestors,
-        claimLabels(fileSystem),
-        key(),
-        keep,
-        warnings);
-  }
-
-  private Map<String, String> claimLabels(SharedFileSystem fileSystem) {
-    return await(mds.provisioning().claims()).claims().stream()
-        .filter(claim ->
-            List.of(fileSystem.firstId(), fileSystem.id()).contains(claim.volume().value()))
-        .findFirst()
-        .map(claim ->
-            Map.of("kurve.io/namespace", claim.namespace(), "kurve.io/claim", claim.name()))
-        .orElse(Map.of());
-  }
-
-  /** Read for each point, so that a new key needs no restart. */
-  private Optional<EncryptionKey> key() {
-    return keyFile.map(file -> {
-      try (InputStream in = Files.newInputStream(file)) {
-        return EncryptionKey.of(file.toString(), in.readNBytes(EncryptionKey.MAX_FILE_BYTES + 1));
-      } catch (IOException unreadable) {
-        throw new KurveException(
-            ErrorCode.INVALID_ARGUMENT,
-            "the key for recovery points cannot be read: " + unreadable,
-            "check the metaserver's --recovery-point-key-file",
-            unreadable);
-      }
-    });
-  }
-
-  @Override
-  public ClusterId id() {
-    return cluster;
-  }
-
-  @Override
-  public Snapshots snapshots() {
-    return mds.snapshots();
-  }
-
-  @Override
-  public VolumeAdmin volumes() {
-    return mds.volumes();
-  }
-
-  @Override
-  public CompletionStage<BlockVolume> open(String volumeName) {
-    return client.open(volumeName, UUID.randomUUID().toString(), TakeOver.FROM_NOBODY);
-  }
-
-  @Override
-  public CompletionStage<Void> recordFileSystem(BlockVolume volume, Volume.Formatted fileSystem) {
-    return mds.provisioning()
-        .recordFileSystem(volume.volume().id(), volume.attachment(), fileSystem, true);
-  }
+  /** See {@link RecoveryPoints#add}. */
+  long make(RecoveryPoints points, SharedFileSystem fileSystem, List<Ancestry.Ancestor> ancestors);
 }

@@ -13,7 +13,7 @@ import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.fsprotocol.net.MetaserverEndpoint;
 import io.kurve.metaserver.memory.TaskLimit;
-import io.kurve.metaserver.recovery.PointMaker;
+import io.kurve.metaserver.recovery.ClusterPointMaker;
 import io.kurve.metaserver.tree.StoreMemory;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
@@ -115,7 +115,7 @@ public final class MetaserverMain {
             StoreMemory.forHeap(loop, Runtime.getRuntime().maxMemory()),
             new TaskLimit(loop),
             new TaskLimit(loop),
-            new PointMaker(
+            new ClusterPointMaker(
                 cluster,
                 mds,
                 volumes,
