@@ -61,41 +61,42 @@ final class FileSystemRecoveryIT {
         // Closing the playground would also end the S3 server.
         first.kurve("playground", "destroy", "--yes").ok();
 
-      try (TestPlayground second = up(folder.resolve("second"));
-          S3ObjectStore bucket = new S3ObjectStore(Bucket.parse(data), S3TestServer.KEYS)) {
-        assertThat(second.json("fs", "recovery-point", "list", "--s3", data).get("recovery_points"))
-            .hasSize(2);
-        List<String> slices = keys(bucket, ".*/\\p{XDigit}{16}-\\p{XDigit}{16}");
-        second.json("fs", "import", "web", "--s3", data);
-        assertThat(keys(bucket, ".*/keep/.*")).hasSize(1);
-        assertThat(keys(bucket, ".*/\\p{XDigit}{16}-\\p{XDigit}{16}"))
-            .containsAll(slices)
-            .filteredOn(name -> !slices.contains(name))
-            .hasSizeLessThanOrEqualTo(2);
-        assertHasFiles(second, "web", mount);
+        try (TestPlayground second = up(folder.resolve("second"));
+            S3ObjectStore bucket = new S3ObjectStore(Bucket.parse(data), S3TestServer.KEYS)) {
+          assertThat(
+                  second.json("fs", "recovery-point", "list", "--s3", data).get("recovery_points"))
+              .hasSize(2);
+          List<String> slices = keys(bucket, ".*/\\p{XDigit}{16}-\\p{XDigit}{16}");
+          second.json("fs", "import", "web", "--s3", data);
+          assertThat(keys(bucket, ".*/keep/.*")).hasSize(1);
+          assertThat(keys(bucket, ".*/\\p{XDigit}{16}-\\p{XDigit}{16}"))
+              .containsAll(slices)
+              .filteredOn(name -> !slices.contains(name))
+              .hasSizeLessThanOrEqualTo(2);
+          assertHasFiles(second, "web", mount);
 
-        // The backup needs neither the cluster nor the file system's bucket.
-        second.json(
-            "fs",
-            "backup",
-            "restore",
-            "web@a",
-            "copy",
-            "--s3",
-            backups,
-            encrypted,
-            "--data-s3",
-            backups + "/copy");
-        assertHasFiles(second, "copy", mount);
-        second.json("fs", "backup", "restore", "local@a", "local", "--s3", backups);
-        assertHasFiles(second, "local", mount);
-        assertThat(second.json("volume", "list").findValuesAsText("name")).containsOnly("demo");
+          // The backup needs neither the cluster nor the file system's bucket.
+          second.json(
+              "fs",
+              "backup",
+              "restore",
+              "web@a",
+              "copy",
+              "--s3",
+              backups,
+              encrypted,
+              "--data-s3",
+              backups + "/copy");
+          assertHasFiles(second, "copy", mount);
+          second.json("fs", "backup", "restore", "local@a", "local", "--s3", backups);
+          assertHasFiles(second, "local", mount);
+          assertThat(second.json("volume", "list").findValuesAsText("name")).containsOnly("demo");
 
-        second.json("fs", "flatten", "web");
-        Deadline.await("the keep mark is gone", () -> keys(bucket, ".*/keep/.*").isEmpty());
-        slices.forEach(slice -> await(bucket.delete(slice)));
-        second.json("fs", "check", "web");
-      }
+          second.json("fs", "flatten", "web");
+          Deadline.await("the keep mark is gone", () -> keys(bucket, ".*/keep/.*").isEmpty());
+          slices.forEach(slice -> await(bucket.delete(slice)));
+          second.json("fs", "check", "web");
+        }
       }
     }
   }

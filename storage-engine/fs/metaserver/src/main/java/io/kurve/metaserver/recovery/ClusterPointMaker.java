@@ -74,7 +74,8 @@ public final class ClusterPointMaker implements PointMaker, ClusterAccess {
   }
 
   @Override
-  public long make(RecoveryPoints points, SharedFileSystem fileSystem, List<Ancestry.Ancestor> ancestors) {
+  public long make(
+      RecoveryPoints points, SharedFileSystem fileSystem, List<Ancestry.Ancestor> ancestors) {
     Progress warnings =
         new Progress() {
           @Override

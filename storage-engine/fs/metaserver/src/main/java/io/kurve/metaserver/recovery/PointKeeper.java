@@ -86,10 +86,22 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
    */
   public PointKeeper(
       PointMaker maker, RecoveryPoints points, Runnable confirmOwner, SharedFileSystem record) {
-    this(maker, points, confirmOwner, record, InstantSource.system(), Thread.ofVirtual().name("recovery-points")::start);
+    this(
+        maker,
+        points,
+        confirmOwner,
+        record,
+        InstantSource.system(),
+        Thread.ofVirtual().name("recovery-points")::start);
   }
 
-  PointKeeper(PointMaker maker, RecoveryPoints points, Runnable confirmOwner, SharedFileSystem record, InstantSource clock, Executor threads) {
+  PointKeeper(
+      PointMaker maker,
+      RecoveryPoints points,
+      Runnable confirmOwner,
+      SharedFileSystem record,
+      InstantSource clock,
+      Executor threads) {
     this.threads = threads;
     this.maker = maker;
     this.points = points;

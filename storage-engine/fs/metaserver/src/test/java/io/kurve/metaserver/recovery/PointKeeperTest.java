@@ -1,38 +1,39 @@
 package io.kurve.metaserver.recovery;
 
-import io.kurve.core.metadata.Ancestry;
-import java.util.ArrayDeque;
-import io.kurve.core.object.Bucket;
-import java.nio.ByteBuffer;
-import io.kurve.core.id.ClusterId;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.Deque;
-import java.time.Duration;
-import io.kurve.core.failure.ErrorCode;
-import io.kurve.fsprotocol.v1.FileReply;
-import io.kurve.fsprotocol.v1.FileRequest;
-import io.kurve.backup.FileSystemPrefix;
-import io.kurve.testkit.object.InMemoryObjectStore;
-import java.time.Instant;
-import io.kurve.core.failure.KurveException;
-import java.util.List;
-import java.util.Optional;
-import io.kurve.core.metadata.Pool;
-import java.util.Random;
-import io.kurve.backup.RecoveryPoints;
-import io.kurve.backup.Repository;
-import io.kurve.core.metadata.SharedFileSystem;
-import java.util.function.Supplier;
-import org.junit.jupiter.api.Test;
-import java.util.UUID;
-import io.kurve.core.id.VolumeId;
 import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kurve.backup.FileSystemPrefix;
+import io.kurve.backup.RecoveryPoints;
+import io.kurve.backup.Repository;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.ClusterId;
+import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Ancestry;
+import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metadata.SharedFileSystem.Problem;
+import io.kurve.core.object.Bucket;
 import io.kurve.fsprotocol.v1.Commit;
 import io.kurve.fsprotocol.v1.Empty;
-import io.kurve.core.metadata.SharedFileSystem.Problem;
+import io.kurve.fsprotocol.v1.FileReply;
+import io.kurve.fsprotocol.v1.FileRequest;
+import io.kurve.testkit.object.InMemoryObjectStore;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
 
 final class PointKeeperTest {
   private static final FileSystemPrefix PREFIX =
@@ -60,7 +61,8 @@ final class PointKeeperTest {
         }
 
         @Override
-        public long make(RecoveryPoints points, SharedFileSystem fileSystem, List<Ancestry.Ancestor> ancestors) {
+        public long make(
+            RecoveryPoints points, SharedFileSystem fileSystem, List<Ancestry.Ancestor> ancestors) {
           return ++made;
         }
       };
@@ -68,7 +70,8 @@ final class PointKeeperTest {
   private final PointKeeper keeper =
       new PointKeeper(
           maker,
-          new RecoveryPoints(new Repository(bucket, "", Runnable::run, () -> now, new Random(1)), PREFIX),
+          new RecoveryPoints(
+              new Repository(bucket, "", Runnable::run, () -> now, new Random(1)), PREFIX),
           this::confirmOwner,
           record(2),
           () -> now,
@@ -158,7 +161,8 @@ final class PointKeeperTest {
 
   @Test
   void requestsShareOnlyAPointThatHasNotBegun() {
-    FileRequest.Builder request = FileRequest.newBuilder().setMakeRecoveryPoint(Empty.getDefaultInstance());
+    FileRequest.Builder request =
+        FileRequest.newBuilder().setMakeRecoveryPoint(Empty.getDefaultInstance());
     CompletionStage<FileReply> first = call(request);
     assertThat(finish(call(request)).getRecoveryPoint()).isEqualTo(1);
     assertThat(await(first).getRecoveryPoint()).isEqualTo(1);
