@@ -282,11 +282,35 @@ spec:
                     x-kubernetes-validations:
                     - message: "the cache must have at least 64Mi"
                       rule: "!quantity(self).isLessThan(quantity('64Mi'))"
+                  formatVersion:
+                    description: "Raises all shared file systems to this format once\
+                      \ all pods match the spec, which can't be undone. Format 2 has\
+                      \ snapshots and backups, and needs spec.formatVersion 3. If\
+                      \ unset, existing file systems keep their format."
+                    maximum: 2.0
+                    minimum: 1.0
+                    type: "integer"
+                    x-kubernetes-validations:
+                    - message: "the format can't be lowered"
+                      rule: "self >= oldSelf"
                   metaservers:
                     description: "The number of metaservers. Defaults to 2, or to\
                       \ 1 if the cluster has only one MDS."
                     maximum: 32.0
                     minimum: 1.0
+                    type: "integer"
+                  recoveryPointKeySecret:
+                    description: "A Secret in the operator's namespace whose encryption-key\
+                      \ encrypts new recovery points, which contain file names. New\
+                      \ metaservers do not start without it."
+                    pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
+                    type: "string"
+                  recoveryPoints:
+                    description: "How many hourly recovery points each file system\
+                      \ in S3 keeps in its bucket. Defaults to 24; with 0, none are\
+                      \ made. A change restarts the metaservers."
+                    maximum: 200.0
+                    minimum: 0.0
                     type: "integer"
                 type: "object"
               formatVersion:

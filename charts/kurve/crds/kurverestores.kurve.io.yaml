@@ -71,6 +71,11 @@ spec:
                       \ may name another."
                     pattern: "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"
                     type: "string"
+                  recoveryPoint:
+                    description: "Imports a recovery point of a shared claim from\
+                      \ the object store that has its data, instead of restoring a\
+                      \ backup. It needs target.storageClassName."
+                    type: "boolean"
                 required:
                 - "claim"
                 type: "object"
@@ -94,8 +99,8 @@ spec:
                     pattern: "^[0-9]{1,15}([.][0-9]{1,9})?([KMGT]i|[kMGT])?$"
                     type: "string"
                   storageClassName:
-                    description: "A class of Kurve's block volumes. Defaults to the\
-                      \ class of the old claim."
+                    description: "A class of Kurve's, for the kind of volume that\
+                      \ was backed up. Defaults to the class of the old claim."
                     pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
                     type: "string"
                 type: "object"

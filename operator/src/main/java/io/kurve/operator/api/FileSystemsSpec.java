@@ -7,6 +7,7 @@ import io.fabric8.generator.annotation.Min;
 import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
+import io.kurve.core.metadata.SharedFileSystem;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +35,22 @@ public record FileSystemsSpec(
                 + ".")
         @Min(0)
         @Max(90)
-        @Nullable Integer cacheFreePercent) {
+        @Nullable Integer cacheFreePercent,
+    @JsonPropertyDescription(
+            "Raises all shared file systems to this format once all pods match the spec, which can't be undone. Format 2 has snapshots and backups, and needs spec.formatVersion 3. If unset, existing file systems keep their format.")
+        @Min(SharedFileSystem.FIRST_FORMAT)
+        @Max(SharedFileSystem.NEWEST_FORMAT)
+        @ValidationRule(value = "self >= oldSelf", message = "the format can't be lowered")
+        @Nullable Integer formatVersion,
+    @JsonPropertyDescription(
+            "How many hourly recovery points each file system in S3 keeps in its bucket. Defaults to 24; with 0, none are made. A change restarts the metaservers.")
+        @Min(0)
+        @Max(200)
+        @Nullable Integer recoveryPoints,
+    @JsonPropertyDescription(
+            "A Secret in the operator's namespace whose encryption-key encrypts new recovery points, which contain file names. New metaservers do not start without it.")
+        @Pattern(Forms.OBJECT_NAME)
+        @Nullable String recoveryPointKeySecret) {
   private static final String DEFAULT_CACHE_SIZE = "10Gi";
   private static final int DEFAULT_CACHE_FREE_PERCENT = 20;
 

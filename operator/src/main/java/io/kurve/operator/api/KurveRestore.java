@@ -16,7 +16,7 @@ import io.fabric8.kubernetes.model.annotation.Version;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Restores a claim's backup into a new claim, once (ADR 104). */
+/** Restores a claim's backup or recovery point into a new claim, once (ADR 104). */
 @Group(Forms.GROUP)
 @Version(Forms.VERSION)
 @ShortNames("kvr")
@@ -69,7 +69,10 @@ public final class KurveRestore extends CustomResource<KurveRestore.Spec, KurveR
               "Restores the newest backup whose snapshot was taken at or before this time, such as 2030-01-31T12:00:00Z. Defaults to the newest backup.")
           @Pattern(
               "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]{1,9})?(Z|[-+][0-9]{2}:[0-9]{2})$")
-          @Nullable String asOf) {}
+          @Nullable String asOf,
+      @JsonPropertyDescription(
+              "Imports a recovery point of a shared claim from the object store that has its data, instead of restoring a backup. It needs target.storageClassName.")
+          @Nullable Boolean recoveryPoint) {}
 
   /** The new claim. */
   @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -81,7 +84,7 @@ public final class KurveRestore extends CustomResource<KurveRestore.Spec, KurveR
           @Pattern(Forms.SHORT_NAME)
           @Nullable String namespace,
       @JsonPropertyDescription(
-              "A class of Kurve's block volumes. Defaults to the class of the old claim.")
+              "A class of Kurve's, for the kind of volume that was backed up. Defaults to the class of the old claim.")
           @Pattern(Forms.OBJECT_NAME)
           @Nullable String storageClassName,
       @JsonPropertyDescription(

@@ -1,7 +1,7 @@
 package io.kurve.operator.backup;
 
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
-import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.unit.TimeSpan;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class ClaimProgress {
   final String namespace;
   final String name;
-  final Optional<VolumeHandle> handle;
+  final Optional<StorageHandle> handle;
 
   private ClaimState state;
   private @Nullable String problem;
@@ -53,7 +53,7 @@ final class ClaimProgress {
   ClaimProgress(ClaimStatus status) {
     namespace = status.namespace();
     name = status.name();
-    handle = Optional.ofNullable(status.handle()).flatMap(VolumeHandle::parse);
+    handle = Optional.ofNullable(status.handle()).flatMap(StorageHandle::parse);
     state = status.state();
     problem = status.problem();
     lastSnapshot = status.lastSnapshot();
@@ -65,7 +65,7 @@ final class ClaimProgress {
     syncStarted = Optional.ofNullable(status.syncStarted()).map(Instant::parse);
   }
 
-  static ClaimProgress due(PersistentVolumeClaim claim, VolumeHandle handle) {
+  static ClaimProgress due(PersistentVolumeClaim claim, StorageHandle handle) {
     return first(claim, handle.toString(), ClaimState.SnapshotDue, null);
   }
 
@@ -99,7 +99,7 @@ final class ClaimProgress {
     return new ClaimStatus(
         namespace,
         name,
-        handle.map(VolumeHandle::toString).orElse(null),
+        handle.map(StorageHandle::toString).orElse(null),
         state,
         problem,
         lastSnapshot,

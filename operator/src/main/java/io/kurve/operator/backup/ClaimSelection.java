@@ -4,7 +4,7 @@ import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.core.id.ClusterId;
-import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
@@ -68,14 +68,13 @@ final class ClaimSelection {
             .filter(csi -> VolumeHandle.CSI_DRIVER.equals(csi.getDriver()))
             .map(csi -> csi.getVolumeHandle())
             .orElse("");
-    String cause =
-        FileSystemHandle.parse(handle).isPresent()
-            ? "a shared file system has no snapshots, and is not backed up — copy its files instead, and remove the claim's label"
-            : "the volume is not one of this KurveCluster, and is not backed up — remove the claim's label";
-    return VolumeHandle.parse(handle)
-        .filter(block -> block.cluster().equals(cluster))
-        .map(block -> ClaimProgress.due(claim, block))
-        .orElseGet(() -> ClaimProgress.notBackedUp(claim, cause));
+    return StorageHandle.parse(handle)
+        .filter(own -> own.cluster().equals(cluster))
+        .map(own -> ClaimProgress.due(claim, own))
+        .orElseGet(() ->
+            ClaimProgress.notBackedUp(
+                claim,
+                "the volume is not one of this KurveCluster, and is not backed up — remove the claim's label"));
   }
 
   private static ClaimProgress withHistory(ClaimProgress found, ScheduleReport report) {

@@ -26,6 +26,9 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
   static final String VOLUME_MODE = "kurve.io/volume-mode";
   static final String ACCESS_MODES = "kurve.io/access-modes";
 
+  /** The list of recovery points adds this label. */
+  private static final String FILE_SYSTEM_UUID = "kurve.io/uuid";
+
   /** Separates the access modes, because a label can't have a comma. */
   static final String MODE_SEPARATOR = ":";
 
@@ -39,23 +42,21 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
     return new Commands(bucket, key);
   }
 
-  Command create(String snapshot, String schedule, PersistentVolumeClaim claim) {
+  Command create(BackupKind kind, String snapshot, String schedule, PersistentVolumeClaim claim) {
     List<String> arguments =
-        new ArrayList<>(
-            List.of(
-                "backup",
-                "create",
-                snapshot,
-                s3(),
-                label(SCHEDULE, schedule),
-                label(NAMESPACE, claim.getMetadata().getNamespace()),
-                label(CLAIM, Owned.name(claim)),
-                label(
-                    STORAGE_CLASS,
-                    Objects.requireNonNullElse(claim.getSpec().getStorageClassName(), "")),
-                label(VOLUME_MODE, claim.getSpec().getVolumeMode()),
-                label(
-                    ACCESS_MODES, String.join(MODE_SEPARATOR, claim.getSpec().getAccessModes()))));
+        words(
+            kind,
+            "create",
+            snapshot,
+            s3(),
+            label(SCHEDULE, schedule),
+            label(NAMESPACE, claim.getMetadata().getNamespace()),
+            label(CLAIM, Owned.name(claim)),
+            label(
+                STORAGE_CLASS,
+                Objects.requireNonNullElse(claim.getSpec().getStorageClassName(), "")),
+            label(VOLUME_MODE, claim.getSpec().getVolumeMode()),
+            label(ACCESS_MODES, String.join(MODE_SEPARATOR, claim.getSpec().getAccessModes())));
     ClaimManifest.backupLabels(claim).forEach((key, value) -> arguments.add(label(key, value)));
     return new Command(arguments, keySecret);
   }
@@ -64,12 +65,13 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
    * Counts only the complete backups of this volume and claim, so neither failures nor a namesake
    * push one out.
    */
-  List<String> prune(String snapshot, String schedule, PersistentVolumeClaim claim, int keep) {
-    String volume = snapshot.substring(0, snapshot.indexOf('@'));
-    return List.of(
-        "backup",
+  List<String> prune(
+      BackupKind kind, String snapshot, String schedule, PersistentVolumeClaim claim, int keep) {
+
+    return words(
+        kind,
         "prune",
-        volume,
+        ownerOf(snapshot),
         s3(),
         label(SCHEDULE, schedule),
         label(NAMESPACE, claim.getMetadata().getNamespace()),
@@ -77,8 +79,8 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
         "--keep=" + keep);
   }
 
-  Command verify(String snapshot) {
-    return new Command(List.of("backup", "verify", snapshot, s3()), keySecret);
+  Command verify(BackupKind kind, String snapshot) {
+    return new Command(words(kind, "verify", snapshot, s3()), keySecret);
   }
 
   Command exportMetadata(ClusterId cluster, int keep) {
@@ -87,22 +89,24 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
         keySecret);
   }
 
-  Command find(String namespace, String claim, Optional<String> asOf) {
+  Command find(BackupKind kind, String namespace, String claim, Optional<String> asOf) {
     List<String> arguments =
-        new ArrayList<>(
-            List.of(
-                "backup",
-                "list",
-                s3(),
-                label(NAMESPACE, namespace),
-                label(CLAIM, claim),
-                "--newest",
-                "--output=json"));
+        words(
+            kind,
+            "list",
+            s3(),
+            label(NAMESPACE, namespace),
+            label(CLAIM, claim),
+            "--newest",
+            "--output=json");
     asOf.ifPresent(time -> arguments.add("--as-of=" + time));
     return new Command(arguments, Optional.empty());
   }
 
-  Command restore(FoundBackup backup, String volume, String pool) {
+  /**
+   * @param data the object store of the new claim's class
+   */
+  Command restore(FoundBackup backup, String volume, String pool, Optional<Bucket> data) {
     // The name comes from the bucket, so it must not be taken for an option.
     if (!Character.isLetterOrDigit(backup.name().charAt(0))) {
       throw new KurveException(
@@ -110,16 +114,48 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
           "a backup has the invalid name " + backup.name(),
           "choose another with source.asOf");
     }
-    return new Command(
-        List.of(
-            "backup",
-            "restore",
-            backup.name(),
-            volume,
-            s3(),
-            "--id=" + backup.id(),
-            "--pool=" + pool),
-        keySecret);
+    if (backup.kind() == BackupKind.RECOVERY_POINT) {
+      return new Command(
+          List.of(
+              "fs",
+              "import",
+              ownerOf(backup.name()),
+              s3(),
+              "--uuid=" + backup.labels().get(FILE_SYSTEM_UUID),
+              "--id=" + backup.id(),
+              "--as=" + volume,
+              "--pool=" + pool),
+          keySecret);
+    }
+    Command restore =
+        new Command(
+            words(
+                backup.kind(),
+                "restore",
+                backup.name(),
+                volume,
+                s3(),
+                "--id=" + backup.id(),
+                "--pool=" + pool),
+            keySecret);
+    return data.map(store -> restore.with("--data-s3=" + store.url())).orElse(restore);
+  }
+
+  private static List<String> words(BackupKind kind, String... rest) {
+    List<String> words =
+        new ArrayList<>(
+            switch (kind) {
+              case VOLUME -> List.of("backup");
+              case FILE_SYSTEM -> List.of("fs", "backup");
+              case RECOVERY_POINT -> List.of("fs", "recovery-point");
+            });
+    words.addAll(List.of(rest));
+    return words;
+  }
+
+  /** The volume or file system in {@code OWNER@SNAPSHOT}. */
+  private static String ownerOf(String snapshot) {
+    return snapshot.replaceFirst("@.*", "");
   }
 
   private String s3() {

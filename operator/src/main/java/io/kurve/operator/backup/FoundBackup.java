@@ -1,15 +1,22 @@
 package io.kurve.operator.backup;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.kurve.core.metadata.ClaimSizes;
 import io.kurve.operator.cluster.Quantities;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A backup, as {@code kurve backup list --output json} describes it. */
+/**
+ * A backup, as {@code kurve backup list --output json} describes it, or a recovery point.
+ *
+ * @param sizeBytes of the volume, or the file system's quota
+ * @param listedAs the operator's own note of which command has found it; absent for a volume's
+ */
 @JsonIgnoreProperties(ignoreUnknown = true)
 record FoundBackup(
     String id,
@@ -20,16 +27,39 @@ record FoundBackup(
     String taken,
     @JsonProperty("size_bytes") long sizeBytes,
     @JsonProperty("file_system") @Nullable String fileSystem,
-    Map<String, String> labels) {
+    Map<String, String> labels,
+    @JsonProperty("listed_as") @Nullable BackupKind listedAs) {
 
   /** The command's whole output. */
   @JsonIgnoreProperties(ignoreUnknown = true)
-  record Listing(List<FoundBackup> backups) {}
+  record Listing(@JsonAlias("recovery_points") List<FoundBackup> backups) {}
+
+  FoundBackup as(BackupKind kind) {
+
+    return new FoundBackup(
+        id, name, state, problem, keyId, taken, sizeBytes, fileSystem, labels, kind);
+  }
+
+  BackupKind kind() {
+    return Objects.requireNonNullElse(listedAs, BackupKind.VOLUME);
+  }
+
+  /**
+   * As a quantity. A quota can be any number of bytes, and a claim binds only to enough of them.
+   */
+  String size() {
+    String rounded = Quantities.of(sizeBytes);
+    return Quantities.bytes(rounded) == sizeBytes ? rounded : Long.toString(sizeBytes);
+  }
+
+  boolean hasDamage() {
+    return state.equals("damaged");
+  }
 
   /** Why a restore with this Secret, or without one, is certain to fail. */
   Optional<String> obstacle(@Nullable String keySecret) {
     // A damaged backup is chosen only if there is no other, and may have been repaired.
-    if (!state.equals("complete") && !state.equals("damaged")) {
+    if (!state.equals("complete") && !hasDamage()) {
       return Optional.of(
           "backup %s is %s%s — create a new restore with an earlier source.asOf"
               .formatted(name, state, problem == null ? "" : ": " + problem));
@@ -50,11 +80,15 @@ record FoundBackup(
   /** Why the claim can't request this size. A smaller request would evade the namespace's quota. */
   Optional<String> sizeObstacle(String request) {
     long bytes = Quantities.bytes(request);
-    return bytes >= ClaimSizes.smallestRequestFor(sizeBytes) && bytes <= sizeBytes
+    long least =
+        kind().isShared()
+            ? ClaimSizes.smallestRequestForQuota(sizeBytes)
+            : ClaimSizes.smallestRequestFor(sizeBytes);
+    return bytes >= least && bytes <= sizeBytes
         ? Optional.empty()
         : Optional.of(
             "target.size %s does not round up to the %s of backup %s — create a new restore with the old claim's size, or without target.size"
-                .formatted(request, Quantities.of(sizeBytes), name));
+                .formatted(request, size(), name));
   }
 
   /** Empty also for a claim that had no class. */
@@ -63,11 +97,13 @@ record FoundBackup(
   }
 
   String volumeMode() {
-    return labels.getOrDefault(Commands.VOLUME_MODE, fileSystem == null ? "Block" : "Filesystem");
+    return labels.getOrDefault(
+        Commands.VOLUME_MODE, fileSystem == null && !kind().isShared() ? "Block" : "Filesystem");
   }
 
   List<String> accessModes() {
+    String usual = kind().isShared() ? "ReadWriteMany" : "ReadWriteOnce";
     return List.of(
-        labels.getOrDefault(Commands.ACCESS_MODES, "ReadWriteOnce").split(Commands.MODE_SEPARATOR));
+        labels.getOrDefault(Commands.ACCESS_MODES, usual).split(Commands.MODE_SEPARATOR));
   }
 }

@@ -90,9 +90,32 @@ final class Jobs {
         .count();
   }
 
-  /** What a query has printed. Empty if its pod is gone. */
-  Optional<String> result(Job job) {
-    return ends(job)
+  /**
+   * What a Job of queries has printed.
+   *
+   * @param first empty if the Job has only one query
+   */
+  record Result(Optional<String> first, String last) {}
+
+  /** Empty if the pod that has succeeded is gone. */
+  Optional<Result> result(Job job) {
+    return pods(job).stream()
+        .flatMap(pod ->
+            printed(pod.getStatus().getContainerStatuses())
+                .map(last ->
+                    new Result(
+                        printed(
+                            pod.getStatus().getInitContainerStatuses().stream()
+                                .filter(container -> container.getName().equals(JobManifests.FIRST))
+                                .toList()),
+                        last))
+                .stream())
+        .findFirst();
+  }
+
+  private static Optional<String> printed(List<ContainerStatus> containers) {
+    return containers.stream()
+        .flatMap(Jobs::ends)
         .filter(end -> end.getExitCode() == 0)
         .findFirst()
         .map(ContainerStateTerminated::getMessage);

@@ -7,6 +7,9 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHandle;
@@ -16,7 +19,7 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.cluster.ClusterAccess;
 import io.kurve.operator.cluster.OperatorContext;
 import io.kurve.operator.kubernetes.Finding;
-import io.kurve.operator.kubernetes.JobManifests.Command;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -106,41 +109,23 @@ final class RestoreStep {
   }
 
   private Outcome find() {
-    KurveRestore.Source source = restore.getSpec().source();
+    BackupSearch search = new BackupSearch(client, restore);
     String name = target.volume() + "-find";
     String looking = "looking for the backup";
     Optional<Job> job = cluster.owned().named(Job.class, name);
     if (job.isEmpty()) {
-      Command find =
-          commands()
-              .find(sourceNamespace(restore), source.claim(), Optional.ofNullable(source.asOf()));
-      return start(target.mark(cluster.jobs().query(find), name), looking);
+      return start(target.mark(search.job(cluster, commands()), name), looking);
     }
     if (!Jobs.hasSucceeded(job.get())) {
       return unfinished(job.get(), looking);
     }
-    Optional<String> result = jobs.result(job.get());
-    if (result.isEmpty()) {
+    Optional<List<FoundBackup>> found = search.results(jobs, job.get());
+    if (found.isEmpty()) {
       cluster.owned().delete(job.get());
       return Outcome.restoring(looking);
     }
-    chosen =
-        client
-            .getKubernetesSerialization()
-            .unmarshal(result.get(), FoundBackup.Listing.class)
-            .backups()
-            .stream()
-            .findFirst();
-    return chosen
-        .map(this::startCopy)
-        .orElseGet(() ->
-            Outcome.failed(
-                "object store %s has no backup of claim %s/%s%s — check the names, and create a new restore"
-                    .formatted(
-                        restore.getSpec().objectStore(),
-                        sourceNamespace(restore),
-                        source.claim(),
-                        source.asOf() == null ? "" : " as of " + source.asOf())));
+    chosen = found.get().stream().findFirst();
+    return chosen.map(this::startCopy).orElseGet(() -> Outcome.failed(search.nothingFound()));
   }
 
   private Outcome startCopy(FoundBackup backup) {
@@ -163,7 +148,15 @@ final class RestoreStep {
     cluster.requirePool(wanted.pool());
     ObjectNode job =
         target.mark(
-            cluster.jobs().resumable(commands().restore(backup, target.volume(), wanted.pool())),
+            cluster
+                .jobs()
+                .resumable(
+                    commands()
+                        .restore(
+                            backup,
+                            target.volume(),
+                            wanted.pool(),
+                            wanted.objectStore().map(cluster::objectStore))),
             target.volume());
     job.withObject("/metadata/annotations")
         .put(BACKUP, client.getKubernetesSerialization().asJson(backup));
@@ -205,11 +198,7 @@ final class RestoreStep {
     }
     // Also after a failure: a pod that is lost after its success is retried, and finds the name
     // taken.
-    Optional<Volume> volume =
-        Stages.await(cluster.engine().volumes().list()).stream()
-            .map(VolumeUse::volume)
-            .filter(target::isComplete)
-            .findFirst();
+    Optional<StorageHandle> volume = restored(backup.kind());
     if (volume.isEmpty()) {
       return Outcome.failed(
           Jobs.hasSucceeded(job)
@@ -217,11 +206,25 @@ final class RestoreStep {
               : jobs.failure(job));
     }
     // After the copy, which the limits would slow down.
-    if (!wanted.limits().isEmpty()) {
-      Volume _ = Stages.await(cluster.engine().volumes().limit(volume.get().id(), wanted.limits()));
+    if (volume.get() instanceof VolumeHandle block && !wanted.limits().isEmpty()) {
+      Volume _ = Stages.await(cluster.engine().volumes().limit(block.volume(), wanted.limits()));
     }
-    wanted.createVolume(new VolumeHandle(cluster.id(), volume.get().id()), claim.get());
+    wanted.createVolume(volume.get(), claim.get());
     return binding();
+  }
+
+  private Optional<StorageHandle> restored(BackupKind kind) {
+    if (kind.isShared()) {
+      return Stages.await(cluster.engine().fileSystems().listFileSystems()).stream()
+          .filter(found -> target.owns(found) && found.state() == SharedFileSystem.State.READY)
+          .findFirst()
+          .map(found -> new FileSystemHandle(cluster.id(), found.firstId()));
+    }
+    return Stages.await(cluster.engine().volumes().list()).stream()
+        .map(VolumeUse::volume)
+        .filter(target::isComplete)
+        .findFirst()
+        .map(found -> new VolumeHandle(cluster.id(), found.id()));
   }
 
   private Outcome binding() {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.Volume;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.cluster.OperatorContext;
@@ -67,6 +68,13 @@ record RestoreTarget(String volume, String namespace, String claim) {
 
   boolean owns(PersistentVolumeClaim found) {
     return volume.equals(found.getSpec().getVolumeName()) && !found.isMarkedForDeletion();
+  }
+
+  /** Whether it is complete or still being created. */
+  boolean owns(SharedFileSystem found) {
+    return found.name().equals(volume)
+        && (found.state() == SharedFileSystem.State.CREATING
+            || found.state() == SharedFileSystem.State.READY);
   }
 
   boolean hasPersistentVolume(KubernetesClient client) {

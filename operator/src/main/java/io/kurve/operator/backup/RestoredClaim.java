@@ -14,6 +14,8 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.RateLimits;
+import io.kurve.core.metadata.StorageClassParameters;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.cluster.Quantities;
@@ -58,21 +60,32 @@ final class RestoredClaim {
             // The request of an expansion that the snapshot missed would keep the claim from
             // binding.
             .filter(size -> Quantities.bytes(size) <= backup.sizeBytes())
-            .orElse(Quantities.of(backup.sizeBytes()));
+            .orElse(backup.size());
     String name =
         Optional.ofNullable(restore.getSpec().target())
             .map(KurveRestore.Target::storageClassName)
             .or(backup::storageClass)
-            .orElseThrow(() -> unusable("the old claim had no StorageClass"));
+            .orElseThrow(() -> unusable("the StorageClass of the old claim is not recorded"));
     this.storageClass =
         Optional.ofNullable(client.storage().v1().storageClasses().withName(name).get())
             .orElseThrow(() -> unusable("there is no StorageClass " + name));
     String cluster = restore.getSpec().cluster();
     if (!VolumeHandle.CSI_DRIVER.equals(storageClass.getProvisioner())
         || !storageClass.getParameters().getOrDefault("cluster", cluster).equals(cluster)
-        || classFileSystem().equals("kurvefs")) {
+        || StorageClassParameters.askForSharedFileSystem(storageClass.getParameters())
+            != backup.kind().isShared()) {
       throw unusable(
-          "StorageClass " + name + " is not for block volumes of KurveCluster " + cluster);
+          "StorageClass %s is not for %s of KurveCluster %s"
+              .formatted(
+                  name,
+                  backup.kind().isShared() ? "shared file systems" : "block volumes",
+                  cluster));
+    }
+    String store = restore.getSpec().objectStore();
+    if (backup.kind() == BackupKind.RECOVERY_POINT && !objectStore().equals(Optional.of(store))) {
+      throw unusable(
+          "an imported file system stays in its object store, but StorageClass %s does not have objectStore %s"
+              .formatted(name, store));
     }
   }
 
@@ -89,6 +102,12 @@ final class RestoredClaim {
 
   RateLimits.Update limits() {
     return RateLimits.Update.parse(storageClass.getParameters());
+  }
+
+  Optional<String> objectStore() {
+    return Optional.ofNullable(
+            storageClass.getParameters().get(StorageClassParameters.OBJECT_STORE))
+        .filter(name -> !name.isEmpty());
   }
 
   String pool() {
@@ -137,15 +156,18 @@ final class RestoredClaim {
     }
   }
 
-  void createVolume(VolumeHandle handle, PersistentVolumeClaim claim) {
+  void createVolume(StorageHandle handle, PersistentVolumeClaim claim) {
     Map<String, String> attributes = new TreeMap<>(storageClass.getParameters());
     attributes.keySet().retainAll(VOLUME_ATTRIBUTES);
-    String fileSystem = Objects.requireNonNullElse(backup.fileSystem(), classFileSystem());
+    String fileSystem =
+        backup.kind().isShared()
+            ? classFileSystem()
+            : Objects.requireNonNullElse(backup.fileSystem(), classFileSystem());
     ObjectNode volume =
         fill(
             "restored-volume",
             Map.of(
-                "size", Quantities.of(backup.sizeBytes()),
+                "size", backup.size(),
                 "driver", VolumeHandle.CSI_DRIVER,
                 "handle", handle.toString(),
                 "claimUid", claim.getMetadata().getUid(),

@@ -5,11 +5,14 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.FileSystems;
+import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveRestore.Phase;
+import io.kurve.operator.cluster.Answer;
 import io.kurve.operator.cluster.ClusterAccess;
 import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.cluster.OperatorContext;
@@ -146,6 +149,7 @@ public final class Restores {
       try (ClusterAccess cluster =
           clusters.access(Owned.label(jobs.getFirst(), Owned.CLUSTER)).orElse(null)) {
         if (cluster != null) {
+          deleteFileSystem(target, cluster.engine().fileSystems());
           deleteVolumes(target, cluster.engine().volumes());
         }
       }
@@ -155,6 +159,13 @@ public final class Restores {
           .ifPresent(claim -> client.resource(claim).delete());
     }
     jobs.forEach(job -> client.resource(job).delete());
+  }
+
+  private static void deleteFileSystem(RestoreTarget target, FileSystems mds) {
+    Answer<List<SharedFileSystem>> all = Answer.of(mds.listFileSystems());
+    Answer.orNoneIfUnsupported(all).orElseThrow(() -> all.failure().orElseThrow()).stream()
+        .filter(target::owns)
+        .forEach(found -> Stages.await(mds.deleteFileSystem(found.id(), Optional.empty(), false)));
   }
 
   /** A complete volume goes to the recycle bin, as every volume does. */

@@ -97,14 +97,14 @@ final class ScheduledBackups {
       report
           .objectOf(claim)
           .ifPresent(object -> {
-            JobManifests.Command create = commands.create(snapshot, name, object);
+            JobManifests.Command create = commands.create(kindOf(claim), snapshot, name, object);
             ObjectNode job =
                 cluster
                     .jobs()
                     .sequence(
                         claim.needsFullBackup() ? create.with("--full") : create,
                         verification(claim, commands),
-                        commands.prune(snapshot, name, object, keep));
+                        commands.prune(kindOf(claim), snapshot, name, object, keep));
             job.withObject("/metadata").put("name", jobName(claim));
             job.withObject("/metadata/annotations").put(Commands.CLAIM, claim.title());
             cluster.owned().apply(Job.class, Ownership.give(job, schedule));
@@ -116,7 +116,11 @@ final class ScheduledBackups {
     return Optional.ofNullable(schedule.getSpec().backups())
         .filter(wanted -> claim.isVerificationDue(wanted, Instant.parse(report.now())))
         .flatMap(_ -> claim.runningBackup())
-        .map(commands::verify);
+        .map(snapshot -> commands.verify(kindOf(claim), snapshot));
+  }
+
+  private static BackupKind kindOf(ClaimProgress claim) {
+    return BackupKind.of(claim.handle.orElseThrow());
   }
 
   void deleteSpentJobs() {

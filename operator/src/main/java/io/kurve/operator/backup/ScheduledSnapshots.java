@@ -5,16 +5,13 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
-import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterFormat;
-import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.SnapshotHandle;
-import io.kurve.core.metadata.Snapshots;
-import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.core.metadata.VolumeSync;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.backup.ClaimSnapshots.Entry;
 import io.kurve.operator.cluster.ClusterAccess;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
@@ -113,21 +110,17 @@ final class ScheduledSnapshots {
   /** Takes the snapshot, or leaves it to a later pass while the sync runs. */
   private void advance(ClaimProgress claim) {
     String name = Owned.name(schedule) + "-" + TIME.format(report.lastRun.orElseThrow());
-    VolumeId volume = claim.handle.orElseThrow().volume();
-    String requestId = "schedule/" + volume.value() + "/" + name;
+    ClaimSnapshots snapshots = snapshotsOf(claim);
     Instant started = claim.syncStarted.orElseGet(this::now);
     claim.syncStarted = Optional.empty();
     try {
       VolumeSync.Progress sync =
-          schedule.getSpec().skipSync()
-              ? VolumeSync.Progress.COMPLETE
-              : VolumeSync.poll(mds(), requestId, List.of(volume));
+          schedule.getSpec().skipSync() ? VolumeSync.Progress.COMPLETE : snapshots.sync(name);
       if (!sync.done() && now().isBefore(started.plus(VolumeSync.MAX_CALLER_WAIT))) {
         claim.syncStarted = Optional.of(started);
         return;
       }
-      Snapshot snapshot =
-          Stages.await(mds().createSnapshots(requestId, List.of(volume), name, false)).getFirst();
+      Entry snapshot = snapshots.take(name);
       claim.snapshotTaken(snapshot.fullName());
       report.note(claim, Reason.SnapshotTaken, "snapshot " + name + " is taken");
       sync.warnings().forEach(warning -> report.note(claim, Reason.SnapshotNotSynced, warning));
@@ -145,7 +138,7 @@ final class ScheduledSnapshots {
   }
 
   /** A refusal, as by a quota, must not cost the backup. */
-  private void publish(ClaimProgress claim, Snapshot snapshot) {
+  private void publish(ClaimProgress claim, Entry snapshot) {
     try {
       report
           .objectOf(claim)
@@ -170,20 +163,19 @@ final class ScheduledSnapshots {
     }
     Pattern own = Pattern.compile(Pattern.quote(Owned.name(schedule)) + "-\\d{8}-\\d{6}");
     try {
-      List<Snapshot> surplus =
-          Stages.await(mds().listSnapshots(claim.handle.map(VolumeHandle::volume)))
-              .reversed()
-              .stream()
+      ClaimSnapshots snapshots = snapshotsOf(claim);
+      List<Entry> surplus =
+          snapshots.list().reversed().stream()
               .filter(snapshot -> own.matcher(snapshot.name()).matches())
               .skip(claim.snapshotsToKeep(schedule.getSpec().keepSnapshots()))
               // By the snapshot's own name, because the volume may have been renamed.
               .filter(snapshot ->
                   needed.get().stream().noneMatch(name -> name.endsWith("@" + snapshot.name())))
               .toList();
-      for (Snapshot snapshot : surplus) {
+      for (Entry snapshot : surplus) {
         // Otherwise the CSI driver deletes the snapshot with its content, or a later run does.
         if (volumeSnapshots.withdraw(handle(snapshot))) {
-          Stages.await(mds().deleteSnapshot(snapshot.id()));
+          snapshots.delete(snapshot.id());
         }
       }
     } catch (KurveException e) {
@@ -192,11 +184,11 @@ final class ScheduledSnapshots {
     }
   }
 
-  private SnapshotHandle handle(Snapshot snapshot) {
+  private SnapshotHandle handle(Entry snapshot) {
     return SnapshotHandle.Kind.SNAPSHOT.of(cluster.id(), snapshot.id());
   }
 
-  private Snapshots mds() {
-    return cluster.engine().snapshots();
+  private ClaimSnapshots snapshotsOf(ClaimProgress claim) {
+    return ClaimSnapshots.of(cluster.engine(), claim.handle.orElseThrow());
   }
 }

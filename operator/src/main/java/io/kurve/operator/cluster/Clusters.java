@@ -30,6 +30,7 @@ import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Templates;
 import io.kurve.operator.pool.PoolObjects;
 import io.kurve.operator.pool.PoolSetup;
+import io.kurve.operator.rollout.FileSystemFormats;
 import io.kurve.operator.rollout.Formats;
 import io.kurve.operator.rollout.Roll;
 import io.kurve.operator.rollout.Verdicts;
@@ -294,11 +295,15 @@ public final class Clusters {
         .flatMap(Answer::orNoneIfUnsupported)
         .ifPresent(known -> Mirrors.reconcile(reconciliation, status.orElseThrow(), known));
     Finding rollout = roll(reconciliation, report);
-    report.find(
-        Report.UP_TO_DATE,
-        format
-            .map(known -> Formats.follow(reconciliation, known, rollout, report))
-            .orElse(rollout));
+    Finding upToDate =
+        format.map(known -> Formats.follow(reconciliation, known, rollout, report)).orElse(rollout);
+    report.find(Report.UP_TO_DATE, upToDate);
+    fileSystems
+        .flatMap(Answer::value)
+        .ifPresent(known ->
+            report.find(
+                FileSystemFormats.CONDITION,
+                FileSystemFormats.follow(reconciliation, known, upToDate)));
     // Last, so that a Secret that Kubernetes refuses for its size holds up nothing else.
     report.find(
         ObjectStores.CONDITION,

@@ -65,7 +65,7 @@ final class StoreCopies {
 
   /**
    * The file systems that only this removed store gives access to. Deleted ones are yet to be
-   * emptied.
+   * emptied, and the MDS also lists purged ones while a snapshot or clone needs them.
    */
   List<SharedFileSystem> dependents(StoreCopy removed, List<SharedFileSystem> fileSystems) {
     return fileSystems.stream()
@@ -87,7 +87,7 @@ final class StoreCopies {
         .flatMap(store ->
             dependents(store, fileSystems).stream()
                 .map(fileSystem ->
-                    "file system %s keeps its data in %s, which is not in spec.objectStores; the last keys stay in use — add the store again, or delete and purge the file system"
+                    "file system %s keeps its data in %s, which is not in spec.objectStores; the last keys stay in use — add the store again, or delete and purge the file system, its snapshots and its clones"
                         .formatted(fileSystem.name(), store.bucket().url())))
         .findFirst()
         .map(message -> Finding.not(Reason.ObjectStoreRemoved, message))

@@ -5,9 +5,12 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
+import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metadata.StorageHandle;
+import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.FailoverSpec;
 import io.kurve.operator.cluster.Engine;
 import io.kurve.operator.volume.FileSystemReports;
@@ -81,18 +84,18 @@ record ClusterView(
   }
 
   /** Without a metaserver, nobody can tell whether a mount lives, or fence it. */
-  boolean lacksMetaserver(Handle handle) {
-    return handle instanceof Handle.Shared shared
+  boolean lacksMetaserver(StorageHandle handle) {
+    return handle instanceof FileSystemHandle shared
         && fileSystem(shared).filter(one -> !sessions.containsKey(one.id())).isPresent();
   }
 
-  String name(Handle handle) {
+  String name(StorageHandle handle) {
     Optional<String> name =
         switch (handle) {
-          case Handle.Block block -> volume(block).map(one -> one.volume().name());
-          case Handle.Shared shared -> fileSystem(shared).map(SharedFileSystem::name);
+          case VolumeHandle block -> volume(block).map(one -> one.volume().name());
+          case FileSystemHandle shared -> fileSystem(shared).map(SharedFileSystem::name);
         };
-    return name.orElse(handle.text());
+    return name.orElse(handle.toString());
   }
 
   /**
@@ -101,11 +104,11 @@ record ClusterView(
    *
    * @throws KurveException if the metaserver does not answer
    */
-  long publication(Handle handle, String node) {
+  long publication(StorageHandle handle, String node) {
     return switch (handle) {
-      case Handle.Block block ->
+      case VolumeHandle block ->
           volume(block).flatMap(one -> one.publicationOf(node)).map(Publication::id).orElse(0L);
-      case Handle.Shared shared ->
+      case FileSystemHandle shared ->
           sessionsIfPublished(shared, node)
               .map(ids -> PUBLISHED + ids.stream().max(Long::compare).orElse(0L))
               .orElse(0L);
@@ -119,18 +122,18 @@ record ClusterView(
    * @param publication what {@link #publication} returned earlier
    * @throws KurveException if the metaserver does not answer
    */
-  boolean wasFenced(Handle handle, String node, long publication) {
+  boolean wasFenced(StorageHandle handle, String node, long publication) {
     return publication != 0
         && switch (handle) {
-          case Handle.Block _ -> publication(handle, node) != publication;
-          case Handle.Shared shared ->
+          case VolumeHandle _ -> publication(handle, node) != publication;
+          case FileSystemHandle shared ->
               sessionsIfPublished(shared, node)
                   .filter(ids -> publication == PUBLISHED || ids.contains(publication - PUBLISHED))
                   .isEmpty();
         };
   }
 
-  private Optional<List<Long>> sessionsIfPublished(Handle.Shared handle, String node) {
+  private Optional<List<Long>> sessionsIfPublished(FileSystemHandle handle, String node) {
     return fileSystem(handle)
         .map(one -> Stages.await(engine.fileSystemAccess().admitted(one.id())))
         .filter(admitted -> admitted.readOnlyByHost().containsKey(node))
@@ -142,10 +145,10 @@ record ClusterView(
   }
 
   /** Fencing a file system's sessions also frees their locks. */
-  CompletionStage<Void> fence(Handle handle, String node) {
+  CompletionStage<Void> fence(StorageHandle handle, String node) {
     Optional<CompletionStage<Void>> fence =
         switch (handle) {
-          case Handle.Block block ->
+          case VolumeHandle block ->
               volume(block)
                   .filter(one ->
                       one.publicationOf(node).isPresent()
@@ -155,20 +158,18 @@ record ClusterView(
                       engine
                           .provisioning()
                           .unpublish(one.volume().id(), one.epoch(), Optional.of(node)));
-          case Handle.Shared shared ->
+          case FileSystemHandle shared ->
               fileSystem(shared)
                   .map(one -> engine.fileSystemAccess().unpublish(one.id(), Optional.of(node)));
         };
     return fence.orElseGet(() -> CompletableFuture.completedFuture(null));
   }
 
-  private Optional<Provisioned> volume(Handle.Block handle) {
-    return volumes.stream()
-        .filter(one -> one.firstId().equals(handle.volume().volume()))
-        .findFirst();
+  private Optional<Provisioned> volume(VolumeHandle handle) {
+    return volumes.stream().filter(one -> one.firstId().equals(handle.volume())).findFirst();
   }
 
-  private Optional<SharedFileSystem> fileSystem(Handle.Shared handle) {
-    return fileSystems.stream().filter(one -> one.id() == handle.fileSystem().id()).findFirst();
+  private Optional<SharedFileSystem> fileSystem(FileSystemHandle handle) {
+    return fileSystems.stream().filter(one -> one.firstId() == handle.id()).findFirst();
   }
 }

@@ -3,6 +3,7 @@ package io.kurve.operator.failover;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.operator.kubernetes.ObjectNames;
 import java.util.Collections;
 import java.util.List;
@@ -41,8 +42,8 @@ record Plan(String lease, List<Move> pods, Map<String, Long> publications) {
         && publications.isObject()
         && publications
             .propertyStream()
-            .allMatch(
-                one -> Handle.parse(one.getKey()).isPresent() && one.getValue().isIntegralNumber())
+            .allMatch(one ->
+                StorageHandle.parse(one.getKey()).isPresent() && one.getValue().isIntegralNumber())
         && plan.path("pods").isArray()
         && plan.path("pods").valueStream().allMatch(pod -> isWellFormedMove(pod, publications));
   }

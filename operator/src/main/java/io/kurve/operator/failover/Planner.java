@@ -2,6 +2,7 @@ package io.kurve.operator.failover;
 
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
 import java.time.Duration;
@@ -37,8 +38,8 @@ final class Planner {
     String lease = heartbeats.version(name).orElseThrow();
     List<PodVolumes> pods = PodVolumes.on(client, name, NodeMarks.taintedAt(node));
     // A volume whose pod is already gone would stay attached for six minutes.
-    Set<Handle> volumes = new HashSet<>();
-    NodeMarks.volumesInUse(node).forEach(text -> Handle.parse(text).ifPresent(volumes::add));
+    Set<StorageHandle> volumes = new HashSet<>();
+    NodeMarks.volumesInUse(node).forEach(text -> StorageHandle.parse(text).ifPresent(volumes::add));
     pods.forEach(pod -> volumes.addAll(pod.volumes()));
     List<ClusterView> views = volumes.stream().flatMap(one -> clusters.of(one).stream()).toList();
     if (views.isEmpty() || views.stream().anyMatch(view -> view.hearsFrom(name))) {
@@ -74,7 +75,7 @@ final class Planner {
                 publications(volumes, name)));
   }
 
-  private boolean isDue(Handle volume, String node, Heartbeats heartbeats) {
+  private boolean isDue(StorageHandle volume, String node, Heartbeats heartbeats) {
     return clusters
         .of(volume)
         .map(ClusterView::spec)
@@ -96,9 +97,10 @@ final class Planner {
    *
    * @param volumes loses the volumes that stay
    */
-  private List<PodVolumes> movable(List<PodVolumes> pods, Set<Handle> volumes, String lease) {
+  private List<PodVolumes> movable(
+      List<PodVolumes> pods, Set<StorageHandle> volumes, String lease) {
     List<PodVolumes> moving = new ArrayList<>(pods);
-    Set<Handle> pinned = new HashSet<>();
+    Set<StorageHandle> pinned = new HashSet<>();
     while (true) {
       List<PodVolumes> staying =
           moving.stream()
@@ -129,12 +131,12 @@ final class Planner {
     }
   }
 
-  private Map<String, Long> publications(Set<Handle> volumes, String node) {
+  private Map<String, Long> publications(Set<StorageHandle> volumes, String node) {
     return new TreeMap<>(
         volumes.stream()
             .collect(
                 Collectors.toMap(
-                    Handle::text,
+                    StorageHandle::toString,
                     handle ->
                         clusters
                             .of(handle)

@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Volume;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.ObjectNames;
@@ -24,7 +25,7 @@ import java.util.Set;
  *
  * @param obstacle why the pod must stay; empty if it may be moved
  */
-record PodVolumes(Pod pod, List<Handle> volumes, Optional<String> obstacle) {
+record PodVolumes(Pod pod, List<StorageHandle> volumes, Optional<String> obstacle) {
 
   private static final String ANNOTATION = "kurve.io/failover";
   private static final Set<String> OFF = Set.of("false", "off", "no", "disabled", "0");
@@ -52,11 +53,11 @@ record PodVolumes(Pod pod, List<Handle> volumes, Optional<String> obstacle) {
   }
 
   private static PodVolumes of(KubernetesClient client, Pod pod, Optional<Instant> tainted) {
-    List<Handle> volumes = new ArrayList<>();
+    List<StorageHandle> volumes = new ArrayList<>();
     Optional<String> obstacle = obstacle(pod, tainted);
     for (Volume volume : pod.getSpec().getVolumes()) {
       Optional<String> claim = claim(pod, volume);
-      Optional<Handle> handle = claim.flatMap(name -> handle(client, pod, name));
+      Optional<StorageHandle> handle = claim.flatMap(name -> handle(client, pod, name));
       handle.ifPresent(volumes::add);
       if (obstacle.isEmpty() && handle.isEmpty()) {
         obstacle = claim.map(name -> "its claim " + name + " is not bound to a Kurve volume");
@@ -92,7 +93,7 @@ record PodVolumes(Pod pod, List<Handle> volumes, Optional<String> obstacle) {
         : Optional.ofNullable(volume.getPersistentVolumeClaim()).map(one -> one.getClaimName());
   }
 
-  private static Optional<Handle> handle(KubernetesClient client, Pod pod, String claim) {
+  private static Optional<StorageHandle> handle(KubernetesClient client, Pod pod, String claim) {
     return Optional.of(claim)
         .filter(ObjectNames::isValid)
         .map(name ->
@@ -105,7 +106,7 @@ record PodVolumes(Pod pod, List<Handle> volumes, Optional<String> obstacle) {
         .map(PersistentVolume::getSpec)
         .map(spec -> spec.getCsi())
         .filter(csi -> csi.getDriver().equals(VolumeHandle.CSI_DRIVER))
-        .flatMap(csi -> Handle.parse(csi.getVolumeHandle()));
+        .flatMap(csi -> StorageHandle.parse(csi.getVolumeHandle()));
   }
 
   PodVolumes staying(String reason) {
@@ -117,6 +118,6 @@ record PodVolumes(Pod pod, List<Handle> volumes, Optional<String> obstacle) {
         pod.getMetadata().getNamespace(),
         Owned.name(pod),
         pod.getMetadata().getUid(),
-        volumes.stream().map(Handle::text).toList());
+        volumes.stream().map(StorageHandle::toString).toList());
   }
 }

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.Preconditions;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.failover.Plan.Move;
 import io.kurve.operator.kubernetes.Owned;
@@ -181,7 +182,7 @@ record Steps(
     return clusters.of(parse(handle)).orElseThrow();
   }
 
-  private static Handle parse(String handle) {
-    return Handle.parse(handle).orElseThrow();
+  private static StorageHandle parse(String handle) {
+    return StorageHandle.parse(handle).orElseThrow();
   }
 }

@@ -3,6 +3,7 @@ package io.kurve.operator.failover;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.operator.api.FailoverSpec;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.cluster.Engine;
@@ -51,11 +52,11 @@ final class StorageClusters {
   }
 
   /** Empty if the cluster is unknown or its MDS does not answer. */
-  Optional<ClusterView> of(Handle handle) {
+  Optional<ClusterView> of(StorageHandle handle) {
     return views.computeIfAbsent(handle.cluster(), this::read);
   }
 
-  boolean exists(Handle handle) {
+  boolean exists(StorageHandle handle) {
     return find(handle.cluster()).isPresent();
   }
 

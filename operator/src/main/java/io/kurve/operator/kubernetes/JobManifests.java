@@ -25,6 +25,7 @@ public final class JobManifests {
   public static final String CHECK = "check";
 
   private static final String KEY_FOLDER = "/etc/kurve-encryption";
+  static final String KEY_FILE = KEY_FOLDER + "/" + KEY_ITEM;
   private static final int MAX_RESUMPTIONS = 6;
 
   /**
@@ -57,6 +58,14 @@ public final class JobManifests {
   /** The termination message of the Job's pod is what the command has printed, up to 4 KiB. */
   public ObjectNode query(Command command) {
     return job(command, List.of("result-as-message"), false);
+  }
+
+  /** Two queries in one pod, each with the termination message of its own container. */
+  public ObjectNode queries(Command first, Command last) {
+    ObjectNode job = query(last);
+    job.withArray("/spec/template/spec/initContainers")
+        .add(mainContainer(query(first)).put("name", FIRST));
+    return job;
   }
 
   /**
@@ -120,11 +129,16 @@ public final class JobManifests {
         .keySecret()
         .ifPresent(secret -> {
           layers.add("encryption-key");
-          values.putAll(Map.of("keySecret", secret, "keyFolder", KEY_FOLDER, "keyItem", KEY_ITEM));
-          arguments.add("--encryption-key-file=" + KEY_FOLDER + "/" + KEY_ITEM);
+          values.putAll(keyValues(secret));
+          arguments.add("--encryption-key-file=" + KEY_FILE);
         });
     values.put("arguments", literal(arguments));
     return manifests.withPod(PodRole.BACKUP, values, layers, usesMetastore);
+  }
+
+  /** For the layer encryption-key, which mounts the Secret at {@link #KEY_FILE}. */
+  static Map<String, String> keyValues(String secret) {
+    return Map.of("keySecret", secret, "keyFolder", KEY_FOLDER, "keyItem", KEY_ITEM);
   }
 
   private static ObjectNode mainContainer(ObjectNode job) {

@@ -1,6 +1,7 @@
 package io.kurve.operator.kubernetes;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.LabelSelectorRequirement;
@@ -161,10 +162,25 @@ public final class Manifests {
             .distinct()
             .map(key -> fill("even-spread", PodRole.METASERVER, Map.of("key", key)))
             .toList();
-    return workload(
-        PodRole.METASERVER,
-        Map.of("replicas", FileSystemsSpec.metaserversOf(spec), "spread", spread),
-        List.of("object-stores"));
+    Optional<FileSystemsSpec> wanted = Optional.ofNullable(spec.fileSystems());
+    Optional<String> key = wanted.map(FileSystemsSpec::recoveryPointKeySecret);
+    Map<String, Object> values =
+        new HashMap<>(Map.of("replicas", FileSystemsSpec.metaserversOf(spec), "spread", spread));
+    key.map(JobManifests::keyValues).ifPresent(values::putAll);
+    ObjectNode workload =
+        workload(
+            PodRole.METASERVER,
+            values,
+            key.isPresent()
+                ? List.of("object-stores", "encryption-key")
+                : List.of("object-stores"));
+    // Only if they are set, because an older image refuses these options.
+    ArrayNode arguments = workload.withArray("/spec/template/spec/containers/0/args");
+    wanted
+        .map(FileSystemsSpec::recoveryPoints)
+        .ifPresent(count -> arguments.add("--recovery-points").add(count.toString()));
+    key.ifPresent(_ -> arguments.add("--recovery-point-key-file").add(JobManifests.KEY_FILE));
+    return workload;
   }
 
   /**

@@ -5,6 +5,7 @@ import io.kurve.core.failure.Stages;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Claim;
 import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimStatus;
@@ -17,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,11 +41,31 @@ public final class ClaimAnnouncements {
 
   private static void send(Engine engine, String cluster, Inventory inventory) {
     try (engine) {
-      Stages.await(engine.provisioning().announceClaims(claimsOf(cluster, inventory)));
+      List<SharedFileSystem> fileSystems = Stages.await(engine.fileSystems().listFileSystems());
+      Stages.await(
+          engine
+              .provisioning()
+              .announceClaims(afterRollbacks(claimsOf(cluster, inventory), fileSystems)));
     } catch (KurveException e) {
       // The cluster's status reports an MDS that is down or older.
       LOG.debug("cluster {} did not take the list of claims: {}", cluster, e.oneLine());
     }
+  }
+
+  /** The MDS knows a file system only by its current id, and a handle has the first. */
+  static List<Claim> afterRollbacks(List<Claim> claims, List<SharedFileSystem> fileSystems) {
+    Map<Long, Long> currentIds =
+        fileSystems.stream()
+            .collect(Collectors.toMap(SharedFileSystem::firstId, SharedFileSystem::id, Math::max));
+    return claims.stream()
+        .map(claim ->
+            new Claim(
+                new VolumeId(
+                    currentIds.getOrDefault(claim.volume().value(), claim.volume().value())),
+                claim.namespace(),
+                claim.name(),
+                claim.backups()))
+        .toList();
   }
 
   static List<Claim> claimsOf(String cluster, Inventory inventory) {

@@ -92,10 +92,10 @@ public final class UserVolumes {
       Reconciliation reconciliation, KurveVolume object, FileSystemHandle handle) {
     requireCluster(reconciliation, handle.cluster(), handle.toString());
     FileSystems mds = reconciliation.engine().fileSystems();
-    SharedFileSystem fileSystem = Stages.await(mds.fileSystemById(handle.id()));
+    SharedFileSystem fileSystem = handle.resolve(mds);
     long wanted = Quantities.bytes(object.getSpec().size());
     if (fileSystem.state() == SharedFileSystem.State.READY && fileSystem.quotaBytes() < wanted) {
-      fileSystem = Stages.await(mds.resizeFileSystem(handle.id(), wanted));
+      fileSystem = Stages.await(mds.resizeFileSystem(fileSystem.id(), wanted));
     }
     return VolumeView.of(
             reconciliation.id(),
@@ -156,7 +156,11 @@ public final class UserVolumes {
       requireCluster(reconciliation, handle.cluster(), handle.toString());
       return new Deletion(
           handle.toString(),
-          () -> engine.fileSystems().deleteFileSystem(handle.id(), Optional.empty(), false));
+          () ->
+              engine
+                  .fileSystems()
+                  .deleteFileSystem(
+                      handle.resolve(engine.fileSystems()).id(), Optional.empty(), false));
     }
     VolumeId id = volumeId(reconciliation, object);
     return new Deletion(

@@ -38,7 +38,7 @@ public final class VolumeNames {
     volumes.forEach(
         one -> names.put(new VolumeHandle(cluster, one.firstId()).toString(), one.volume().name()));
     fileSystems.forEach(
-        one -> names.put(new FileSystemHandle(cluster, one.id()).toString(), one.name()));
+        one -> names.put(new FileSystemHandle(cluster, one.firstId()).toString(), one.name()));
     return names;
   }
 }

@@ -93,9 +93,9 @@ record VolumeView(
     return Optional.of(
         new VolumeView(
             KurveVolume.Kind.SharedFileSystem,
-            fileSystem.id(),
+            fileSystem.firstId(),
             fileSystem.name(),
-            new FileSystemHandle(cluster, fileSystem.id()).toString(),
+            new FileSystemHandle(cluster, fileSystem.firstId()).toString(),
             fileSystem.pool(),
             Quantities.volumeSize(fileSystem.quotaBytes()),
             serving.map(SharedFileSystem.Report::usedBytes),

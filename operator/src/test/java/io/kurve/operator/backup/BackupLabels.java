@@ -14,7 +14,7 @@ public final class BackupLabels {
   /** The labels that a schedule gives to a backup of this claim. */
   public static Map<String, String> of(PersistentVolumeClaim claim) {
     return new Commands(Bucket.parse("https://s3.example/backups"), Optional.empty())
-        .create("old@nightly", "nightly", claim).arguments().stream()
+        .create(BackupKind.VOLUME, "old@nightly", "nightly", claim).arguments().stream()
             .filter(argument -> argument.startsWith("--label="))
             .map(argument -> argument.split("=", 3))
             .collect(Collectors.toMap(parts -> parts[1], parts -> parts[2]));

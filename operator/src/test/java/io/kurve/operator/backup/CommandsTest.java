@@ -20,7 +20,7 @@ class CommandsTest {
             .build();
     Commands commands = new Commands(Bucket.parse("https://s3.example/backups"), Optional.empty());
 
-    assertThat(commands.prune("v@s", "nightly", claim, 3))
+    assertThat(commands.prune(BackupKind.VOLUME, "v@s", "nightly", claim, 3))
         .startsWith("backup", "prune", "v")
         .contains(
             "--label=kurve.io/schedule=nightly",

@@ -8,6 +8,7 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.ClusterInspection;
@@ -22,6 +23,9 @@ import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskLabels;
 import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.FileSystemAccess;
+import io.kurve.core.metadata.FileSystemSnapshot;
+import io.kurve.core.metadata.FileSystemSnapshots.NewSnapshots;
+import io.kurve.core.metadata.FileSystemSnapshots.Taken;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.HostAndPort;
@@ -97,6 +101,7 @@ public final class FakeEngine implements Engine {
 
   final List<String> rateLimits = new ArrayList<>();
   final List<Snapshot> snapshots = new ArrayList<>();
+  final List<FileSystemSnapshot> fileSystemSnapshots = new ArrayList<>();
   private long lastSnapshot;
   boolean poolIsFull;
   int syncCalls;
@@ -332,7 +337,29 @@ public final class FakeEngine implements Engine {
             .orElseThrow();
       }
       case "upgradeFormat" -> upgradeFormat((Integer) arguments[0]);
-      case "fileSystemById" -> Objects.requireNonNull(fileSystems.get((Long) arguments[0]));
+      case "currentFileSystem" ->
+          fileSystems.values().stream()
+              .filter(one -> arguments[0].equals(one.firstId()))
+              .findFirst()
+              .orElseThrow();
+      case "upgradeFileSystem" -> {
+        if (format < ClusterFormat.WITH_FILE_SYSTEM_SNAPSHOTS) {
+          throw new KurveException(
+              ErrorCode.UNSUPPORTED, "the cluster's format is too old", "raise it");
+        }
+        yield replace((Long) arguments[0], (Long) arguments[0], Ancestry.NONE);
+      }
+      case "createFileSystemSnapshots" ->
+          new Taken(List.of(snapshot((NewSnapshots) arguments[1])), List.of());
+      case "listFileSystemSnapshots" ->
+          fileSystemSnapshots.stream()
+              .filter(one ->
+                  ((Optional<?>) arguments[0])
+                      .map(id -> id.equals(one.source().firstId()))
+                      .orElse(true))
+              .toList();
+      case "deleteFileSystemSnapshot" ->
+          fileSystemSnapshots.removeIf(one -> one.id().equals(arguments[0]));
       case "deleteFileSystem" -> fileSystems.remove((Long) arguments[0]) != null;
       case "provision" ->
           volumes
@@ -431,6 +458,60 @@ public final class FakeEngine implements Engine {
                   Optional.empty()));
           return snapshots.getLast();
         });
+  }
+
+  private FileSystemSnapshot snapshot(NewSnapshots wanted) {
+    SharedFileSystem source =
+        Objects.requireNonNull(fileSystems.get(wanted.fileSystems().getFirst()));
+    return fileSystemSnapshots.stream()
+        .filter(one -> one.fileSystem() == source.id() && one.name().equals(wanted.name()))
+        .findFirst()
+        .orElseGet(() -> {
+          fileSystemSnapshots.add(
+              new FileSystemSnapshot(
+                  new SnapshotId(++lastSnapshot),
+                  source.id(),
+                  source.name(),
+                  wanted.name(),
+                  wanted.kind(),
+                  source.quotaBytes(),
+                  Instant.EPOCH,
+                  Optional.empty(),
+                  Optional.empty(),
+                  Optional.empty(),
+                  source));
+          return fileSystemSnapshots.getLast();
+        });
+  }
+
+  void rollBack(long id, long newId) {
+    SharedFileSystem _ =
+        replace(id, newId, new Ancestry(true, Optional.empty(), List.of(), false, List.of(id)));
+  }
+
+  /** With one of the newest format. */
+  private SharedFileSystem replace(long id, long newId, Ancestry ancestry) {
+    SharedFileSystem old = Objects.requireNonNull(fileSystems.remove(id));
+    SharedFileSystem next =
+        new SharedFileSystem(
+            newId,
+            old.uuid(),
+            old.name(),
+            old.quotaBytes(),
+            old.bucket(),
+            old.cacheMode(),
+            old.metadataVolume(),
+            old.dataVolume(),
+            old.state(),
+            old.created(),
+            old.bin(),
+            old.metaserver(),
+            old.report(),
+            old.pool(),
+            SharedFileSystem.NEWEST_FORMAT,
+            ancestry);
+    fileSystems.put(newId, next);
+    return next;
   }
 
   private void requireNewMds() {

@@ -3,8 +3,10 @@ package io.kurve.operator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.operator.api.ClusterState.Phase;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.rollout.FileSystemFormats;
 import io.kurve.operator.rollout.Formats;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -35,6 +37,27 @@ class FormatsApiTest extends WorldFixture {
     assertThat(world.engine.format).isEqualTo(3);
     assertThat(world.cluster().getStatus().formatVersion()).isEqualTo(3);
     assertThat(world.condition(Formats.CONDITION).holds()).isTrue();
+  }
+
+  @Test
+  void fileSystemsAreUpgradedOnlyOnRequestAndAfterTheCluster() {
+    world.engine.format = 2;
+    ready();
+    world.engine.serve(3, "old-files", Optional.empty());
+    world.settle();
+    assertThat(world.condition(FileSystemFormats.CONDITION).message())
+        .contains("old-files", "set spec.fileSystems.formatVersion to 2");
+
+    world.change("{'fileSystems':{'formatVersion':2}}");
+    world.settle();
+    assertThat(world.condition(FileSystemFormats.CONDITION).message())
+        .contains("the cluster's format is too old");
+    assertThat(world.engine.fileSystems.values()).map(SharedFileSystem::format).containsExactly(1);
+
+    world.change("{'formatVersion':3}");
+    world.settle();
+    assertThat(world.condition(FileSystemFormats.CONDITION).holds()).isTrue();
+    assertThat(world.engine.fileSystems.values()).map(SharedFileSystem::format).containsExactly(2);
   }
 
   @Test

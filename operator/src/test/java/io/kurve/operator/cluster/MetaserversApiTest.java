@@ -2,6 +2,7 @@ package io.kurve.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.apps.DaemonSet;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
@@ -18,6 +19,30 @@ import org.junit.jupiter.api.Test;
 
 class MetaserversApiTest extends WorldFixture {
   private static final String SMALL = "etcd: {members: 1}, mds: {replicas: 1},";
+
+  @Test
+  void theyGetTheSettingsOfRecoveryPoints() {
+    world.apply(SMALL + "fileSystems: {recoveryPoints: 6, recoveryPointKeySecret: points},");
+    world.settle();
+
+    PodSpec pod =
+        world
+            .owned()
+            .of(Deployment.class, PodRole.METASERVER)
+            .getFirst()
+            .getSpec()
+            .getTemplate()
+            .getSpec();
+    assertThat(pod.getContainers().getFirst().getArgs())
+        .endsWith(
+            "--recovery-points",
+            "6",
+            "--recovery-point-key-file",
+            "/etc/kurve-encryption/encryption-key");
+    assertThat(pod.getVolumes())
+        .anyMatch(volume ->
+            volume.getSecret() != null && volume.getSecret().getSecretName().equals("points"));
+  }
 
   @Test
   void theyFollowTheMdsToAnImageThatHasThemAndBack() {

@@ -16,6 +16,7 @@ import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimState;
 import io.kurve.operator.api.KurveSchedule.ClaimStatus;
+import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
@@ -325,21 +326,56 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  void aSharedClaimIsBackedUpAndExpiredAlsoAfterARollback() {
+    world.engine.serve(3, "files", Optional.empty());
+    claim("files", handle("fs:3"), "yes");
+    schedule(BACKUPS);
+    run();
+    String first = entry("files").lastSnapshot();
+    assertThat(podOf(backupJob()).getInitContainers().getFirst().getArgs())
+        .startsWith("fs", "backup", "create", first)
+        .contains("--label=kurve.io/claim=files", KEY_FILE);
+    assertThat(arguments(backupJob())).startsWith("fs", "backup", "prune", "files");
+    succeed(backupJob(), "");
+    world.backupPass();
+
+    world.engine.rollBack(3, 9);
+    run();
+    succeed(backupJob(), "");
+    world.backupPass();
+
+    assertThat(entry("files").state()).isEqualTo(ClaimState.Succeeded);
+    assertThat(world.engine.fileSystemSnapshots)
+        .singleElement()
+        .matches(kept -> kept.fileSystem() == 9 && !kept.fullName().equals(first));
+    world.reconciliation();
+    assertThat(
+            world
+                .admin
+                .resources(KurveVolume.class)
+                .withName("files")
+                .require()
+                .getStatus()
+                .handle())
+        .isEqualTo(handle("fs:3"));
+  }
+
+  @Test
   void whatCannotBeBackedUpIsReported() {
     claim("data", handle("7"), "yes");
-    claim("files", handle("fs:3"), "yes");
+
     claim("foreign", "00000000-0000-0000-0000-000000000009:7", "yes");
     world.create(claimText("pretender", tenant + "-data", "yes"));
     schedule("keepSnapshots: 1");
     run();
     assertThat(schedule().getStatus().claims())
         .map(ClaimStatus::name)
-        .containsExactly("data", "files", "foreign");
+        .containsExactly("data", "foreign");
     assertThat(entry("data").state()).isEqualTo(ClaimState.Succeeded);
     assertThat(entry("foreign").state()).isEqualTo(ClaimState.NotBackedUp);
     assertThat(readiness().reason()).isEqualTo(Reason.NotBackedUp);
-    assertThat(readiness().message()).contains("shared file system");
-    assertThat(events("files")).containsExactly("NotBackedUp");
+    assertThat(readiness().message()).contains("not one of this KurveCluster");
+    assertThat(events("foreign")).containsExactly("NotBackedUp");
 
     world.engine.poolIsFull = true;
     run();

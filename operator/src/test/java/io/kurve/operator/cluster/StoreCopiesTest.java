@@ -2,6 +2,7 @@ package io.kurve.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.operator.api.ObjectStoreSpec;
 import java.util.HashMap;
 import java.util.List;
@@ -79,6 +80,19 @@ class StoreCopiesTest {
     StoreCopies moved = copies(before, store("a", "http://two"));
     assertThat(moved.offered()).isEmpty();
     assertThat(moved.removed()).map(StoreCopy::secrets).containsExactly(KEYS);
+  }
+
+  @Test
+  void aRemovedStoreIsNeededForTheSnapshotsOfAPurgedFileSystem() {
+    StoreCopies copies = copies(copies(List.of(), store("a", "http://one")).offered());
+    StoreCopy removed = copies.removed().getFirst();
+    List<SharedFileSystem> retained =
+        List.of(
+            FileSystemFixture.of(
+                3, SharedFileSystem.State.RETAINED, Optional.of(removed.bucket()), List.of()));
+
+    assertThat(copies.dependents(removed, retained)).isEqualTo(retained);
+    assertThat(copies.finding(retained).message()).contains("its snapshots and its clones");
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Session;
+import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.FailoverSpec;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 class ClusterViewTest {
   private static final UUID ID = new UUID(1, 1);
-  private static final Handle FILES = new Handle.Shared(new FileSystemHandle(new ClusterId(ID), 7));
+  private static final StorageHandle FILES = new FileSystemHandle(new ClusterId(ID), 7);
   private static final Map<String, Boolean> BOTH = Map.of("a", false, "b", false);
 
   @Test
@@ -71,7 +72,7 @@ class ClusterViewTest {
             List.of(volume),
             List.of(),
             Map.of());
-    Handle old = new Handle.Block(new VolumeHandle(new ClusterId(ID), new VolumeId(2)));
+    StorageHandle old = new VolumeHandle(new ClusterId(ID), new VolumeId(2));
 
     assertThat(view.publication(old, "a")).isEqualTo(4);
   }

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Claim;
+import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metadata.SharedFileSystem.State;
 import io.kurve.operator.api.KurveSchedule;
+import io.kurve.operator.cluster.FileSystemFixture;
 import io.kurve.operator.metrics.Inventory.Binding;
 import java.time.Instant;
 import java.util.List;
@@ -62,5 +65,20 @@ class ClaimAnnouncementsTest {
             new Claim(new VolumeId(1), "shop", "data", List.of(succeeded)),
             new Claim(new VolumeId(2), "shop", "new", List.of(failed)),
             new Claim(new VolumeId(3), "shop", "files", List.of()));
+  }
+
+  @Test
+  void aClaimFollowsTheRollbackOfItsFileSystem() {
+    Claim block = new Claim(new VolumeId(1), "shop", "data", List.of());
+    List<SharedFileSystem> fileSystems =
+        List.of(
+            FileSystemFixture.of(3, State.RETAINED, Optional.empty(), List.of()),
+            FileSystemFixture.of(9, State.READY, Optional.empty(), List.of(3L)));
+
+    assertThat(
+            ClaimAnnouncements.afterRollbacks(
+                List.of(block, new Claim(new VolumeId(3), "shop", "files", List.of())),
+                fileSystems))
+        .containsExactly(block, new Claim(new VolumeId(9), "shop", "files", List.of()));
   }
 }

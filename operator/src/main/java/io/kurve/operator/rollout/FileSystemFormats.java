@@ -1,0 +1,62 @@
+package io.kurve.operator.rollout;
+
+import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.operator.api.FileSystemsSpec;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.cluster.Answer;
+import io.kurve.operator.cluster.Reconciliation;
+import io.kurve.operator.kubernetes.Finding;
+import java.util.List;
+import java.util.Optional;
+
+/** Raises shared file systems to {@code spec.fileSystems.formatVersion}, after a rollout. */
+public final class FileSystemFormats {
+  public static final String CONDITION = "FileSystemsUpToDate";
+
+  /** So that a pass over many file systems stays short. */
+  private static final int MAX_UPGRADES_PER_PASS = 64;
+
+  private FileSystemFormats() {}
+
+  /**
+   * @param rollout holds when all pods and the cluster's format match the spec
+   */
+  public static Finding follow(
+      Reconciliation reconciliation, List<SharedFileSystem> all, Finding rollout) {
+    List<SharedFileSystem> old =
+        all.stream()
+            .filter(one -> one.state() == SharedFileSystem.State.READY)
+            .filter(one -> one.format() < SharedFileSystem.NEWEST_FORMAT)
+            .toList();
+    int wanted =
+        Optional.ofNullable(reconciliation.spec().fileSystems())
+            .map(FileSystemsSpec::formatVersion)
+            .orElse(SharedFileSystem.FIRST_FORMAT);
+    if (!old.isEmpty() && wanted < SharedFileSystem.NEWEST_FORMAT) {
+      return Finding.not(
+          Reason.NotSelected,
+          "some shared file systems have format %d, such as %s — for snapshots and backups, set spec.fileSystems.formatVersion to %d"
+              .formatted(
+                  old.getFirst().format(), old.getFirst().name(), SharedFileSystem.NEWEST_FORMAT));
+    }
+    if (!old.isEmpty() && !rollout.holds()) {
+      return waits(old.getFirst(), "the rollout is not complete");
+    }
+    for (SharedFileSystem fileSystem : old.stream().limit(MAX_UPGRADES_PER_PASS).toList()) {
+      Answer<SharedFileSystem> answer =
+          Answer.of(reconciliation.engine().fileSystems().upgradeFileSystem(fileSystem.id()));
+      if (answer.failure().isPresent()) {
+        return waits(fileSystem, answer.trouble());
+      }
+    }
+    return old.size() > MAX_UPGRADES_PER_PASS
+        ? waits(old.get(MAX_UPGRADES_PER_PASS), "other file systems come first")
+        : Finding.good("no shared file system has an older format");
+  }
+
+  private static Finding waits(SharedFileSystem fileSystem, String cause) {
+    return Finding.not(
+        Reason.RollWaits,
+        "the upgrade of file system %s is waiting: %s".formatted(fileSystem.name(), cause));
+  }
+}
