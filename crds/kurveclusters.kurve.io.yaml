@@ -308,7 +308,7 @@ spec:
                   recoveryPoints:
                     description: "How many hourly recovery points each file system\
                       \ in S3 keeps in its bucket. Defaults to 24; with 0, none are\
-                      \ made. A change restarts the metaservers."
+                      \ made or deleted. A change restarts the metaservers."
                     maximum: 200.0
                     minimum: 0.0
                     type: "integer"

@@ -43,7 +43,7 @@ public record FileSystemsSpec(
         @ValidationRule(value = "self >= oldSelf", message = "the format can't be lowered")
         @Nullable Integer formatVersion,
     @JsonPropertyDescription(
-            "How many hourly recovery points each file system in S3 keeps in its bucket. Defaults to 24; with 0, none are made. A change restarts the metaservers.")
+            "How many hourly recovery points each file system in S3 keeps in its bucket. Defaults to 24; with 0, none are made or deleted. A change restarts the metaservers.")
         @Min(0)
         @Max(200)
         @Nullable Integer recoveryPoints,
