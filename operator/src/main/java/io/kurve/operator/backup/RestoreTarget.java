@@ -23,6 +23,9 @@ import java.util.Optional;
 record RestoreTarget(String volume, String namespace, String claim) {
   private static final String VOLUME = "kurve.io/restore";
 
+  /** As many as {@code kurve fs backup restore} keeps. */
+  private static final int SHORTENED_NAME_CHARACTERS = 30;
+
   static RestoreTarget of(KurveRestore restore) {
     Optional<KurveRestore.Target> target = Optional.ofNullable(restore.getSpec().target());
     return new RestoreTarget(
@@ -86,7 +89,11 @@ record RestoreTarget(String volume, String namespace, String claim) {
     return found.state() == Volume.State.ACTIVE && found.name().equals(volume);
   }
 
+  /** A file system's volumes have a shortened name, and a second prefix while they are filled. */
   boolean isPartial(Volume found) {
-    return found.state() == Volume.State.ACTIVE && found.name().startsWith("restoring-" + volume);
+    return found.state() == Volume.State.ACTIVE
+        && found
+            .name()
+            .matches("(restoring-){1,2}" + volume.substring(0, SHORTENED_NAME_CHARACTERS) + ".*");
   }
 }
