@@ -53,6 +53,7 @@ public final class Assignments {
   private final BooleanSupplier serving;
   private final Metaservers metaservers;
   private final CreationFailures failures;
+  private final Rebalancing rebalancing;
   private boolean ticking;
   private boolean deciding;
   private long lastTickNanos;
@@ -69,6 +70,7 @@ public final class Assignments {
     this.serving = serving;
     this.metaservers = new Metaservers(context.loop());
     this.failures = new CreationFailures(context.loop());
+    this.rebalancing = new Rebalancing(this, context.loop());
   }
 
   /** Whenever the image has been read. */
@@ -161,6 +163,11 @@ public final class Assignments {
       if (changes.size() < AT_ONCE) {
         changes.addAll(step(fileSystem, load));
       }
+    }
+    if (changes.isEmpty()) {
+      rebalancing
+          .next(table.all(), load)
+          .ifPresent(one -> changes.addAll(release(one, "another metaserver has fewer")));
     }
     return new Decision<>(changes, () -> !changes.isEmpty());
   }
