@@ -27,7 +27,7 @@ import java.util.concurrent.CompletionStage;
  * request that is repeated at a successor is applied once. Each call with a request number must be
  * followed by {@link #answered}, also if it fails.
  *
- * <p>The kernel checks permissions and truncates with SETATTR. Directories need no handles.
+ * <p>The kernel checks permissions and truncates with SETATTR.
  */
 public interface FileOperations {
   /** An open flag beside those of open(2): the handle must use the kernel's pages. */
@@ -42,6 +42,9 @@ public interface FileOperations {
   record Opened(long handle, Attributes attributes, boolean keepPages, boolean direct) {}
 
   Attributes lookup(long parent, ByteString name);
+
+  /** Never waits for a server. If it is empty, call {@link #lookup}. */
+  Optional<Attributes> lookupAtOnce(long parent, ByteString name);
 
   /** Size and times include the writes that are not committed yet. */
   Attributes getAttributes(long inode);
@@ -134,6 +137,9 @@ public interface FileOperations {
 
   /** FLUSH, which the kernel sends for each close(2). Releases the owner's fcntl locks. */
   void flush(long inode, long handle, long lockOwner);
+
+  /** Never waits for a server. If it returns false, call {@link #flush}. */
+  boolean flushAtOnce(long inode, long handle);
 
   void fsync(long inode, long handle);
 

@@ -14,6 +14,7 @@ import io.kurve.fsclient.session.AccessTimes;
 import io.kurve.fsclient.session.FileState;
 import io.kurve.fsclient.session.Handles;
 import io.kurve.fsclient.session.Inodes;
+import io.kurve.fsclient.session.LeasedNames;
 import io.kurve.fsclient.session.MountContext;
 import io.kurve.fsclient.v1.Handle;
 import io.kurve.fsclient.write.Uploads;
@@ -29,7 +30,6 @@ import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.InodeRef;
 import io.kurve.fsprotocol.v1.Link;
 import io.kurve.fsprotocol.v1.Lock;
-import io.kurve.fsprotocol.v1.Lookup;
 import io.kurve.fsprotocol.v1.Make;
 import io.kurve.fsprotocol.v1.ReadDirectory;
 import io.kurve.fsprotocol.v1.Remove;
@@ -62,6 +62,7 @@ final class MountedFiles implements FileOperations {
   private final Writes writes;
   private final Uploads uploads;
   private final Locks locks;
+  private final LeasedNames names;
   private final XattrReads xattrs;
   private final AccessTimes accessTimes;
   private final FileSystemMetrics.OfMount meter;
@@ -84,12 +85,20 @@ final class MountedFiles implements FileOperations {
     this.uploads = uploads;
     this.accessTimes = accessTimes;
     this.locks = new Locks(mount, inodes, uploads);
+    this.names = new LeasedNames(mount, inodes);
     this.xattrs = new XattrReads(inodes);
   }
 
   @Override
   public Attributes lookup(long parent, ByteString name) {
-    return call("lookup", () -> attributesOf(askDirectory(lookupOf(parent, name))));
+    return call("lookup", () -> attributesOf(ofDirectory(names.lookup(parent, name))));
+  }
+
+  @Override
+  public Optional<Attributes> lookupAtOnce(long parent, ByteString name) {
+    return names
+        .find(parent, name)
+        .map(found -> call("lookup", () -> accessTimes.complete(inodes.complete(found))));
   }
 
   @Override
@@ -148,7 +157,7 @@ final class MountedFiles implements FileOperations {
   @Override
   public DirectoryPage readDirectory(ReadDirectory page) {
     DirectoryPage listed =
-        call("readdir", () -> askDirectory(request().setReadDirectory(page)).getDirectory());
+        call("readdir", () -> ErrnoException.check(ofDirectory(names.list(page))).getDirectory());
     reads.noteListing(listed);
     return listed;
   }
@@ -316,6 +325,19 @@ final class MountedFiles implements FileOperations {
   }
 
   @Override
+  public boolean flushAtOnce(long inode, long handle) {
+    synchronized (mount.ledger()) {
+      if (inodes.test(inode, file -> !file.pending.isEmpty())
+          || !mount.ledger().state().lockOwners(inode).isEmpty()) {
+        return false;
+      }
+      // Without pending data and locks, the flush has nothing to wait for.
+      flush(inode, handle, 0);
+      return true;
+    }
+  }
+
+  @Override
   public void fsync(long inode, long handle) {
     runOnFile("fsync", inode, file -> sync(file, handle));
   }
@@ -402,7 +424,7 @@ final class MountedFiles implements FileOperations {
   /** The name may be gone because this is a resent rename; the rename itself tells. */
   private void drain(long parent, ByteString name) {
     if (!uploads.isIdle()) {
-      FileReply found = mount.session().call(lookupOf(parent, name));
+      FileReply found = names.lookup(parent, name);
       if (found.getErrno() == 0) {
         drain(found.getAttributes().getInode());
       }
@@ -435,16 +457,12 @@ final class MountedFiles implements FileOperations {
 
   private FileReply changeNames(long request, FileRequest.Builder change) {
     return inodes.learnFrom(() -> {
-      FileReply reply = mount.session().change(request, change);
+      FileReply reply = names.change(change, () -> mount.session().change(request, change));
       if (reply.getErrno() == 0 && reply.getChangedCount() == 0) {
         inodes.forgetAllAttributes();
       }
       return ofDirectory(reply);
     });
-  }
-
-  private FileReply askDirectory(FileRequest.Builder request) {
-    return ErrnoException.check(ofDirectory(inodes.learnFrom(() -> mount.session().call(request))));
   }
 
   /** A removed directory has no names, whether or not the metaserver has deleted its inode yet. */
@@ -475,10 +493,6 @@ final class MountedFiles implements FileOperations {
 
   private Attributes attributesOf(FileReply reply) {
     return accessTimes.complete(inodes.complete(ErrnoException.check(reply).getAttributes()));
-  }
-
-  private static FileRequest.Builder lookupOf(long parent, ByteString name) {
-    return request().setLookup(Lookup.newBuilder().setParent(parent).setName(name));
   }
 
   private static FileRequest.Builder request() {

@@ -25,6 +25,7 @@ final class AttributeCache {
   private final SequencedMap<Long, Cached> entries = new LinkedHashMap<>();
   private long stamp;
   private long forgottenUpTo;
+  private long generation;
 
   AttributeCache(Lifetime lifetime) {
     this.lifetime = lifetime;
@@ -54,7 +55,13 @@ final class AttributeCache {
     store(inode, Optional.empty(), 0);
   }
 
+  /** Rises whenever all entries are forgotten. */
+  synchronized long generation() {
+    return generation;
+  }
+
   synchronized void forgetAll() {
+    generation++;
     entries.clear();
     forgottenUpTo = ++stamp;
   }

@@ -165,6 +165,14 @@ public final class Inodes {
     }
   }
 
+  AttributeCache attributeCache() {
+    return cache;
+  }
+
+  RemovedInodes removed() {
+    return removed;
+  }
+
   public void forgetAttributes(long inode) {
     cache.forget(inode);
   }

@@ -3,6 +3,7 @@ package io.kurve.fsclient.mount;
 import io.kurve.core.time.EventLoop;
 import java.time.Duration;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -11,9 +12,15 @@ final class TestClock implements EventLoop {
   private final EventLoop loop;
   private final AtomicLong skippedNanos = new AtomicLong();
   private final Map<Runnable, Long> due = new ConcurrentHashMap<>();
+  private volatile OptionalLong stoppedAt = OptionalLong.empty();
 
   TestClock(EventLoop loop) {
     this.loop = loop;
+  }
+
+  /** From now on, only {@link #skip} moves the time. Timers still fire in real time. */
+  void stop() {
+    stoppedAt = OptionalLong.of(loop.nanoTime());
   }
 
   void skip(Duration time) {
@@ -27,7 +34,7 @@ final class TestClock implements EventLoop {
 
   @Override
   public long nanoTime() {
-    return loop.nanoTime() + skippedNanos.get();
+    return stoppedAt.orElseGet(loop::nanoTime) + skippedNanos.get();
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.metaserver.maintenance.Maintenance;
 import io.kurve.metaserver.maintenance.Ownership;
 import io.kurve.metaserver.memory.TaskLimit;
+import io.kurve.metaserver.namespace.Leases;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.store.MemoryStore;
 import io.kurve.testkit.failure.HaltingFaultHandler;
@@ -37,6 +38,7 @@ final class TestFileSystem implements AutoCloseable {
   final FaultySlices slices = new FaultySlices();
   final TestClock clock;
   final Namespace namespace;
+  final Leases leases;
   private final Path root;
   private final HaltingFaultHandler faults = new HaltingFaultHandler();
   private final ThreadEventLoop loop = new ThreadEventLoop("test", faults).start();
@@ -57,6 +59,7 @@ final class TestFileSystem implements AutoCloseable {
             new SeededRandom(1),
             quotaBytes,
             SharedFileSystem.CacheMode.THROUGH);
+    this.leases = new Leases(namespace, clock);
   }
 
   TestHost mount(String name) {

@@ -116,7 +116,7 @@ final class TestHost {
     return request -> {
       own.add(request);
       CompletionStage<FileReply> reply =
-          intercept.apply(request).orElseGet(() -> fileSystem.namespace.call(request));
+          intercept.apply(request).orElseGet(() -> fileSystem.leases.call(request));
       if (killedDuring.test(request)) {
         Stages.await(reply);
         kill();

@@ -108,7 +108,7 @@ record Batches(Records records, Quota quota, long session, long maxInlineBytes) 
         records.header().getInlineBytes() + InlineSlices.charge(slice) > maxInlineBytes);
   }
 
-  private static long inodeOf(Batch.Step step) {
+  static long inodeOf(Batch.Step step) {
     return step.hasCommit() ? step.getCommit().getInode() : step.getAppend().getInode();
   }
 }

@@ -11,7 +11,6 @@ import io.kurve.fsprotocol.v1.Fallocate;
 import io.kurve.fsprotocol.v1.Link;
 import io.kurve.fsprotocol.v1.Lock;
 import io.kurve.fsprotocol.v1.Make;
-import io.kurve.fsprotocol.v1.ReadDirectory;
 import io.kurve.fsprotocol.v1.Remove;
 import io.kurve.fsprotocol.v1.Rename;
 import io.kurve.fsprotocol.v1.SetAttributes;
@@ -69,6 +68,7 @@ final class FileCalls {
   private final LongConsumer invalidateAttributes;
   private final KernelAttributes cached;
   private final DirectoryNodes nodes;
+  private final Listings listings;
   private final XattrCalls xattrs;
   private final OpenFlags openFlags = OpenFlags.ofKernel(System.getProperty("os.version"));
 
@@ -82,6 +82,7 @@ final class FileCalls {
     this.invalidateAttributes = invalidateAttributes;
     this.nodes = new DirectoryNodes(invalidateAttributes);
     this.cached = new KernelAttributes(files.inodesInUse(), invalidateAttributes);
+    this.listings = new Listings(files::readDirectory, cached::ticket, System::nanoTime);
   }
 
   /** Whether {@link #answer} is known not to wait, so that the request needs no thread. */
@@ -92,11 +93,27 @@ final class FileCalls {
     };
   }
 
-  /** The error for a request that needs no thread, because its failure is known without waiting. */
-  Optional<Errno> immediateRefusal(KernelRequest request) {
-    return request.opcode() == FuseWire.GETXATTR
-        ? xattrs.immediateRefusal(request)
-        : Optional.empty();
+  /** Saves the hand-off to a thread if the answer happens to need no server. */
+  Optional<byte[]> answerAtOnce(KernelRequest request) {
+    return switch (request.opcode()) {
+      case FuseWire.LOOKUP -> lookupAtOnce(request);
+      case FuseWire.FLUSH ->
+          files.flushAtOnce(request.inode(), request.u64(0))
+              ? Optional.of(FileReplies.empty())
+              : Optional.empty();
+      case FuseWire.READDIRPLUS ->
+          listings
+              .buffered(request.u64(0), request.u64(8))
+              .map(entries -> FileReplies.directory(entries, request.u32(16)));
+      case FuseWire.GETXATTR -> {
+        Optional<Errno> refusal = xattrs.immediateRefusal(request);
+        if (refusal.isPresent()) {
+          throw new ErrnoException(refusal.get());
+        }
+        yield Optional.empty();
+      }
+      default -> Optional.empty();
+    };
   }
 
   /**
@@ -136,10 +153,11 @@ final class FileCalls {
       case FuseWire.FALLOCATE -> done(() -> fallocate(request));
       case FuseWire.LSEEK ->
           FileReplies.offset(files.seek(inode, request.u64(8), request.u32(16) == SEEK_HOLE));
-      case FuseWire.OPENDIR -> FileReplies.openedDirectory();
+      case FuseWire.OPENDIR -> FileReplies.openedDirectory(number);
+      case FuseWire.RELEASEDIR -> done(() -> listings.release(request.u64(0)));
       case FuseWire.READDIRPLUS -> readDirectory(request);
       // A change of names is durable when it is answered.
-      case FuseWire.FSYNCDIR, FuseWire.RELEASEDIR, FuseWire.DESTROY -> FileReplies.empty();
+      case FuseWire.FSYNCDIR, FuseWire.DESTROY -> FileReplies.empty();
       case FuseWire.STATFS -> FileReplies.statistics(files.usage());
       case FuseWire.GETXATTR -> xattrs.get(request);
       case FuseWire.LISTXATTR -> FileReplies.sized(files.listXattrs(inode), request.u32(0));
@@ -197,10 +215,23 @@ final class FileCalls {
     return entry(request, name, () -> files.lookup(request.inode(), name));
   }
 
+  private Optional<byte[]> lookupAtOnce(KernelRequest request) {
+    ByteString name = request.name(0);
+    long ticket = cached.ticket();
+    long moves = nodes.ticket();
+    return files
+        .lookupAtOnce(request.inode(), name)
+        .map(file -> entry(request, name, file, ticket, moves));
+  }
+
   private byte[] entry(KernelRequest request, ByteString name, Supplier<Attributes> call) {
     long ticket = cached.ticket();
     long moves = nodes.ticket();
-    Attributes file = call.get();
+    return entry(request, name, call.get(), ticket, moves);
+  }
+
+  private byte[] entry(
+      KernelRequest request, ByteString name, Attributes file, long ticket, long moves) {
     long node =
         nodes.found(
             new Place(request.node(), name),
@@ -326,17 +357,12 @@ final class FileCalls {
   }
 
   private byte[] readDirectory(KernelRequest request) {
-    int space = request.u32(16);
-    ReadDirectory page =
-        ReadDirectory.newBuilder()
-            .setInode(request.inode())
-            .setAfterCookie(request.u64(8))
-            .setLimit(space / FileReplies.LEAST_ENTRY_BYTES)
-            .build();
-    if (page.getAfterCookie() == 0) {
+    long afterCookie = request.u64(8);
+    if (afterCookie == 0) {
       files.accessed(request.inode(), request.u32(32));
     }
-    return FileReplies.directory(files.readDirectory(page).getEntriesList(), space);
+    return FileReplies.directory(
+        listings.read(request.inode(), request.u64(0), afterCookie), request.u32(16));
   }
 
   private static SetAttributes change(KernelRequest request) {

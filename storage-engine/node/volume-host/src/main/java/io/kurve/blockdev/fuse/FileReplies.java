@@ -22,9 +22,6 @@ final class FileReplies {
 
   private static final int DIRENT_BYTES = 24;
 
-  /** An entry of READDIRPLUS whose name has up to 8 bytes. */
-  static final int LEAST_ENTRY_BYTES = FuseWire.ENTRY_OUT_BYTES + DIRENT_BYTES + 8;
-
   /** How long the kernel may keep attributes. Names get no lifetime at all (rule F22). */
   private static final long VALID_SECONDS = 1;
 
@@ -57,9 +54,9 @@ final class FileReplies {
     return putOpened(body(FuseWire.OPEN_OUT_BYTES), file).array();
   }
 
-  /** fuse_open_out without a handle, and without the flag that has the kernel cache listings. */
-  static byte[] openedDirectory() {
-    return new byte[FuseWire.OPEN_OUT_BYTES];
+  /** fuse_open_out without the flag that has the kernel cache listings. */
+  static byte[] openedDirectory(long handle) {
+    return body(FuseWire.OPEN_OUT_BYTES).putLong(handle).array();
   }
 
   /** fuse_entry_out and fuse_open_out */

@@ -9,10 +9,10 @@ import io.kurve.fsclient.Posix;
 import io.kurve.fsclient.SuspendedException;
 import java.lang.foreign.MemorySegment;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -133,19 +133,36 @@ final class FileRequests {
       case FuseWire.WRITE -> start(call, () -> write(call));
       case FuseWire.GETLK, FuseWire.SETLK -> startAfterReleases(call);
       default -> {
-        Optional<Errno> refusal = calls.immediateRefusal(call.request());
-        if (refusal.isPresent()) {
-          fail(call.request(), refusal.get().number());
-          pool.giveBack(call.buffer());
-        } else if (call.waitsForLock() && !call.repeated() && running.size() >= MAX_LOCK_WAITS) {
+        if (call.waitsForLock() && !call.repeated() && running.size() >= MAX_LOCK_WAITS) {
           fail(call.request(), Errno.ENOLCK.number());
           pool.giveBack(call.buffer());
-        } else if (!FileCalls.isImmediate(call.request())) {
-          start(call, () -> answer(call));
-        } else if (guarded(call.request(), () -> answer(call))) {
-          pool.giveBack(call.buffer());
+        } else {
+          answerOrStart(call);
         }
       }
+    }
+  }
+
+  /** What needs no server is answered on the reader's thread. */
+  private void answerOrStart(Running call) {
+    KernelRequest request = call.request();
+    AtomicBoolean waits = new AtomicBoolean();
+    Runnable atOnce =
+        () -> {
+          if (FileCalls.isImmediate(request)) {
+            answer(call);
+          } else {
+            calls
+                .answerAtOnce(request)
+                .ifPresentOrElse(
+                    body -> replies.send(request.unique(), 0, body), () -> waits.set(true));
+          }
+        };
+    boolean handled = guarded(request, atOnce);
+    if (waits.get()) {
+      start(call, () -> answer(call));
+    } else if (handled) {
+      pool.giveBack(call.buffer());
     }
   }
 
