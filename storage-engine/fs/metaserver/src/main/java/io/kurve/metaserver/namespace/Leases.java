@@ -205,6 +205,7 @@ public final class Leases implements FileMetadata {
           SEEK,
           LIST_ANCESTORS,
           CHECK_DATA,
+          MAKE_RECOVERY_POINT,
           TEST_LOCK,
           GET_USAGE,
           ALLOCATE_SLICE_IDS,

@@ -25,6 +25,7 @@ import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.metaserver.maintenance.Maintenance;
 import io.kurve.metaserver.maintenance.Ownership;
 import io.kurve.metaserver.maintenance.SnapshotChores;
+import io.kurve.metaserver.namespace.Leases;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.recovery.PointKeeper;
 import io.kurve.metaserver.slices.VolumeSlices;
@@ -45,8 +46,8 @@ import org.slf4j.LoggerFactory;
  * The parts of one file system, wired on the event loop.
  *
  * <pre>
- *   maintenance --> namespace --> tree --> metadata volume
- *        +--> slices --> the bucket, or the data volume
+ *   leases --> maintenance --> namespace --> tree --> metadata volume
+ *                   +--> slices --> the bucket, or the data volume
  * </pre>
  */
 final class OpenFileSystem implements AutoCloseable {
@@ -65,6 +66,7 @@ final class OpenFileSystem implements AutoCloseable {
 
   private final EventLoop loop;
   private final Parts parts;
+  private final Leases leases;
   private final SharedFileSystem opened;
   private final Deque<Runnable> closers;
 
@@ -79,6 +81,8 @@ final class OpenFileSystem implements AutoCloseable {
     this.loop = loop;
     this.parts = parts;
     this.closers = closers;
+    this.leases = new Leases(parts.maintenance(), loop);
+    closers.push(() -> awaitClose("the leases of " + opened.name(), leases.close()));
     this.opened = opened;
     this.copied = opened;
   }
@@ -268,10 +272,7 @@ final class OpenFileSystem implements AutoCloseable {
   }
 
   FileMetadata metadata() {
-    return parts
-        .points()
-        .map(points -> points.before(parts.maintenance()))
-        .orElse(parts.maintenance());
+    return parts.points().map(points -> points.before(leases)).orElse(leases);
   }
 
   Optional<Problem> overduePoint() {
