@@ -112,7 +112,7 @@ public final class Importer {
     } catch (KurveException failure) {
       // A purge deletes objects that are being read.
       if (failure.code() == ErrorCode.BAD_STORE) {
-        requireListed(source, point);
+        requireListed(source, found.point());
       }
       throw failure;
     }
