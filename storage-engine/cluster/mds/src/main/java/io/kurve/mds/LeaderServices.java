@@ -154,13 +154,15 @@ final class LeaderServices {
             image.table(RepairTable.class)::leaving);
     Drains drains = new Drains(context);
     Volumes volumes = new Volumes(context, leases, fencing, purge, bin, behind, drains, spaces);
+    SpareSlots spareSlots = new SpareSlots(context, detector);
     Heartbeats heartbeats =
         new Heartbeats(
             context,
             detector,
             behind,
             new LeaderTransfers(context)::of,
-            new SpareSlots(context, detector)::of,
+            spareSlots::of,
+            spareSlots::metadataReserve,
             image.table(RepairTable.class)::limits);
     this.permits = new StopPermits(context, detector);
     this.moves =

@@ -44,6 +44,7 @@ final class FakeMetaserver {
   Optional<BucketFault> bucketFault = Optional.empty();
   int newestFormat = SharedFileSystem.NEWEST_FORMAT;
   boolean confirmsPins = true;
+  Optional<String> damage = Optional.empty();
   boolean paused;
   boolean stopping;
   private final TestCluster cluster;
@@ -80,6 +81,9 @@ final class FakeMetaserver {
                     formats.getOrDefault(id.fileSystem(), SharedFileSystem.FIRST_FORMAT),
                     new SharedFileSystem.Pins(
                         pins.getOrDefault(id.fileSystem(), Map.of()).keySet(), 0))));
+    if (damage.isPresent()) {
+      reports.replaceAll((_, _) -> Report.notServing(damage));
+    }
     var _ =
         registry()
             .metaserverHeartbeat(

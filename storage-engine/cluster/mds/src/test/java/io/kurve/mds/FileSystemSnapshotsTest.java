@@ -8,6 +8,8 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.SnapshotId;
 import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.Ancestry.Ancestor;
+import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
+import io.kurve.core.metadata.ChunkserverRegistry.MetadataReserve;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.FileSystemSnapshot;
 import io.kurve.core.metadata.FileSystemSnapshot.Kind;
@@ -257,12 +259,41 @@ class FileSystemSnapshotsTest {
   }
 
   @Test
+  void aFileSystemThatIsTooDamagedToOpenCanBeRolledBack() {
+    FileSystemSnapshot snapshot = snapshot(create("home", Optional.empty()), "s");
+    server.damage = Optional.of("no superblock can be read");
+    cluster.run(A_WHILE);
+
+    assertThat(persist(() -> files().rollbackFileSystem("back", snapshot.id())).id())
+        .isNotEqualTo(snapshot.fileSystem());
+  }
+
+  @Test
+  void aFailedFirstStartDestroysOnlyACloneThatACallerWaitsFor() {
+    Source source = new Source.OfSnapshot(snapshot(create("web", BUCKET), "s").id());
+    server.paused = true;
+    assertThat(code(files().cloneFileSystem("r", newClone(source, "kept"))))
+        .isEqualTo(ErrorCode.UNAVAILABLE);
+    cluster.killMdsAndRestart();
+    server.bucketFailure = Optional.of("403");
+    server.paused = false;
+    cluster.run(A_WHILE);
+
+    var _ = code(files().cloneFileSystem("other", newClone(source, "failed")));
+    cluster.run(A_WHILE);
+
+    assertThat(all()).extracting(SharedFileSystem::name).containsExactly("web", "kept");
+  }
+
+  @Test
   void aRollbackWhoseFirstStartFailsIsTriedAgain() {
     FileSystemSnapshot snapshot = snapshot(create("web", BUCKET), "s");
     server.bucketFailure = Optional.of("403");
     assertThat(code(files().rollbackFileSystem("back", snapshot.id())))
         .isEqualTo(ErrorCode.UNAVAILABLE);
     cluster.run(A_WHILE);
+    assertThat(code(files().deleteFileSystem(snapshot.fileSystem(), Optional.empty(), false)))
+        .isEqualTo(ErrorCode.UNAVAILABLE);
 
     server.bucketFailure = Optional.empty();
     cluster.run(A_WHILE);
@@ -357,6 +388,28 @@ class FileSystemSnapshotsTest {
     cluster.run(A_WHILE);
     cluster.create("rest", room() - 48 * MIB);
     assertThat(code(startSnapshot("r", web, "t"))).isEqualTo(ErrorCode.NO_SPACE);
+  }
+
+  @Test
+  void otherVolumesAreNotOfferedTheSlotsOfTheMetadataReserve() {
+    cluster = TestCluster.started(3, 1);
+    server = new FakeMetaserver(cluster, "m-1");
+    SharedFileSystem web = create("web", BUCKET);
+    int unused = heartbeatReply().spareSlots().values().iterator().next();
+    SnapshotId snapshot = snapshot(web, "s").id();
+
+    HeartbeatReply reply = heartbeatReply();
+    assertThat(reply.spareSlots().values()).containsExactly(unused - 4 - 1);
+    assertThat(reply.metadataReserves().values())
+        .containsExactly(new MetadataReserve(Set.of(web.metadataVolume().id()), unused));
+
+    cluster.await(files().deleteFileSystemSnapshot(snapshot));
+    assertThat(heartbeatReply().spareSlots().values()).containsExactly(unused);
+  }
+
+  private HeartbeatReply heartbeatReply() {
+    cluster.run(A_WHILE);
+    return cluster.await(cluster.heartbeat(cluster.disk(1)));
   }
 
   @Test

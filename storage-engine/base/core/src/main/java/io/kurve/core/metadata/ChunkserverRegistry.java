@@ -8,6 +8,7 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.id.StoreStart;
+import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
 import java.time.Duration;
 import java.util.List;
@@ -118,6 +119,7 @@ public interface ChunkserverRegistry {
    *     can give to what is written after snapshots (rule 49), or {@link #CONTROL_FULL}; empty in
    *     format 1
    * @param rebuildBytesPerSecond as {@link RebuildLimits#bytesPerSecond}
+   * @param metadataReserves only for the copysets that have one
    */
   record HeartbeatReply(
       ChunkserverCommands.Authority authority,
@@ -127,7 +129,8 @@ public interface ChunkserverRegistry {
       boolean caughtUp,
       int format,
       Map<CopysetKey, Integer> spareSlots,
-      long rebuildBytesPerSecond) {
+      long rebuildBytesPerSecond,
+      Map<CopysetKey, MetadataReserve> metadataReserves) {
     /** A member's control area is full, so nothing may enlarge the copyset's layers. */
     public static final int CONTROL_FULL = -1;
 
@@ -138,7 +141,27 @@ public interface ChunkserverRegistry {
         List<CopysetPlacement> placements,
         Map<CopysetKey, ReplicaId> successors,
         boolean caughtUp) {
-      this(authority, founding, placements, successors, caughtUp, ClusterFormat.FIRST, Map.of(), 0);
+      this(
+          authority,
+          founding,
+          placements,
+          successors,
+          caughtUp,
+          ClusterFormat.FIRST,
+          Map.of(),
+          0,
+          Map.of());
+    }
+  }
+
+  /**
+   * The snapshotted metadata volumes of file systems may use slots that other volumes may not.
+   *
+   * @param spareSlots replaces the copyset's figure for these volumes
+   */
+  record MetadataReserve(Set<VolumeId> volumes, int spareSlots) {
+    public MetadataReserve {
+      volumes = Set.copyOf(volumes);
     }
   }
 }

@@ -20,6 +20,7 @@ import io.kurve.core.metadata.ChunkserverCommands.Authority;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
 import io.kurve.core.metadata.ChunkserverRegistry.DamagedStore;
 import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
+import io.kurve.core.metadata.ChunkserverRegistry.MetadataReserve;
 import io.kurve.core.metadata.ChunkserverRegistry.Newcomer;
 import io.kurve.core.metadata.ChunkserverRegistry.Registration;
 import io.kurve.core.metadata.ChunkserverReport;
@@ -314,6 +315,14 @@ public final class ChunkserverMessages {
                 HeartbeatAnswer.SpareSlots.newBuilder()
                     .setCopyset(PlaceMessages.copyset(copyset))
                     .setSlots(slots)));
+    new TreeMap<>(reply.metadataReserves())
+        .forEach((copyset, reserve) ->
+            answer.addMetadataReserves(
+                HeartbeatAnswer.MetadataReserve.newBuilder()
+                    .setCopyset(PlaceMessages.copyset(copyset))
+                    .addAllVolumes(
+                        reserve.volumes().stream().map(VolumeId::value).sorted().toList())
+                    .setSlots(reserve.spareSlots())));
     return answer.build();
   }
 
@@ -335,6 +344,14 @@ public final class ChunkserverMessages {
         .getSpareSlotsList()
         .forEach(
             spare -> spareSlots.put(PlaceMessages.copyset(spare.getCopyset()), spare.getSlots()));
+    Map<CopysetKey, MetadataReserve> reserves = new TreeMap<>();
+    for (HeartbeatAnswer.MetadataReserve one : answer.getMetadataReservesList()) {
+      reserves.put(
+          PlaceMessages.copyset(one.getCopyset()),
+          new MetadataReserve(
+              one.getVolumesList().stream().map(Ids::volume).collect(Collectors.toSet()),
+              one.getSlots()));
+    }
     return new HeartbeatReply(
         authority(answer.getAuthority()),
         founding,
@@ -343,7 +360,8 @@ public final class ChunkserverMessages {
         answer.getCaughtUp(),
         answer.hasFormat() ? answer.getFormat() : ClusterFormat.FIRST,
         spareSlots,
-        answer.getRebuildBytesPerSecond());
+        answer.getRebuildBytesPerSecond(),
+        reserves);
   }
 
   public static AuthorityRecord authority(Authority authority) {

@@ -7,6 +7,8 @@ import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.Ancestry.Ancestor;
+import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
+import io.kurve.core.metadata.ChunkserverRegistry.MetadataReserve;
 import io.kurve.core.metadata.FileSystemSnapshot;
 import io.kurve.core.metadata.FileSystemSnapshot.Kind;
 import io.kurve.core.metadata.FileSystemSnapshots.Adoption;
@@ -29,6 +31,7 @@ import io.kurve.core.metadata.SharedFileSystem.Metaserver;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.metadata.SharedFileSystem.State;
 import io.kurve.core.metadata.Snapshot;
+import io.kurve.protocol.convert.ChunkserverMessages;
 import io.kurve.protocol.handshake.Role;
 import java.time.Duration;
 import java.time.Instant;
@@ -178,6 +181,23 @@ class FileSystemSnapshotCallsTest extends ControlFixture {
     assertCall(
         null, () -> registry.pinOrderDone(ASSIGNMENT, order), "pinOrderDone", ASSIGNMENT, order);
     assertCall(null, () -> registry.flattened(ASSIGNMENT), "flattened", ASSIGNMENT);
+  }
+
+  @Test
+  void aMetadataReserveCrossesTheWireUnchanged() {
+    HeartbeatReply reply =
+        new HeartbeatReply(
+            Samples.AUTHORITY,
+            Map.of(),
+            List.of(),
+            Map.of(),
+            true,
+            3,
+            Map.of(Samples.COPYSET, 0),
+            0,
+            Map.of(Samples.COPYSET, new MetadataReserve(Set.of(new VolumeId(41)), 5)));
+
+    assertThat(ChunkserverMessages.answer(ChunkserverMessages.answer(reply))).isEqualTo(reply);
   }
 
   private void assertCall(

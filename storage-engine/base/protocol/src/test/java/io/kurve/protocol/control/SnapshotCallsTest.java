@@ -189,7 +189,8 @@ class SnapshotCallsTest extends ControlFixture {
                   81)),
           List.of());
   private static final HeartbeatReply HEARTBEAT =
-      new HeartbeatReply(AUTHORITY, Map.of(), List.of(), Map.of(), true, 2, Map.of(COPYSET, 40), 0);
+      new HeartbeatReply(
+          AUTHORITY, Map.of(), List.of(), Map.of(), true, 2, Map.of(COPYSET, 40), 0, Map.of());
 
   private final RecordedCalls server = fake.snapshots;
 

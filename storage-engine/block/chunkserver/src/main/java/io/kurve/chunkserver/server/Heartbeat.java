@@ -170,6 +170,7 @@ final class Heartbeat {
     }
     memory.save();
     memory.raiseFormat(reply.format());
+    copysets.extents().allowMetadata(reply.metadataReserves());
     copysets.extents().allow(reply.spareSlots());
     rebuilds.limitReceiving(reply.rebuildBytesPerSecond());
     addresses.learn(reply.placements()).forEach(introduction);

@@ -7,6 +7,7 @@ import io.kurve.chunkserver.layer.Pieces;
 import io.kurve.chunkserver.layer.RepackScan;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.core.id.CopysetKey;
+import io.kurve.core.metadata.ChunkserverRegistry.MetadataReserve;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.unit.ChunkserverHeap;
 import java.util.Collection;
@@ -120,6 +121,11 @@ public final class ExtentUpkeep {
   /** See {@link io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply#spareSlots}. */
   public void allow(Map<CopysetKey, Integer> spareSlots) {
     gate.allow(spareSlots);
+  }
+
+  /** See {@link MetadataReserve}. */
+  public void allowMetadata(Map<CopysetKey, MetadataReserve> reserves) {
+    gate.allowMetadata(reserves);
   }
 
   /**

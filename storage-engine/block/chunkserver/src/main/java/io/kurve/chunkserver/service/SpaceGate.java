@@ -7,8 +7,10 @@ import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.CopysetKey;
+import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.ReplicatedLogs.LogSpace;
 import io.kurve.core.metadata.ChunkserverRegistry;
+import io.kurve.core.metadata.ChunkserverRegistry.MetadataReserve;
 import io.kurve.core.unit.Geometry;
 import java.util.HashMap;
 import java.util.Map;
@@ -28,6 +30,7 @@ final class SpaceGate {
 
   private int blocksUnderWay;
   private volatile Map<CopysetKey, Integer> spareSlots = Map.of();
+  private Map<CopysetKey, MetadataReserve> metadataReserves = Map.of();
   private int usedWhenTold;
   private volatile boolean controlIsFull;
 
@@ -76,6 +79,7 @@ final class SpaceGate {
     }
     return reserve(
         machine.copyset(),
+        chunk.volume(),
         new Reserved(creates ? Optional.of(chunk.chunk()) : Optional.empty(), demand.blocks()),
         demand.freeBlocks());
   }
@@ -105,7 +109,8 @@ final class SpaceGate {
     return new Reserved(Optional.empty(), Geometry.BLOCKS_PER_CHUNK);
   }
 
-  private synchronized Admission reserve(CopysetKey copyset, Reserved wanted, long freeBlocks) {
+  private synchronized Admission reserve(
+      CopysetKey copyset, VolumeId volume, Reserved wanted, long freeBlocks) {
     int used = store.slotsUsed();
     boolean isFirst = wanted.chunk().filter(chunk -> !creating.containsKey(chunk)).isPresent();
     int free =
@@ -113,10 +118,7 @@ final class SpaceGate {
     if (isFirst && free < 0) {
       return new Full("can't take another chunk: all free slots are reserved");
     }
-    long spare =
-        Math.min(
-            free,
-            spareSlots.getOrDefault(copyset, Integer.MAX_VALUE) - Math.max(0, used - usedWhenTold));
+    long spare = Math.min(free, spareFor(copyset, volume) - Math.max(0, used - usedWhenTold));
     if (wanted.blocks() > 0
         && blocksUnderWay + wanted.blocks()
             > Math.max(0, spare) * Geometry.BLOCKS_PER_CHUNK + freeBlocks) {
@@ -125,6 +127,13 @@ final class SpaceGate {
     wanted.chunk().ifPresent(chunk -> creating.merge(chunk, 1, Integer::sum));
     blocksUnderWay += wanted.blocks();
     return wanted;
+  }
+
+  private int spareFor(CopysetKey copyset, VolumeId volume) {
+    MetadataReserve reserve = metadataReserves.get(copyset);
+    return reserve != null && reserve.volumes().contains(volume)
+        ? reserve.spareSlots()
+        : spareSlots.getOrDefault(copyset, Integer.MAX_VALUE);
   }
 
   void release(Reserved reserved) {
@@ -147,6 +156,11 @@ final class SpaceGate {
   synchronized void allow(Map<CopysetKey, Integer> spare) {
     spareSlots = spare;
     usedWhenTold = store.slotsUsed();
+  }
+
+  /** From the same reply as the figures of {@link #allow}. */
+  synchronized void allowMetadata(Map<CopysetKey, MetadataReserve> reserves) {
+    metadataReserves = reserves;
   }
 
   /** Whether this disk's control area has space for more extents and masks. */

@@ -17,6 +17,7 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverRegistry;
+import io.kurve.core.metadata.ChunkserverRegistry.MetadataReserve;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.SnapshotStep;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.LongStream;
@@ -169,6 +171,22 @@ class LeaderSnapshotsTest {
 
     Lineage first = new Lineage(Samples.VOLUME, 3, List.of(1L), Optional.empty());
     assertThat(step(first, new SnapshotStep.Drop(2))).isCompletedWithValue(true);
+    written(101, 0, 3);
+    assertReads(0, 3);
+  }
+
+  @Test
+  void onlyTheMetadataOfFileSystemsMayUseItsReserve() {
+    written(101, 0, 1);
+    takeSnapshot();
+    ExtentUpkeep extents = world.copysets.extents();
+    extents.allow(Map.of(Samples.COPYSET, 0));
+
+    extents.allowMetadata(
+        Map.of(Samples.COPYSET, new MetadataReserve(Set.of(new VolumeId(999)), 5)));
+    assertThat(write(101, 0, 2)).isEqualTo("NO_SPACE");
+
+    extents.allowMetadata(Map.of(Samples.COPYSET, new MetadataReserve(Set.of(Samples.VOLUME), 5)));
     written(101, 0, 3);
     assertReads(0, 3);
   }

@@ -15,7 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -54,6 +56,10 @@ public final class Assignments {
   private final Metaservers metaservers;
   private final CreationFailures failures;
   private final Rebalancing rebalancing;
+
+  /** The file systems that are CREATING and for which a caller has waited in this term. */
+  private final Set<Long> awaited = new TreeSet<>();
+
   private boolean ticking;
   private boolean deciding;
   private long lastTickNanos;
@@ -86,6 +92,22 @@ public final class Assignments {
       lastTickNanos = context.loop().nanoTime();
       tick();
     }
+  }
+
+  void noteAwaited(FileSystemRecord fileSystem) {
+    awaited.add(fileSystem.id());
+    awaited.removeIf(
+        id -> table.byId(id).filter(one -> one.phase() instanceof Phase.Creating).isEmpty());
+  }
+
+  /**
+   * Whether a failed creation may destroy the file system. The result of a rollback is all that its
+   * user has left. A clone that nobody waits for may be CREATING only in a restored metadata store,
+   * and hold new data.
+   */
+  boolean isDisposable(FileSystemRecord fileSystem) {
+    Descent descent = fileSystem.descent();
+    return !descent.cloned() || (descent.replaced().isEmpty() && awaited.contains(fileSystem.id()));
   }
 
   Metaservers metaservers() {

@@ -82,6 +82,7 @@ record Creations(LeaderContext context, FileSystemTable table, FileSystemViews v
   /** Ends when the recorded file system is READY. */
   CompletionStage<SharedFileSystem> await(String requestId, String name) {
     views.assignments().start();
+    table.byRequest(requestId).ifPresent(views.assignments()::noteAwaited);
     return Polling.decide(context, () -> Decision.reply(created(requestId, name)));
   }
 

@@ -1,12 +1,9 @@
 package io.kurve.mds.filesystem;
 
-import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.Ancestry.Ancestor;
-import io.kurve.protocol.v1.StoredFileSystem;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 
 /**
  * The stored form of an {@link Ancestry}.
@@ -70,49 +67,5 @@ public record Descent(
 
   Descent independent() {
     return new Descent(cloned, Optional.empty(), List.of(), false, replaced);
-  }
-
-  StoredFileSystem.Descent write() {
-    StoredFileSystem.Descent.Builder out =
-        StoredFileSystem.Descent.newBuilder().setCloned(cloned).setFlattening(flattening);
-    parent.ifPresent(one ->
-        out.setParent(
-            StoredFileSystem.Parent.newBuilder()
-                .setFileSystem(one.fileSystem())
-                .setSnapshot(one.snapshot())
-                .setName(one.name())));
-    for (Ancestor one : ancestors) {
-      out.addAncestors(
-          StoredFileSystem.Ancestor.newBuilder()
-              .setCluster(one.cluster().toString())
-              .setUuid(one.uuid().toString())
-              .setPin(one.pin()));
-    }
-    for (Replaced one : replaced) {
-      out.addReplaced(
-          StoredFileSystem.Replaced.newBuilder()
-              .setFileSystem(one.fileSystem())
-              .setRequestId(one.requestId()));
-    }
-    return out.build();
-  }
-
-  static Descent read(StoredFileSystem.Descent in) {
-    return new Descent(
-        in.getCloned(),
-        Optional.of(in.getParent())
-            .filter(_ -> in.hasParent())
-            .map(one -> new Parent(one.getFileSystem(), one.getSnapshot(), one.getName())),
-        in.getAncestorsList().stream()
-            .map(one ->
-                new Ancestor(
-                    ClusterId.parse(one.getCluster()),
-                    UUID.fromString(one.getUuid()),
-                    one.getPin()))
-            .toList(),
-        in.getFlattening(),
-        in.getReplacedList().stream()
-            .map(one -> new Replaced(one.getFileSystem(), one.getRequestId()))
-            .toList());
   }
 }

@@ -210,8 +210,9 @@ final class FileSystemClones {
     Supplier<FileSystemRecord> unmounted =
         () -> {
           FileSystemRecord now = table.named(before.id());
-          // One that is CREATING has never been mounted.
-          if (now.phase() instanceof Phase.Ready) {
+          // One that is CREATING has never been mounted. One that can't be opened serves no mount,
+          // and a rollback is the way back from its damage.
+          if (now.phase() instanceof Phase.Ready && !mounts.cannotBeOpened(now)) {
             mounts.refuseMounted(now);
           }
           return now;

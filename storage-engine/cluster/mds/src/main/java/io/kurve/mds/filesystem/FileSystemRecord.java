@@ -1,7 +1,9 @@
 package io.kurve.mds.filesystem;
 
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.Ancestry.Ancestor;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.object.Bucket;
@@ -106,7 +108,7 @@ public record FileSystemRecord(
       out.setFormat(format);
     }
     if (!descent.equals(Descent.NONE)) {
-      out.setDescent(descent.write());
+      out.setDescent(writeDescent(descent));
     }
     switch (phase) {
       case Phase.Retained(boolean keepObjects) ->
@@ -166,7 +168,55 @@ public record FileSystemRecord(
         in.getQuotaBytes(),
         phase,
         in.hasFormat() ? in.getFormat() : SharedFileSystem.FIRST_FORMAT,
-        Descent.read(in.getDescent()));
+        readDescent(in.getDescent()));
+  }
+
+  private static StoredFileSystem.Descent writeDescent(Descent descent) {
+    StoredFileSystem.Descent.Builder out =
+        StoredFileSystem.Descent.newBuilder()
+            .setCloned(descent.cloned())
+            .setFlattening(descent.flattening());
+    descent
+        .parent()
+        .ifPresent(one ->
+            out.setParent(
+                StoredFileSystem.Parent.newBuilder()
+                    .setFileSystem(one.fileSystem())
+                    .setSnapshot(one.snapshot())
+                    .setName(one.name())));
+    for (Ancestor one : descent.ancestors()) {
+      out.addAncestors(
+          StoredFileSystem.Ancestor.newBuilder()
+              .setCluster(one.cluster().toString())
+              .setUuid(one.uuid().toString())
+              .setPin(one.pin()));
+    }
+    for (Descent.Replaced one : descent.replaced()) {
+      out.addReplaced(
+          StoredFileSystem.Replaced.newBuilder()
+              .setFileSystem(one.fileSystem())
+              .setRequestId(one.requestId()));
+    }
+    return out.build();
+  }
+
+  private static Descent readDescent(StoredFileSystem.Descent in) {
+    return new Descent(
+        in.getCloned(),
+        Optional.of(in.getParent())
+            .filter(_ -> in.hasParent())
+            .map(one -> new Descent.Parent(one.getFileSystem(), one.getSnapshot(), one.getName())),
+        in.getAncestorsList().stream()
+            .map(one ->
+                new Ancestor(
+                    ClusterId.parse(one.getCluster()),
+                    UUID.fromString(one.getUuid()),
+                    one.getPin()))
+            .toList(),
+        in.getFlattening(),
+        in.getReplacedList().stream()
+            .map(one -> new Descent.Replaced(one.getFileSystem(), one.getRequestId()))
+            .toList());
   }
 
   private static Bucket bucket(String url) {

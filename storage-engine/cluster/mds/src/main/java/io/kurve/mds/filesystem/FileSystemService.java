@@ -120,6 +120,7 @@ public final class FileSystemService implements FileSystems {
               if (!force && found.isPresent() && found.get().phase() instanceof Phase.Ready) {
                 mounts.refuseMounted(found.get());
               }
+              found.filter(_ -> !force).ifPresent(FileSystemService::refuseUnfinishedRollback);
               return put(found.flatMap(record -> deleted(record, retention)));
             })
         .thenAccept(_ -> bin.resume());
@@ -349,6 +350,16 @@ public final class FileSystemService implements FileSystems {
           changes.addAll(volumes.grow(volume, after));
         });
     return new Decision<>(changes, () -> views.describe(grown));
+  }
+
+  /** It would bypass the recycle bin, as every file system that is CREATING does. */
+  private static void refuseUnfinishedRollback(FileSystemRecord record) {
+    if (record.phase() instanceof Phase.Creating && !record.descent().replaced().isEmpty()) {
+      throw new KurveException(
+          ErrorCode.UNAVAILABLE,
+          "file system " + record.name() + " is being rolled back",
+          "wait for the rollback; with --force, it is destroyed and can't be restored");
+    }
   }
 
   /** Empty when nothing changes. */

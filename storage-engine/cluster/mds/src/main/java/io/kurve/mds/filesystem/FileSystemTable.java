@@ -98,7 +98,7 @@ public final class FileSystemTable implements Table {
   /** The newest file system that has or had this id. */
   Optional<FileSystemRecord> current(long id) {
     return byId(id)
-        .filter(record -> record.phase().hasName())
+        .filter(record -> record.phase().hasName() || record.phase() instanceof Phase.Deleted)
         .or(() -> newest(record -> record.ids().contains(id)));
   }
 

@@ -66,8 +66,7 @@ public final class MetaserverService implements MetaserverRegistry {
           if (!(record.phase() instanceof Phase.Creating)) {
             return List.of();
           }
-          // The result of a rollback is all that its user has left, so it is assigned again.
-          return record.descent().replaced().isEmpty()
+          return assignments.isDisposable(record)
               ? List.of(new Change.Put(record.in(new Phase.Destroying(Optional.of(kept)))))
               : assignments.release(record, "its first start has failed: " + kept);
         });

@@ -54,6 +54,14 @@ final class MountCheck {
     }
   }
 
+  /** For a reason other than its bucket, whose failures pass. */
+  boolean cannotBeOpened(FileSystemRecord record) {
+    return assignments
+        .report(record)
+        .filter(one -> !one.serving() && one.problem().isPresent() && one.bucketFault().isEmpty())
+        .isPresent();
+  }
+
   /** UNAVAILABLE, which is retried, only while a report can be expected soon. */
   private KurveException mayBeMounted(FileSystemRecord record) {
     boolean broken =

@@ -7,6 +7,7 @@ import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverRegistry;
+import io.kurve.core.metadata.ChunkserverRegistry.MetadataReserve;
 import io.kurve.core.metadata.PoolCapacity;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
@@ -27,12 +28,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How much space is left for extents, which hold what is written after a snapshot (rule 49).
  *
  * <pre>
  *   spare(disk)    = min(slots that are neither reserved nor used, slots that its control area can describe)
+ *                    less the {@link MetadataReserves}
  *   spare(copyset) = the least spare of its members
  * </pre>
  *
@@ -49,6 +52,7 @@ public final class ExtentSpace {
   private final DiskSpace disks;
   private final CopysetLimit copysetLimit;
   private final Map<ChunkserverId, Long> limits = new HashMap<>();
+  private @Nullable MetadataReserves metadata;
 
   public ExtentSpace(Image image, SlotUse use) {
     this.snapshotTable = image.table(SnapshotTable.class);
@@ -79,7 +83,26 @@ public final class ExtentSpace {
   }
 
   public long spareSlots(ChunkserverRecord disk) {
+    return Math.max(0, unusedSlots(disk) - metadata().slotsOn(disk.id()));
+  }
+
+  private long unusedSlots(ChunkserverRecord disk) {
     return Math.min(disks.left(disk), use.describableSlots(disk.id()));
+  }
+
+  Optional<MetadataReserve> metadataReserve(CopysetRecord copyset) {
+    return Optional.of(metadata().volumesIn(copyset.copyset().id()))
+        .filter(volumes -> !volumes.isEmpty())
+        .map(volumes ->
+            new MetadataReserve(
+                volumes, (int) disks(copyset).mapToLong(this::unusedSlots).min().orElse(0)));
+  }
+
+  private MetadataReserves metadata() {
+    if (metadata == null) {
+      metadata = new MetadataReserves(snapshotTable, volumeTable, topologyTable);
+    }
+    return metadata;
   }
 
   private boolean isNearlyFull(ChunkserverRecord disk) {

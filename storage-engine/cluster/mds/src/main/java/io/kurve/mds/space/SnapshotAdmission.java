@@ -97,9 +97,13 @@ public final class SnapshotAdmission {
 
   private boolean hasFullReserve(VolumeRecord volume) {
     return volume.isFileSystemMetadata()
-        || Optional.ofNullable(context.table(TopologyTable.class).pools().get(volume.pool()))
-            .flatMap(PoolRecord::snapshotReservePercent)
-            .equals(Optional.of(FULL_RESERVE_PERCENT));
+        || reservesInFull(context.table(TopologyTable.class), volume.pool());
+  }
+
+  static boolean reservesInFull(TopologyTable topology, String pool) {
+    return Optional.ofNullable(topology.pools().get(pool))
+        .flatMap(PoolRecord::snapshotReservePercent)
+        .equals(Optional.of(FULL_RESERVE_PERCENT));
   }
 
   private CompletionStage<Void> awaitReports(List<VolumeRecord> volumes, int polls) {

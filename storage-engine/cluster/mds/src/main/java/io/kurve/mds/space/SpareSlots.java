@@ -1,9 +1,11 @@
 package io.kurve.mds.space;
 
+import io.kurve.core.metadata.ChunkserverRegistry.MetadataReserve;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
 import java.time.Duration;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,11 +26,19 @@ public final class SpareSlots {
   }
 
   public int of(CopysetRecord copyset) {
+    return space().spareSlots(copyset);
+  }
+
+  public Optional<MetadataReserve> metadataReserve(CopysetRecord copyset) {
+    return space().metadataReserve(copyset);
+  }
+
+  private ExtentSpace space() {
     long now = context.loop().nanoTime();
     if (space == null || now - calculatedNanos >= SHARED_FOR.toNanos()) {
       space = new ExtentSpace(context.image(), detector.slotUse());
       calculatedNanos = now;
     }
-    return space.spareSlots(copyset);
+    return space;
   }
 }

@@ -9,6 +9,7 @@ import io.kurve.core.id.StoreGeneration;
 import io.kurve.core.id.StoreStart;
 import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
+import io.kurve.core.metadata.ChunkserverRegistry.MetadataReserve;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ChunkserverReport.CopysetReport;
 import io.kurve.core.metadata.ClusterFormat;
@@ -25,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -54,6 +56,7 @@ public final class Heartbeats {
   private final MetastoreBehind behind;
   private final Function<ChunkserverReport, Map<CopysetKey, ReplicaId>> leaderTransfers;
   private final ToIntFunction<CopysetRecord> spareSlots;
+  private final Function<CopysetRecord, Optional<MetadataReserve>> metadataReserve;
   private final Supplier<RebuildLimits> rebuildLimits;
   private final Map<ChunkserverId, Long> writtenAtNanos = new TreeMap<>();
   private final Map<ReplicaId, Memory> memories = new HashMap<>();
@@ -81,6 +84,7 @@ public final class Heartbeats {
       MetastoreBehind behind,
       Function<ChunkserverReport, Map<CopysetKey, ReplicaId>> leaderTransfers,
       ToIntFunction<CopysetRecord> spareSlots,
+      Function<CopysetRecord, Optional<MetadataReserve>> metadataReserve,
       Supplier<RebuildLimits> rebuildLimits) {
     this.context = context;
     this.clusterTable = context.table(ClusterTable.class);
@@ -89,6 +93,7 @@ public final class Heartbeats {
     this.behind = behind;
     this.leaderTransfers = leaderTransfers;
     this.spareSlots = spareSlots;
+    this.metadataReserve = metadataReserve;
     this.rebuildLimits = rebuildLimits;
   }
 
@@ -301,12 +306,14 @@ public final class Heartbeats {
     Map<CopysetKey, Membership> founding = new TreeMap<>();
     List<CopysetPlacement> placements = new ArrayList<>();
     Map<CopysetKey, Integer> spare = new TreeMap<>();
+    Map<CopysetKey, MetadataReserve> reserves = new TreeMap<>();
     boolean caughtUp = true;
     for (CopysetRecord copyset : topologyTable.copysetsOf(replica)) {
       placements.add(detector.allMembers(copyset));
       caughtUp = caughtUp && detector.hasCaughtUp(replica, copyset);
       if (clusterTable.format() >= ClusterFormat.WITH_SNAPSHOTS) {
         spare.put(copyset.copyset(), spareSlots.applyAsInt(copyset));
+        metadataReserve.apply(copyset).ifPresent(one -> reserves.put(copyset.copyset(), one));
       }
       // Only by those that it began with: who comes later has to learn first (rule 11).
       if (!clusterTable.isRecovering()
@@ -324,6 +331,7 @@ public final class Heartbeats {
         caughtUp,
         clusterTable.format(),
         spare,
-        rebuildLimits.get().bytesPerSecond());
+        rebuildLimits.get().bytesPerSecond(),
+        reserves);
   }
 }
