@@ -1021,6 +1021,15 @@ enum RuleBug {
       "f29AnImportKeepsItsObjectsOrFails",
       "imported without its objects"),
 
+  LEASE_GRANTED_DURING_A_CHANGE(
+      "metaserver",
+      "namespace/Leases",
+      "(running == null || running.session() == session)",
+      "true",
+      "namespace/LeasesTest",
+      "f34NoLeaseIsGrantedDuringOrSoonAfterAChange",
+      "to be false but was true"),
+
   CREDIT_NOT_COUNTED_AGAINST_THE_QUOTA(
       "metaserver",
       "namespace/Quota",
