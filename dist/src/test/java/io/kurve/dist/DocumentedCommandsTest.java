@@ -145,7 +145,7 @@ final class DocumentedCommandsTest {
 
   /** The words that choose the command: at most two, before any option, name or path. */
   private static List<String> path(List<String> words) {
-    int depth = String.join(" ", words).matches("fs (backup|recovery-point) .*") ? 3 : 2;
+    int depth = String.join(" ", words).matches("fs (backup|recovery-point|snapshot) .*") ? 3 : 2;
     return words.stream().takeWhile(word -> word.matches("[a-z][a-z-]*")).limit(depth).toList();
   }
 
