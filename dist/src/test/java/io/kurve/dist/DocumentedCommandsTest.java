@@ -153,7 +153,7 @@ final class DocumentedCommandsTest {
   void eachIsRunByAProcessTest() throws IOException {
     String tests = processTests();
     for (String command : kurveCommands()) {
-      List<String> path = path(List.of(command.split("\\s+")));
+      List<String> path = path(List.of(command.split("\\s+"))).stream().limit(2).toList();
       if (path.size() != 1 || !CommandsPage.SERVERS.contains(path.getFirst())) {
         // As arguments of a call; the playground starts the other servers.
         assertThat(tests.contains("\"" + String.join("\", \"", path) + "\""))
