@@ -169,6 +169,11 @@ public final class RecoveryPoints {
     return new Backups(repository).collectGarbage(ABANDON_AFTER);
   }
 
+  /** Keeps the ancestors' pins for this file system, even if their MDS forgets it. */
+  public void keep(List<Ancestry.Ancestor> ancestors) {
+    marks.write(ancestors);
+  }
+
   /** Removes this file system's keep marks, once neither it nor its points need the ancestors. */
   public void release(List<Ancestry.Ancestor> ancestors) {
     marks.remove(ancestors);

@@ -78,6 +78,12 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
   /** Only the heartbeat's thread uses it. */
   private CompletableFuture<?> hourly = CompletableFuture.completedFuture(true);
 
+  /** The last attempt to write this file system's keep marks; also only for that thread. */
+  private Optional<CompletableFuture<?>> marking = Optional.empty();
+
+  /** Held while the marks are written, so that none is written after their removal. */
+  private final Object marksLock = new Object();
+
   /** A requested point that has not begun, so that later requests can share it. */
   private @Nullable CompletableFuture<Long> waiting;
 
@@ -145,11 +151,35 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
   /** Call it with each heartbeat. Starts a point if one is due. */
   public void update(SharedFileSystem latest) {
     record = latest;
+    if (latest.state() == SharedFileSystem.State.READY
+        && !latest.ancestry().ancestors().isEmpty()
+        && marking.map(CompletableFuture::isCompletedExceptionally).orElse(true)) {
+      marking =
+          Optional.of(
+              CompletableFuture.runAsync(this::keepAncestors, threads)
+                  .whenComplete((_, failure) -> {
+                    if (failure != null && !closed) {
+                      LOG.warn(
+                          "file system {} cannot mark its origin's objects as needed: {}",
+                          latest.name(),
+                          Namespace.explained(failure).oneLine());
+                    }
+                  }));
+    }
     if (isHourly() && hourly.isDone() && schedule.isDue()) {
       hourly =
           CompletableFuture.runAsync(this::makeIfDue, threads)
               .whenComplete(
                   (_, failure) -> Optional.ofNullable(failure).ifPresent(this::noteFailure));
+    }
+  }
+
+  /** A restored MDS may know a snapshot but not its clone, and then release the snapshot's pin. */
+  private void keepAncestors() {
+    synchronized (marksLock) {
+      if (!flattened && !closed) {
+        points.keep(record.ancestry().ancestors());
+      }
     }
   }
 
@@ -240,7 +270,9 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
         .thenRunAsync(
             () -> {
               confirmOwner.run();
-              points.release(record.ancestry().ancestors());
+              synchronized (marksLock) {
+                points.release(record.ancestry().ancestors());
+              }
             },
             threads);
   }

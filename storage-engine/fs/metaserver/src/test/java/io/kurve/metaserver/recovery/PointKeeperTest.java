@@ -84,6 +84,10 @@ final class PointKeeperTest {
   }
 
   private SharedFileSystem record(int format) {
+    return record(format, Ancestry.NONE);
+  }
+
+  private SharedFileSystem record(int format, Ancestry ancestry) {
     return new SharedFileSystem(
         1,
         PREFIX.uuid(),
@@ -100,7 +104,7 @@ final class PointKeeperTest {
         Optional.empty(),
         Pool.DEFAULT,
         format,
-        Ancestry.NONE);
+        ancestry);
   }
 
   private CompletionStage<FileReply> call(FileRequest.Builder request) {
@@ -167,6 +171,31 @@ final class PointKeeperTest {
     assertThat(finish(call(request)).getRecoveryPoint()).isEqualTo(1);
     assertThat(await(first).getRecoveryPoint()).isEqualTo(1);
     assertThat(finish(call(request)).getRecoveryPoint()).isEqualTo(2);
+  }
+
+  @Test
+  void aCloneKeepsItsOriginsPinFromItsStartUntilItIsFlattened() {
+    UUID origin = new UUID(0, 9);
+    String marks = PREFIX.cluster().value() + "/" + origin + "/keep/7.";
+    SharedFileSystem clone =
+        record(
+            2,
+            new Ancestry(
+                true,
+                Optional.of("web@monday"),
+                List.of(new Ancestry.Ancestor(PREFIX.cluster(), origin, 7)),
+                false,
+                List.of()));
+
+    keeper.update(clone);
+    runTasks();
+    assertThat(made).isZero();
+    assertThat(await(bucket.list(marks, "", 10))).hasSize(1);
+
+    finish(keeper.releaseAncestors());
+    keeper.update(clone);
+    runTasks();
+    assertThat(await(bucket.list(marks, "", 10))).isEmpty();
   }
 
   @Test
