@@ -12,6 +12,8 @@ import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.MetadataService.AccessMode;
+import io.kurve.core.metadata.Snapshots;
+import io.kurve.core.metadata.Volume;
 import io.kurve.mds.record.Keys;
 import io.kurve.mds.record.StoredRecord;
 import io.kurve.mds.repair.MoveRecord;
@@ -65,6 +67,37 @@ class MovesTest {
     ChunkserverId id = cluster.disk(disk).id.orElseThrow();
     cluster.stop(cluster.disk(disk));
     return id;
+  }
+
+  @Test
+  void aNewLeaderFreesSnapshotsAlthoughMostDisksOnRecordWereReplaced() {
+    TestCluster aged = TestCluster.started(3, 2);
+    for (int number = 1; number <= 4; number++) {
+      ChunkserverId old = aged.disk(number).id.orElseThrow();
+      aged.stop(aged.disk(number));
+      var _ = aged.addDisk(number + 3, "replacement-" + number);
+      aged.run(GRACE.plusMinutes(1));
+      aged.await(aged.mds.services().maintenance().removeDisk(old));
+    }
+    aged.killMdsAndRestart();
+    Volume volume = aged.create("db", 1L << 30);
+    Snapshots snapshots = aged.mds.services().snapshots();
+    Volume clone =
+        aged.await(
+            snapshots.cloneVolume(
+                "clone",
+                new Snapshots.NewClone(
+                    "copy",
+                    new Snapshots.Source.OfVolume(volume.id()),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty())));
+
+    aged.await(snapshots.flatten(clone.id()));
+    aged.run(Duration.ofMinutes(1));
+
+    assertThat(aged.await(snapshots.originOf(clone.id()))).isEmpty();
+    assertThat(aged.store.contents()).noneMatch(entry -> entry.key().startsWith("kurve/snapshot/"));
   }
 
   @Test

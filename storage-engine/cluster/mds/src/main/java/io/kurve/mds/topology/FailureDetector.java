@@ -313,10 +313,16 @@ public final class FailureDetector {
             .allMatch(disk -> disk.suspended().isPresent() || heard.containsKey(disk.id()));
   }
 
+  /**
+   * Ignores unresponsive disks without replicas. Replaced disks stay on record, and would otherwise
+   * outnumber the working ones some day.
+   */
   public boolean heardOfHalf() {
     List<ChunkserverRecord> disks =
         topologyTable.chunkservers().values().stream()
             .filter(disk -> disk.suspended().isEmpty())
+            .filter(disk ->
+                heard.containsKey(disk.id()) || !topologyTable.copysetsOf(disk.replica()).isEmpty())
             .toList();
     return 2 * disks.stream().filter(disk -> heard.containsKey(disk.id())).count() >= disks.size();
   }
