@@ -46,7 +46,7 @@
 
   <properties>
     <!-- Kurve's version. Change it with build/version, which copies it to the chart. -->
-    <revision>0.3.0</revision>
+    <revision>0.4.0</revision>
 
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
