@@ -17,6 +17,8 @@
   <modules>
     <module>storage-engine/base/core</module>
     <module>storage-engine/testing/testkit</module>
+    <module>storage-engine/base/pki</module>
+    <module>storage-engine/base/crypto</module>
     <module>storage-engine/base/protocol</module>
     <module>storage-engine/base/linux</module>
     <module>storage-engine/base/telemetry</module>
@@ -46,7 +48,7 @@
 
   <properties>
     <!-- Kurve's version. Change it with build/version, which copies it to the chart. -->
-    <revision>0.4.0</revision>
+    <revision>0.5.0</revision>
 
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -78,6 +80,9 @@
     <protobuf.version>4.36.2</protobuf.version>
     <simpleclient.version>0.16.0</simpleclient.version>
     <slf4j.version>2.0.18</slf4j.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
+    <corretto-crypto.version>2.5.0</corretto-crypto.version>
+    <corretto-crypto.classifier>linux-x86_64</corretto-crypto.classifier>
     <zstd.version>1.5.7-28</zstd.version>
 
     <!-- Flags every Kurve JVM runs with; the launcher passes the same ones. -->
@@ -185,6 +190,16 @@
       <dependency>
         <groupId>io.kurve</groupId>
         <artifactId>kurve-objectstore</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kurve</groupId>
+        <artifactId>kurve-crypto</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kurve</groupId>
+        <artifactId>kurve-pki</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -55,6 +55,11 @@
       <artifactId>kurve-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-pki</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
   <build>
     <extensions>

@@ -23,6 +23,10 @@
       <artifactId>kurve-fsprotocol</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-pki</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.javaoperatorsdk</groupId>
       <artifactId>operator-framework-core</artifactId>
     </dependency>

@@ -134,6 +134,16 @@
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>
+      <artifactId>kurve-pki</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-crypto</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
       <artifactId>kurve-testkit</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>

@@ -19,6 +19,10 @@
       <artifactId>kurve-protocol</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-crypto</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.prometheus</groupId>
       <artifactId>simpleclient</artifactId>
     </dependency>
@@ -34,6 +38,11 @@
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-pki</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

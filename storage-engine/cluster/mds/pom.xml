@@ -23,6 +23,10 @@
       <artifactId>kurve-metastore</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-crypto</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>
@@ -33,6 +37,11 @@
     <dependency>
       <groupId>io.kurve</groupId>
       <artifactId>kurve-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-pki</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

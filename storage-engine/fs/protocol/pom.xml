@@ -19,6 +19,10 @@
       <artifactId>kurve-protocol</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-crypto</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
     </dependency>

@@ -35,5 +35,10 @@
       <artifactId>kurve-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-pki</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -63,6 +63,10 @@
       <artifactId>kurve-playground</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-pki</artifactId>
+    </dependency>
+    <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>

@@ -1,0 +1,5 @@
+/** The ciphers that encrypt volumes, file systems and their keys. */
+@NullMarked
+package io.kurve.crypto;
+
+import org.jspecify.annotations.NullMarked;
