@@ -675,4 +675,19 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- The provider's jars have the same paths for their native libraries, so a build takes only its own. -->
+    <profile>
+      <id>arm64</id>
+      <activation>
+        <os>
+          <arch>aarch64</arch>
+        </os>
+      </activation>
+      <properties>
+        <corretto-crypto.classifier>linux-aarch_64</corretto-crypto.classifier>
+      </properties>
+    </profile>
+  </profiles>
 </project>

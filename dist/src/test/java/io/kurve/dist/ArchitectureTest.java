@@ -166,6 +166,16 @@ final class ArchitectureTest {
           .because("buckets are used through the port in io.kurve.core.object");
 
   @ArchTest
+  static final ArchRule correttoStaysInXts =
+      noClasses()
+          .that()
+          .doNotHaveFullyQualifiedName("io.kurve.crypto.Xts")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("com.amazon.corretto..")
+          .because("its native code is loaded only for encrypted volumes");
+
+  @ArchTest
   static final ArchRule openTelemetryStaysBehindItsPort =
       noClasses()
           .that()
