@@ -29,7 +29,8 @@ public final class CsiException extends RuntimeException {
           case INVALID_ARGUMENT -> Status.Code.INVALID_ARGUMENT;
           case NOT_FOUND -> Status.Code.NOT_FOUND;
           case ALREADY_EXISTS -> Status.Code.ALREADY_EXISTS;
-          case ATTACHED_ELSEWHERE, IN_USE, FENCED, UNSUPPORTED -> Status.Code.FAILED_PRECONDITION;
+          case ATTACHED_ELSEWHERE, IN_USE, FENCED, UNSUPPORTED, KEY_UNAVAILABLE ->
+              Status.Code.FAILED_PRECONDITION;
           case NO_SPACE -> Status.Code.RESOURCE_EXHAUSTED;
           // To side-cars these two mean: it may have happened, ask again.
           case NOT_LEADER, UNAVAILABLE, UNKNOWN_OUTCOME, OVERLOAD -> Status.Code.UNAVAILABLE;

@@ -28,5 +28,7 @@ public enum ErrorCode {
   /** A store, log or file that is damaged, truncated, foreign or newer than this software. */
   BAD_STORE,
   UNSUPPORTED,
-  INTERNAL
+  INTERNAL,
+  /** A master key is missing or wrong, or Vault does not serve it. Nothing was changed. */
+  KEY_UNAVAILABLE
 }

@@ -8,6 +8,7 @@ import io.kurve.core.id.MdsTerm;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
+import io.kurve.core.security.WrappedKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -42,13 +43,24 @@ public interface ChunkserverCommands {
    * @param admitted every attachment that may use the volume; what was admitted before and is not
    *     in here is fenced for ever
    * @param lineage always present in a cluster of format 2, and never before
+   * @param key of an encrypted volume; the copyset only keeps it for a recovery of the metadata
    */
   record Grant(
       VolumeId volume,
       long revision,
       Set<AttachmentId> admitted,
       boolean shared,
-      Optional<Lineage> lineage) {
+      Optional<Lineage> lineage,
+      Optional<WrappedKey> key) {
+    public Grant(
+        VolumeId volume,
+        long revision,
+        Set<AttachmentId> admitted,
+        boolean shared,
+        Optional<Lineage> lineage) {
+      this(volume, revision, admitted, shared, lineage, Optional.empty());
+    }
+
     public Grant(VolumeId volume, long revision, Set<AttachmentId> admitted, boolean shared) {
       this(volume, revision, admitted, shared, Optional.empty());
     }

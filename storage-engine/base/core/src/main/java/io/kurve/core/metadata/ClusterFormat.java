@@ -31,5 +31,8 @@ public record ClusterFormat(int version, int supported) {
   /** Also adds file systems of format 2, and their snapshots. */
   public static final int WITH_FILE_SYSTEM_SNAPSHOTS = 3;
 
+  /** Also adds encrypted volumes. */
+  public static final int WITH_ENCRYPTION = 3;
+
   public static final int NEWEST = WITH_DENSE_EXTENTS;
 }

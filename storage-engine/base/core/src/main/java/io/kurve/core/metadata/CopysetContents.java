@@ -3,7 +3,9 @@ package io.kurve.core.metadata;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.security.WrappedKey;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -46,8 +48,17 @@ public record CopysetContents(
     this(admissions, chunks, deleted, forgotDeleted, lineages, ClusterFormat.FIRST);
   }
 
-  /** Who may use a volume there; maybe nobody. */
-  public record Admission(VolumeId volume, boolean shared, Set<AttachmentId> admitted) {
+  /**
+   * Who may use a volume there; maybe nobody.
+   *
+   * @param key from the last grant that had one
+   */
+  public record Admission(
+      VolumeId volume, boolean shared, Set<AttachmentId> admitted, Optional<WrappedKey> key) {
+    public Admission(VolumeId volume, boolean shared, Set<AttachmentId> admitted) {
+      this(volume, shared, admitted, Optional.empty());
+    }
+
     public Admission {
       admitted = Set.copyOf(admitted);
     }

@@ -5,9 +5,11 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.security.DataKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -31,6 +33,19 @@ public interface MetadataService {
    */
   CompletionStage<Opened> open(
       String volumeName, String host, String requestId, AccessMode mode, TakeOver takeOver);
+
+  /**
+   * The same, and the only way to open an encrypted volume. KEY_UNAVAILABLE if its key can't be
+   * unwrapped; then nothing is attached or taken over.
+   */
+  default CompletionStage<Opened> open(OpenRequest request) {
+    return open(
+        request.volumeName(),
+        request.host(),
+        request.requestId(),
+        request.mode(),
+        request.takeOver());
+  }
 
   /** Takes it from nobody. */
   default CompletionStage<Opened> open(
@@ -83,5 +98,14 @@ public interface MetadataService {
     SHARED
   }
 
-  record Opened(Volume volume, AttachmentId attachment, Duration leaseDuration) {}
+  /**
+   * @param key present exactly if the volume is encrypted
+   */
+  record Opened(
+      Volume volume, AttachmentId attachment, Duration leaseDuration, Optional<DataKey> key) {
+    /** Of a plain volume. */
+    public Opened(Volume volume, AttachmentId attachment, Duration leaseDuration) {
+      this(volume, attachment, leaseDuration, Optional.empty());
+    }
+  }
 }

@@ -2,6 +2,7 @@ package io.kurve.core.metadata;
 
 import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.security.MasterKeyName;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -14,6 +15,7 @@ import java.util.Optional;
  * @param formatted the file system that was on record when the snapshot was taken
  * @param group shared by the snapshots that were taken together
  * @param sync empty if no sync was requested, or none is on record
+ * @param masterKey as of the volume
  */
 public record Snapshot(
     SnapshotId id,
@@ -25,7 +27,32 @@ public record Snapshot(
     Optional<Volume.Formatted> formatted,
     Instant created,
     Optional<Group> group,
-    Optional<VolumeSync.Result> sync) {
+    Optional<VolumeSync.Result> sync,
+    Optional<MasterKeyName> masterKey) {
+  public Snapshot(
+      SnapshotId id,
+      VolumeId volume,
+      String volumeName,
+      String name,
+      long sizeBytes,
+      int logicalBlockBytes,
+      Optional<Volume.Formatted> formatted,
+      Instant created,
+      Optional<Group> group,
+      Optional<VolumeSync.Result> sync) {
+    this(
+        id,
+        volume,
+        volumeName,
+        name,
+        sizeBytes,
+        logicalBlockBytes,
+        formatted,
+        created,
+        group,
+        sync,
+        Optional.empty());
+  }
 
   public Snapshot(
       SnapshotId id,

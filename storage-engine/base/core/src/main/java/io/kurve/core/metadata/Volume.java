@@ -1,6 +1,7 @@
 package io.kurve.core.metadata;
 
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.security.MasterKeyName;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -10,6 +11,7 @@ import java.util.Optional;
  * @param logicalBlockBytes 512 or 4096, for ever; shared volumes have 4096
  * @param sequence raised by each snapshot; 1 at first
  * @param mappedBytes in segments that have been allocated
+ * @param masterKey wraps the data key of an encrypted volume; empty for a plain one
  */
 public record Volume(
     VolumeId id,
@@ -23,7 +25,37 @@ public record Volume(
     Optional<Formatted> formatted,
     long mappedBytes,
     String pool,
-    RateLimits limits) {
+    RateLimits limits,
+    Optional<MasterKeyName> masterKey) {
+  /** Not encrypted. */
+  public Volume(
+      VolumeId id,
+      String name,
+      long sizeBytes,
+      int logicalBlockBytes,
+      boolean shared,
+      long sequence,
+      State state,
+      Instant created,
+      Optional<Formatted> formatted,
+      long mappedBytes,
+      String pool,
+      RateLimits limits) {
+    this(
+        id,
+        name,
+        sizeBytes,
+        logicalBlockBytes,
+        shared,
+        sequence,
+        state,
+        created,
+        formatted,
+        mappedBytes,
+        pool,
+        limits,
+        Optional.empty());
+  }
 
   /** Without rate limits. */
   public Volume(

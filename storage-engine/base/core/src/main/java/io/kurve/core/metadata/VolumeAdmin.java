@@ -5,6 +5,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.security.MasterKeyName;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -88,11 +89,29 @@ public interface VolumeAdmin {
     }
   }
 
+  /**
+   * @param masterKey wraps the data key of an encrypted volume; empty for a plain one
+   */
   record NewVolume(
-      String name, long sizeBytes, int logicalBlockBytes, boolean shared, String pool) {
+      String name,
+      long sizeBytes,
+      int logicalBlockBytes,
+      boolean shared,
+      String pool,
+      Optional<MasterKeyName> masterKey) {
+    /** Not encrypted. */
+    public NewVolume(
+        String name, long sizeBytes, int logicalBlockBytes, boolean shared, String pool) {
+      this(name, sizeBytes, logicalBlockBytes, shared, pool, Optional.empty());
+    }
+
     /** In the default pool. */
     public NewVolume(String name, long sizeBytes, int logicalBlockBytes, boolean shared) {
       this(name, sizeBytes, logicalBlockBytes, shared, Pool.DEFAULT);
+    }
+
+    public NewVolume withMasterKey(Optional<MasterKeyName> key) {
+      return new NewVolume(name, sizeBytes, logicalBlockBytes, shared, pool, key);
     }
   }
 

@@ -6,6 +6,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.metadata.OpenRequest;
 import io.kurve.core.metadata.Renewal;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
@@ -37,24 +38,32 @@ record MetadataMethods(Caller mds) implements MetadataService {
           MetadataGrpc.getOpenMethod(),
           (service, request) ->
               service.open(
-                  request.getVolumeName(),
-                  request.getHost(),
-                  request.getRequestId(),
-                  VolumeMessages.mode(request.getMode()),
-                  VolumeMessages.takeOver(request)),
+                  new OpenRequest(
+                      request.getVolumeName(),
+                      request.getHost(),
+                      request.getRequestId(),
+                      VolumeMessages.mode(request.getMode()),
+                      VolumeMessages.takeOver(request),
+                      request.getSupportsEncryption())),
           VolumeMessages::opened,
           VolumeMessages::opened);
 
   @Override
   public CompletionStage<Opened> open(
       String volumeName, String host, String requestId, AccessMode mode, TakeOver takeOver) {
+    return open(new OpenRequest(volumeName, host, requestId, mode, takeOver, false));
+  }
+
+  @Override
+  public CompletionStage<Opened> open(OpenRequest request) {
     return OPEN.call(
         mds,
-        VolumeMessages.takeOver(takeOver)
-            .setVolumeName(volumeName)
-            .setHost(host)
-            .setRequestId(requestId)
-            .setMode(VolumeMessages.mode(mode))
+        VolumeMessages.takeOver(request.takeOver())
+            .setVolumeName(request.volumeName())
+            .setHost(request.host())
+            .setRequestId(request.requestId())
+            .setMode(VolumeMessages.mode(request.mode()))
+            .setSupportsEncryption(request.supportsEncryption())
             .build());
   }
 

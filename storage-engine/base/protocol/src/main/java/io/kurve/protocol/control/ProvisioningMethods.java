@@ -43,7 +43,9 @@ record ProvisioningMethods(Caller mds) implements Provisioning {
   @Override
   public CompletionStage<Volume> provision(
       String requestId, NewVolume volume, Optional<Duration> retention) {
-    return PROVISION.call(mds, ProvisionMessages.provision(requestId, volume, retention));
+    return PROVISION
+        .call(mds, ProvisionMessages.provision(requestId, volume, retention))
+        .thenApply(made -> VolumeMessages.created(volume, made));
   }
 
   private static final Rpc<Provisioning, VolumeRef, Provisioned> PROVISIONED =

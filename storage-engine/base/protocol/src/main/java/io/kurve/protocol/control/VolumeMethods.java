@@ -41,7 +41,9 @@ record VolumeMethods(Caller mds) implements VolumeAdmin {
 
   @Override
   public CompletionStage<Volume> create(String requestId, NewVolume volume) {
-    return CREATE.call(mds, VolumeMessages.create(requestId, volume));
+    return CREATE
+        .call(mds, VolumeMessages.create(requestId, volume))
+        .thenApply(made -> VolumeMessages.created(volume, made));
   }
 
   private static final Rpc<VolumeAdmin, Nothing, List<VolumeUse>> LIST =

@@ -386,7 +386,8 @@ public final class ChunkserverMessages {
             .setVolumeId(grant.volume().value())
             .setRevision(grant.revision())
             .addAllAdmitted(grant.admitted().stream().sorted().map(AttachmentId::value).toList())
-            .setShared(grant.shared());
+            .setShared(grant.shared())
+            .setWrappedKey(KeyMessages.wrappedKeyField(grant.key()));
     grant.lineage().map(LineageMessages::lineage).ifPresent(request::setLineage);
     return request;
   }
@@ -402,7 +403,8 @@ public final class ChunkserverMessages {
           request.getShared(),
           request.hasLineage()
               ? Optional.of(LineageMessages.lineage(request.getLineage()))
-              : Optional.empty());
+              : Optional.empty(),
+          KeyMessages.wrappedKey(request.getWrappedKey()));
     });
   }
 
@@ -417,6 +419,7 @@ public final class ChunkserverMessages {
           ContentsRecord.Admission.newBuilder()
               .setVolumeId(admission.volume().value())
               .setShared(admission.shared())
+              .setWrappedKey(KeyMessages.wrappedKeyField(admission.key()))
               .addAllAdmitted(
                   admission.admitted().stream().map(AttachmentId::value).sorted().toList()));
     }
@@ -437,7 +440,8 @@ public final class ChunkserverMessages {
                         admission.getShared(),
                         admission.getAdmittedList().stream()
                             .map(AttachmentId::new)
-                            .collect(Collectors.toSet())))
+                            .collect(Collectors.toSet()),
+                        KeyMessages.wrappedKey(admission.getWrappedKey())))
                 .toList(),
             record.getChunksList().stream().map(ChunkserverMessages::chunk).toList(),
             record.getDeletedVolumeIdsList().stream()

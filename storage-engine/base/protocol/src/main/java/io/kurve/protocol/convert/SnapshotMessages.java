@@ -28,6 +28,7 @@ public final class SnapshotMessages {
             .setVolumeId(snapshot.volume().value())
             .setVolumeName(snapshot.volumeName())
             .setName(snapshot.name())
+            .setMasterKey(KeyMessages.masterKeyField(snapshot.masterKey()))
             .setSizeBytes(snapshot.sizeBytes())
             .setLogicalBlockBytes(snapshot.logicalBlockBytes())
             .setCreated(PlaceMessages.moment(snapshot.created()));
@@ -49,7 +50,8 @@ public final class SnapshotMessages {
             ifSet(message.hasFormatted(), message.getFormatted()).map(VolumeMessages::formatted),
             PlaceMessages.moment(message.getCreated()),
             ifSet(message.hasGroup(), message.getGroup()).map(SnapshotMessages::group),
-            ifSet(message.hasSyncProblem(), message.getSyncProblem()).map(VolumeSync.Result::new)));
+            ifSet(message.hasSyncProblem(), message.getSyncProblem()).map(VolumeSync.Result::new),
+            KeyMessages.masterKey(message.getMasterKey())));
   }
 
   static SnapshotInfo.Group group(Snapshot.Group group) {

@@ -2,6 +2,8 @@ package io.kurve.protocol.convert;
 
 import static io.kurve.protocol.convert.Ids.checked;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.CopysetId;
@@ -58,6 +60,7 @@ public final class VolumeMessages {
                 })
             .setCreated(PlaceMessages.moment(volume.created()))
             .setMappedBytes(volume.mappedBytes())
+            .setMasterKey(KeyMessages.masterKeyField(volume.masterKey()))
             .setPool(PoolMessages.poolField(volume.pool()));
     volume.formatted().map(VolumeMessages::formatted).ifPresent(record::setFormatted);
     if (volume.limits().isLimited()) {
@@ -88,7 +91,8 @@ public final class VolumeMessages {
                 : Optional.empty(),
             record.getMappedBytes(),
             PoolMessages.poolOf(record.getPool()),
-            RateLimitMessages.limits(record.getLimits())));
+            RateLimitMessages.limits(record.getLimits()),
+            KeyMessages.masterKey(record.getMasterKey())));
   }
 
   static FormattedRecord formatted(Volume.Formatted formatted) {
@@ -172,6 +176,7 @@ public final class VolumeMessages {
   public static CreateVolumeRequest create(String requestId, NewVolume volume) {
     return CreateVolumeRequest.newBuilder()
         .setRequestId(requestId)
+        .setMasterKey(KeyMessages.masterKeyField(volume.masterKey()))
         .setName(volume.name())
         .setSizeBytes(volume.sizeBytes())
         .setLogicalBlockBytes(volume.logicalBlockBytes())
@@ -186,7 +191,25 @@ public final class VolumeMessages {
         request.getSizeBytes(),
         request.getLogicalBlockBytes(),
         request.getShared(),
-        PoolMessages.poolOf(request.getPool()));
+        PoolMessages.poolOf(request.getPool()),
+        KeyMessages.masterKey(request.getMasterKey()));
+  }
+
+  /**
+   * Checks the answer to a create request, because an older MDS ignores the master key.
+   *
+   * @throws KurveException UNSUPPORTED
+   */
+  public static Volume created(NewVolume wanted, Volume made) {
+    if (wanted.masterKey().isPresent() && made.masterKey().isEmpty()) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "volume "
+              + made.name()
+              + " was created without encryption, which this MDS does not support",
+          "delete the volume, upgrade the cluster, and create the volume again");
+    }
+    return made;
   }
 
   public static io.kurve.protocol.v1.AccessMode mode(AccessMode mode) {
@@ -223,6 +246,7 @@ public final class VolumeMessages {
         .setVolume(volume(opened.volume()))
         .setAttachmentId(opened.attachment().value())
         .setLeaseMillis(opened.leaseDuration().toMillis())
+        .setDataKey(KeyMessages.dataKeyField(opened.key()))
         .build();
   }
 
@@ -231,7 +255,8 @@ public final class VolumeMessages {
         new Opened(
             volume(message.getVolume()),
             new AttachmentId(message.getAttachmentId()),
-            Duration.ofMillis(message.getLeaseMillis())));
+            Duration.ofMillis(message.getLeaseMillis()),
+            KeyMessages.dataKey(message.getDataKey())));
   }
 
   public static SegmentReply segment(SegmentMapping mapping) {

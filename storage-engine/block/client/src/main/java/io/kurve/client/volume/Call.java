@@ -261,6 +261,7 @@ final class Call {
           NO_SPACE,
           FENCED,
           BAD_STORE,
+          KEY_UNAVAILABLE,
           INTERNAL -> {
         trouble(Retry.OTHER);
         askForMembers();

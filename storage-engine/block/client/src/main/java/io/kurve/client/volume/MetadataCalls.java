@@ -87,6 +87,7 @@ final class MetadataCalls {
           DATA_LOST,
           REFUSED,
           BAD_STORE,
+          KEY_UNAVAILABLE,
           UNSUPPORTED,
           INTERNAL ->
           false;

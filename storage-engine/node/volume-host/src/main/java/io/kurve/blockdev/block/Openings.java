@@ -161,6 +161,7 @@ public final class Openings {
           DATA_LOST,
           REFUSED,
           BAD_STORE,
+          KEY_UNAVAILABLE,
           UNSUPPORTED,
           INTERNAL ->
           false;

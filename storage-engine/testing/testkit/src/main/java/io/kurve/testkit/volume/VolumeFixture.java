@@ -5,6 +5,7 @@ import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.security.MasterKeyName;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -22,6 +23,7 @@ public final class VolumeFixture {
   private long mappedBytes;
   private RateLimits limits = RateLimits.NONE;
   private String pool = Pool.DEFAULT;
+  private Optional<MasterKeyName> masterKey = Optional.empty();
 
   private VolumeFixture() {}
 
@@ -43,7 +45,8 @@ public final class VolumeFixture {
         .formatted(volume.formatted())
         .mappedBytes(volume.mappedBytes())
         .pool(volume.pool())
-        .limits(volume.limits());
+        .limits(volume.limits())
+        .masterKey(volume.masterKey());
   }
 
   /** The volume that the request creates. */
@@ -53,7 +56,8 @@ public final class VolumeFixture {
         .sizeBytes(request.sizeBytes())
         .logicalBlockBytes(request.logicalBlockBytes())
         .shared(request.shared())
-        .pool(request.pool());
+        .pool(request.pool())
+        .masterKey(request.masterKey());
   }
 
   /** A request for an exclusive volume with 4 KiB blocks. */
@@ -121,6 +125,11 @@ public final class VolumeFixture {
     return this;
   }
 
+  public VolumeFixture masterKey(Optional<MasterKeyName> value) {
+    masterKey = value;
+    return this;
+  }
+
   public Volume build() {
     return new Volume(
         id,
@@ -134,6 +143,7 @@ public final class VolumeFixture {
         formatted,
         mappedBytes,
         pool,
-        limits);
+        limits,
+        masterKey);
   }
 }
