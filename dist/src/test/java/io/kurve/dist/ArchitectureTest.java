@@ -206,6 +206,27 @@ final class ArchitectureTest {
           .because("these modules bring the AWS SDK with them (ADR 144)");
 
   @ArchTest
+  static final ArchRule bouncyCastleStaysInPki =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.kurve.pki..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("org.bouncycastle..")
+          .because("it only builds certificates; the JDK verifies them (ADR 178)");
+
+  @ArchTest
+  static final ArchRule serversIssueNoCertificates =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(
+              "io.kurve.pki..", "io.kurve.operator..", "io.kurve.cli..", "io.kurve.playground..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("io.kurve.pki..")
+          .because("no server holds a CA's key (ADR 178)");
+
+  @ArchTest
   static final ArchRule zstdStaysInBackup =
       noClasses()
           .that()
