@@ -434,6 +434,14 @@ spec:
                         \ and then to us-east-1."
                       pattern: "^[-A-Za-z0-9_]{1,63}$"
                       type: "string"
+                    restoreNamespaces:
+                      description: "The namespaces that may restore from the store,\
+                        \ as names or patterns with *, ? and [a-z]. The operator's\
+                        \ namespace always may. Defaults to all."
+                      items:
+                        type: "string"
+                      maxItems: 256
+                      type: "array"
                     serverSideEncryption:
                       description: "The server-side encryption that uploads ask for:\
                         \ AES256, aws:kms or aws:kms:dsse."
@@ -447,6 +455,15 @@ spec:
                       enum:
                       - "Host"
                       - "Path"
+                      type: "string"
+                    use:
+                      description: "What the store is for. Every node gets the keys\
+                        \ of a store for FileSystems or Both; only backup Jobs get\
+                        \ those of a store for Backups. Defaults to Both."
+                      enum:
+                      - "Backups"
+                      - "Both"
+                      - "FileSystems"
                       type: "string"
                   required:
                   - "bucket"

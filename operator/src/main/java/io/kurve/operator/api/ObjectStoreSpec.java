@@ -7,9 +7,10 @@ import io.fabric8.generator.annotation.Pattern;
 import io.fabric8.generator.annotation.Required;
 import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A bucket for the data of shared file systems. Its Secrets are in the operator's namespace. */
+/** A bucket for backups or shared file systems. Its Secrets are in the operator's namespace. */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 @ValidationRule(
     value = "!has(self.caSecret) || self.endpoint.startsWith('https://')",
@@ -66,10 +67,32 @@ public record ObjectStoreSpec(
     @JsonPropertyDescription("The KMS key for server-side encryption. Alone, it implies aws:kms.")
         @Pattern("^[!-~]+$")
         @Size(max = 2048)
-        @Nullable String kmsKeyId) {
+        @Nullable String kmsKeyId,
+    @JsonPropertyDescription(
+            "What the store is for. Every node gets the keys of a store for FileSystems or Both; only backup Jobs get those of a store for Backups. Defaults to Both.")
+        @Nullable Use use,
+    @JsonPropertyDescription(
+            "The namespaces that may restore from the store, as names or patterns with *, ? and [a-z]. The operator's namespace always may. Defaults to all.")
+        @Size(max = 256)
+        @Nullable List<String> restoreNamespaces) {
 
   /** Begins the name of the operator's copy of a store that is no longer in the spec. */
   public static final String REMOVED = "removed-";
+
+  public boolean servesBackups() {
+    return use != Use.FileSystems;
+  }
+
+  public boolean servesFileSystems() {
+    return use != Use.Backups;
+  }
+
+  /** What a store may hold. */
+  public enum Use {
+    Backups,
+    FileSystems,
+    Both
+  }
 
   /** Where a request names the bucket. */
   public enum Style {

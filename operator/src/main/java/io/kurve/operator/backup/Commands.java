@@ -33,10 +33,9 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
   static final String MODE_SEPARATOR = ":";
 
   /**
-   * @throws KurveException if the store or the key is missing
+   * @throws KurveException if the key is missing
    */
-  static Commands of(ClusterAccess cluster, String objectStore, @Nullable String keySecret) {
-    Bucket bucket = cluster.objectStore(objectStore);
+  static Commands of(ClusterAccess cluster, Bucket bucket, @Nullable String keySecret) {
     Optional<String> key = Optional.ofNullable(keySecret);
     key.ifPresent(cluster::requireEncryptionKey);
     return new Commands(bucket, key);

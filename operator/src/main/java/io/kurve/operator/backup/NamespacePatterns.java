@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
-/** A schedule's namespaces: names, or patterns as in a shell. An invalid entry matches nothing. */
+/** A list of namespaces: names, or patterns as in a shell. An invalid entry matches nothing. */
 final class NamespacePatterns {
   /** Excludes what no namespace can have, such as the dot of a regular expression. */
   private static final Pattern CHARACTERS = Pattern.compile("([-a-z0-9*?]|\\[!?[-a-z0-9]+]){1,63}");

@@ -34,7 +34,6 @@ import java.util.Optional;
  * only from the Jobs, which tenants can't change.
  */
 final class RestoreStep {
-  private static final int MOST_JOBS = 4;
   private static final int MAX_REFUSALS = 3;
   private static final String BACKUP = "kurve.io/backup";
 
@@ -109,6 +108,17 @@ final class RestoreStep {
   }
 
   private Outcome find() {
+    String namespace = restore.getMetadata().getNamespace();
+    String store = restore.getSpec().objectStore();
+    if (!namespace.equals(context.namespace())
+        && cluster
+            .objectStoreSpec(store)
+            .filter(spec -> !new NamespacePatterns(spec.restoreNamespaces()).matches(namespace))
+            .isPresent()) {
+      return Outcome.failed(
+          "namespace %s may not restore from object store %s — ask an administrator to add it to the store's restoreNamespaces, and create a new restore"
+              .formatted(namespace, store));
+    }
     BackupSearch search = new BackupSearch(client, restore);
     String name = target.volume() + "-find";
     String looking = "looking for the backup";
@@ -156,7 +166,7 @@ final class RestoreStep {
                             backup,
                             target.volume(),
                             wanted.pool(),
-                            wanted.objectStore().map(cluster::objectStore))),
+                            wanted.objectStore().map(cluster::fileSystemStore))),
             target.volume());
     job.withObject("/metadata/annotations")
         .put(BACKUP, client.getKubernetesSerialization().asJson(backup));
@@ -250,9 +260,9 @@ final class RestoreStep {
   }
 
   private Outcome start(ObjectNode job, String activity) {
-    if (RestoreTarget.jobs(context).stream().filter(other -> !Jobs.hasEnded(other)).count()
-        >= MOST_JOBS) {
-      return Outcome.restoring("waiting for one of " + MOST_JOBS + " other restores to end");
+    Optional<String> wait = RestoreSlots.read(context).obstacle(target.namespace());
+    if (wait.isPresent()) {
+      return Outcome.restoring(wait.get());
     }
     cluster.owned().apply(Job.class, job);
     return Outcome.restoring(activity);
@@ -269,7 +279,12 @@ final class RestoreStep {
   }
 
   private Commands commands() {
+    String store = restore.getSpec().objectStore();
     return Commands.of(
-        cluster, restore.getSpec().objectStore(), restore.getSpec().encryptionKeySecret());
+        cluster,
+        Boolean.TRUE.equals(restore.getSpec().source().recoveryPoint())
+            ? cluster.fileSystemStore(store)
+            : cluster.backupStore(store),
+        restore.getSpec().encryptionKeySecret());
   }
 }

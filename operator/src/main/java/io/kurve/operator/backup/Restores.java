@@ -54,9 +54,15 @@ public final class Restores {
   }
 
   private void reconcile(List<KurveRestore> restores) {
+    RestoreSlots slots = RestoreSlots.read(context);
     restores.stream()
         .filter(Restores::isActive)
-        .sorted(Comparator.comparing(Jobs::created))
+        // A free slot goes to the namespace with the fewest Jobs, however long another's backlog
+        // is.
+        .sorted(
+            Comparator.comparingInt(
+                    (KurveRestore restore) -> slots.usedBy(RestoreTarget.of(restore).namespace()))
+                .thenComparing(Jobs::created))
         .forEach(restore -> attempt(RestoreTarget.of(restore), () -> advance(restore)));
     List<RestoreTarget> active =
         restores.stream().filter(Restores::isActive).map(RestoreTarget::of).toList();

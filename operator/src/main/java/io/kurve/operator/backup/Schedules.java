@@ -109,7 +109,9 @@ public final class Schedules {
   private static Optional<Commands> commands(
       KurveSchedule.Backups wanted, ClusterAccess cluster, ScheduleReport report) {
     try {
-      return Optional.of(Commands.of(cluster, wanted.objectStore(), wanted.encryptionKeySecret()));
+      return Optional.of(
+          Commands.of(
+              cluster, cluster.backupStore(wanted.objectStore()), wanted.encryptionKeySecret()));
     } catch (KurveException e) {
       report.obstruct(Reason.ObjectStoreUnusable, e.oneLine());
       return Optional.empty();

@@ -8,10 +8,12 @@ import io.kurve.operator.api.ClusterState;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.ObjectStoreSpec;
 import io.kurve.operator.kubernetes.JobManifests;
-import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.pool.PoolSetup;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
 
 /** What one pass over a schedule or a restore needs of a cluster. */
 public final class ClusterAccess implements AutoCloseable {
@@ -49,12 +51,39 @@ public final class ClusterAccess implements AutoCloseable {
     return new JobManifests(reconciliation.manifests());
   }
 
+  /** The entry of {@code spec.objectStores}. */
+  public Optional<ObjectStoreSpec> objectStoreSpec(String name) {
+    return Optional.ofNullable(reconciliation.spec().objectStores()).orElse(List.of()).stream()
+        .filter(store -> store.name().equals(name))
+        .findFirst();
+  }
+
   /**
-   * @throws KurveException NOT_FOUND unless the cluster's pods have the store and its keys
+   * @throws KurveException unless the store is usable, and is for backups
    */
-  public Bucket objectStore(String name) {
-    return StoreCopy.fromFiles(secret(Manifests.objectStoresName(reconciliation.name()))).stream()
-        .filter(store -> store.name().equals(name) && !name.startsWith(ObjectStoreSpec.REMOVED))
+  public Bucket backupStore(String name) {
+    return objectStore(name, ObjectStoreSpec::servesBackups, "backups");
+  }
+
+  /**
+   * @throws KurveException unless the store is usable, and is for file systems
+   */
+  public Bucket fileSystemStore(String name) {
+    return objectStore(name, ObjectStoreSpec::servesFileSystems, "file systems");
+  }
+
+  private Bucket objectStore(String name, Predicate<ObjectStoreSpec> serves, String content) {
+    Optional<ObjectStoreSpec> spec = objectStoreSpec(name);
+    if (spec.filter(serves.negate()).isPresent()) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "object store %s of cluster %s is not for %s"
+              .formatted(name, reconciliation.name(), content),
+          "name another store, or change its use in the cluster's spec.objectStores");
+    }
+    return StoreCopy.fromFiles(secret(JobManifests.objectStoresName(reconciliation.name())))
+        .stream()
+        .filter(store -> store.name().equals(name) && spec.isPresent())
         .map(StoreCopy::bucket)
         .findFirst()
         .orElseThrow(() ->

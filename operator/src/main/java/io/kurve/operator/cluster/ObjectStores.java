@@ -2,21 +2,27 @@ package io.kurve.operator.cluster;
 
 import io.fabric8.kubernetes.api.model.Secret;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.operator.api.ObjectStoreSpec;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
- * Keeps the Secret from which metaservers and volume hosts read {@code spec.objectStores}, and the
- * CSI driver's list of them.
+ * Keeps the copies of {@code spec.objectStores}, and the CSI driver's list of them. Backup Jobs
+ * mount a Secret with all stores. Metaservers and volume hosts mount one without the stores for
+ * backups, because a kubelet can read the whole Secret of each of its pods (rule S7).
  */
 final class ObjectStores {
   static final String CONDITION = "ObjectStoresReady";
@@ -36,19 +42,48 @@ final class ObjectStores {
   static Finding reconcile(
       Reconciliation reconciliation, Optional<List<SharedFileSystem>> fileSystems) {
     OperatorContext context = reconciliation.context();
-    String name = Manifests.objectStoresName(reconciliation.name());
-    Optional<Secret> secret = Secrets.find(context, name);
-    if (secret.isPresent() && !isOwn(reconciliation, secret.get())) {
+    String nodesName = Manifests.objectStoresName(reconciliation.name());
+    String jobsName = JobManifests.objectStoresName(reconciliation.name());
+    Optional<Secret> ofNodes = Secrets.find(context, nodesName);
+    Optional<Secret> ofJobs = Secrets.find(context, jobsName);
+    Optional<Secret> foreign =
+        Stream.concat(ofNodes.stream(), ofJobs.stream())
+            .filter(secret -> !isOwn(reconciliation, secret))
+            .findFirst();
+    if (foreign.isPresent()) {
       return Finding.not(
           Reason.ObjectStoreUnusable,
-          "the operator needs the name of Secret " + name + " — give yours another name");
+          "the operator needs the name of Secret %s — give yours another name"
+              .formatted(Owned.name(foreign.get())));
     }
+    List<ObjectStoreSpec> spec =
+        Objects.requireNonNullElse(reconciliation.spec().objectStores(), List.of());
+    Map<String, Optional<Map<String, String>>> sources = new HashMap<>();
+    Function<String, Optional<Map<String, String>>> source =
+        name -> sources.computeIfAbsent(name, _ -> Secrets.find(context, name).map(Secrets::texts));
+    // Earlier releases had only the nodes' Secret, which has the last good keys.
+    StoreCopies forJobs = new StoreCopies(spec, source, copiesIn(ofJobs.or(() -> ofNodes)));
+    StoreCopies forNodes = StoreCopies.forNodes(spec, source, copiesIn(ofNodes));
+    update(reconciliation, jobsName, ofJobs, forJobs, fileSystems);
+    update(reconciliation, nodesName, ofNodes, forNodes, fileSystems);
+    tellDriver(reconciliation, forNodes.offered());
+    Finding all = forJobs.finding(fileSystems.orElse(List.of()));
+    Finding nodes = forNodes.finding(fileSystems.orElse(List.of()));
+    return all.holds() && !nodes.holds() ? nodes : all;
+  }
+
+  private static List<StoreCopy> copiesIn(Optional<Secret> secret) {
+    return StoreCopy.fromFiles(secret.map(Secrets::texts).orElse(Map.of()));
+  }
+
+  private static void update(
+      Reconciliation reconciliation,
+      String name,
+      Optional<Secret> secret,
+      StoreCopies copies,
+      Optional<List<SharedFileSystem>> fileSystems) {
+    OperatorContext context = reconciliation.context();
     Map<String, String> before = secret.map(Secrets::texts).orElse(Map.of());
-    StoreCopies copies =
-        new StoreCopies(
-            Objects.requireNonNullElse(reconciliation.spec().objectStores(), List.of()),
-            source -> Secrets.find(context, source).map(Secrets::texts),
-            StoreCopy.fromFiles(before));
     List<StoreCopy> stores = new ArrayList<>(copies.offered());
     stores.addAll(copies.removed());
     if (fileSystems.isPresent()
@@ -61,10 +96,8 @@ final class ObjectStores {
     }
     Map<String, String> files = StoreCopy.toFiles(stores);
     if (secret.isEmpty() || !files.equals(before)) {
-      write(reconciliation, secret, files);
+      write(reconciliation, name, secret, files);
     }
-    tellDriver(reconciliation, copies.offered());
-    return copies.finding(fileSystems.orElse(List.of()));
   }
 
   private static boolean isOwn(Reconciliation reconciliation, Secret secret) {
@@ -81,11 +114,12 @@ final class ObjectStores {
 
   /** Fails if the Secret has changed since it was read. */
   private static void write(
-      Reconciliation reconciliation, Optional<Secret> before, Map<String, String> files) {
+      Reconciliation reconciliation,
+      String name,
+      Optional<Secret> before,
+      Map<String, String> files) {
     OperatorContext context = reconciliation.context();
-    Secret secret =
-        before.orElseGet(
-            () -> Secrets.empty(context, Manifests.objectStoresName(reconciliation.name())));
+    Secret secret = before.orElseGet(() -> Secrets.empty(context, name));
     secret.getMetadata().getLabels().put(Owned.CLUSTER, reconciliation.name());
     if (!files.isEmpty()) {
       secret.getMetadata().getAnnotations().put(CHANGED, context.clock().instant().toString());
@@ -110,8 +144,11 @@ final class ObjectStores {
   }
 
   static void deleteCopies(Reconciliation reconciliation) {
-    Secrets.find(reconciliation.context(), Manifests.objectStoresName(reconciliation.name()))
+    Stream.of(
+            Manifests.objectStoresName(reconciliation.name()),
+            JobManifests.objectStoresName(reconciliation.name()))
+        .flatMap(name -> Secrets.find(reconciliation.context(), name).stream())
         .filter(secret -> isOwn(reconciliation, secret))
-        .ifPresent(secret -> reconciliation.client().resource(secret).delete());
+        .forEach(secret -> reconciliation.client().resource(secret).delete());
   }
 }

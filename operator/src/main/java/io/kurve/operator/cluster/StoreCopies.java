@@ -50,7 +50,16 @@ final class StoreCopies {
     }
   }
 
-  /** The stores in which file systems can be created. */
+  /** A store that becomes one for backups counts as removed, so its file systems keep working. */
+  static StoreCopies forNodes(
+      List<ObjectStoreSpec> spec,
+      Function<String, Optional<Map<String, String>>> secrets,
+      List<StoreCopy> before) {
+    return new StoreCopies(
+        spec.stream().filter(ObjectStoreSpec::servesFileSystems).toList(), secrets, before);
+  }
+
+  /** The stores of the spec that are usable. */
   List<StoreCopy> offered() {
     return List.copyOf(offered);
   }
@@ -87,7 +96,7 @@ final class StoreCopies {
         .flatMap(store ->
             dependents(store, fileSystems).stream()
                 .map(fileSystem ->
-                    "file system %s keeps its data in %s, which is not in spec.objectStores; the last keys stay in use — add the store again, or delete and purge the file system, its snapshots and its clones"
+                    "file system %s keeps its data in %s, which is not in spec.objectStores, or only for Backups; the last keys stay in use — add the store again, or delete and purge the file system, its snapshots and its clones"
                         .formatted(fileSystem.name(), store.bucket().url())))
         .findFirst()
         .map(message -> Finding.not(Reason.ObjectStoreRemoved, message))

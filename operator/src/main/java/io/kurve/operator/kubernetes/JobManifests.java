@@ -44,6 +44,11 @@ public final class JobManifests {
     this.manifests = manifests;
   }
 
+  /** The Secret with all object stores of a cluster, which only these Jobs mount. */
+  public static String objectStoresName(String cluster) {
+    return cluster + "-backup-store-copies";
+  }
+
   public ObjectNode job(Command command) {
     return job(command, List.of(), false);
   }
@@ -122,7 +127,7 @@ public final class JobManifests {
 
   private ObjectNode job(Command command, List<String> ownLayers, boolean usesMetastore) {
     List<String> layers = new ArrayList<>(ownLayers);
-    layers.add("object-stores");
+    layers.addAll(List.of("object-stores", "backup-stores"));
     List<String> arguments = new ArrayList<>(command.arguments());
     Map<String, Object> values = new HashMap<>();
     command

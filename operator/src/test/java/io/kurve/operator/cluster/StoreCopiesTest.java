@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.operator.api.ObjectStoreSpec;
+import io.kurve.operator.api.ObjectStoreSpec.Use;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class StoreCopiesTest {
@@ -42,7 +44,9 @@ class StoreCopiesTest {
             "all",
             "all",
             "aws:kms",
-            "alias/k");
+            "alias/k",
+            null,
+            null);
 
     List<StoreCopy> offered = copies(List.of(), store).offered();
 
@@ -109,12 +113,61 @@ class StoreCopiesTest {
         .contains("store a: the S3 URL has a port", "store c: it has the endpoint");
   }
 
+  @Test
+  void s7NodesGetNoKeysOfAStoreForBackups() {
+    List<ObjectStoreSpec> spec =
+        List.of(
+            store("backups", "http://one", Use.Backups),
+            store("files", "http://two", Use.FileSystems),
+            store("both", "http://three", Use.Both),
+            store("unset", "http://four"));
+
+    StoreCopies nodes = StoreCopies.forNodes(spec, _ -> Optional.of(KEYS), List.of());
+
+    assertThat(nodes.offered()).map(StoreCopy::name).containsExactly("files", "both", "unset");
+    assertThat(nodes.removed()).isEmpty();
+  }
+
+  @Test
+  void aStoreThatBecomesOneForBackupsStaysForItsFileSystems() {
+    List<StoreCopy> before = copies(List.of(), store("a", "http://one")).offered();
+    List<SharedFileSystem> inStore =
+        List.of(
+            FileSystemFixture.of(
+                3,
+                SharedFileSystem.State.READY,
+                Optional.of(before.getFirst().bucket()),
+                List.of()));
+
+    StoreCopies nodes =
+        StoreCopies.forNodes(
+            List.of(store("a", "http://one", Use.Backups)), _ -> Optional.of(KEYS), before);
+
+    assertThat(nodes.dependents(nodes.removed().getFirst(), inStore)).isEqualTo(inStore);
+    assertThat(nodes.finding(inStore).message()).contains("only for Backups");
+  }
+
   private StoreCopies copies(List<StoreCopy> before, ObjectStoreSpec... spec) {
     return new StoreCopies(List.of(spec), name -> Optional.ofNullable(secrets.get(name)), before);
   }
 
   private static ObjectStoreSpec store(String name, String endpoint) {
+    return store(name, endpoint, null);
+  }
+
+  private static ObjectStoreSpec store(String name, String endpoint, @Nullable Use use) {
     return new ObjectStoreSpec(
-        name, endpoint, "b", null, null, ObjectStoreSpec.Style.Path, "keys", null, null, null);
+        name,
+        endpoint,
+        "b",
+        null,
+        null,
+        ObjectStoreSpec.Style.Path,
+        "keys",
+        null,
+        null,
+        null,
+        use,
+        null);
   }
 }
