@@ -4,6 +4,7 @@ import io.kurve.core.option.Option.Condition;
 import io.kurve.core.option.Option.Requirement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /** Lays out a server's {@code --help} from the declarations of its options. */
 final class HelpText {
@@ -34,7 +35,7 @@ final class HelpText {
   private static List<String> usage(Syntax syntax) {
     List<String> parts = new ArrayList<>();
     for (Option<?> option : syntax.options()) {
-      if (option.isRequired() && option.condition() instanceof Condition.Always) {
+      if (option.isRequired(Set.of()) && option.condition() instanceof Condition.Always) {
         parts.add(form(option));
       }
     }
@@ -60,6 +61,7 @@ final class HelpText {
         switch (option.requirement()) {
           case Requirement.Omittable _ -> when;
           case Requirement.Required _ -> ("required " + when).strip();
+          case Requirement.RequiredWithout(String other) -> "required without " + other;
           case Requirement.Default(String value) ->
               (when.isEmpty() ? "" : when + "; ") + "default: " + value;
         };

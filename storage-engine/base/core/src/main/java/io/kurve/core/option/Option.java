@@ -30,6 +30,9 @@ public record Option<T>(
 
     record Required() implements Requirement {}
 
+    /** Required unless the other option is given, and allowed together with it. */
+    record RequiredWithout(String other) implements Requirement {}
+
     /** The default is written as a user would type it, so the help can show it. */
     record Default(String text) implements Requirement {}
   }
@@ -131,6 +134,11 @@ public record Option<T>(
     return new Option<>(name, label, help, parser, new Requirement.Required(), condition);
   }
 
+  public Option<T> requiredWithout(Option<?> other) {
+    return new Option<>(
+        name, label, help, parser, new Requirement.RequiredWithout(other.name), condition);
+  }
+
   public Option<T> withDefault(String text) {
     return new Option<>(name, label, help, parser, new Requirement.Default(text), condition);
   }
@@ -159,8 +167,10 @@ public record Option<T>(
     return label.isEmpty();
   }
 
-  boolean isRequired() {
-    return requirement instanceof Requirement.Required;
+  boolean isRequired(Set<String> given) {
+    return requirement instanceof Requirement.Required
+        || (requirement instanceof Requirement.RequiredWithout(String other)
+            && !given.contains(other));
   }
 
   Optional<String> defaultText() {

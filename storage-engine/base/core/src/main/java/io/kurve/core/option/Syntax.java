@@ -86,7 +86,7 @@ public record Syntax(
       String value = given.get(option.name());
       if (value != null) {
         validate(option, value, problems);
-      } else if (option.isRequired() && !named.contains(option.name())) {
+      } else if (option.isRequired(named) && !named.contains(option.name())) {
         problems.add(option.name() + " is missing");
       }
     }

@@ -18,6 +18,7 @@ import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.ScrubSteps;
 import io.kurve.core.metadata.SnapshotStep;
 import io.kurve.core.metadata.VolumeUsage;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.protocol.convert.ChunkserverMessages;
 import io.kurve.protocol.convert.LineageMessages;
 import io.kurve.protocol.convert.PlaceMessages;
@@ -287,7 +288,8 @@ public final class ChunkserverCommandsClient implements ChunkserverCommands, Aut
     if (known != null) {
       known.channel().close();
     }
-    ControlChannel channel = ControlChannel.to(address, self, Optional.of(target.store()));
+    ControlChannel channel =
+        ControlChannel.to(address, CertificateRole.CHUNKSERVER, self, Optional.of(target.store()));
     lines.put(target, new Line(address, channel));
     return channel;
   }

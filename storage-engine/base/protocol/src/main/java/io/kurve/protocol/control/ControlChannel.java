@@ -18,11 +18,13 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.core.telemetry.Span;
 import io.kurve.protocol.convert.BadMessage;
 import io.kurve.protocol.handshake.ClientHandshake;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.observability.CallObserver;
+import io.kurve.protocol.tls.ClientTransport;
 import io.kurve.protocol.v1.SessionGrpc;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -31,16 +33,19 @@ import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One server's channel and the session on it. gRPC may replace the connection below at any time;
  * the server then says that no handshake came first, has done nothing, and the call is made again
- * after a new one.
+ * after a new one. Once the {@link ClientTransport} is outdated, new calls use a new channel.
  */
 final class ControlChannel implements AutoCloseable {
   private static final int HANDSHAKES_PER_CALL = 3;
@@ -48,47 +53,112 @@ final class ControlChannel implements AutoCloseable {
   /** Less than {@link ServerSession#LONGEST_HANDSHAKE}. */
   private static final int HANDSHAKE_SECONDS = 10;
 
-  private final ManagedChannel channel;
+  private final Supplier<NettyChannelBuilder> builder;
   private final Optional<EventLoopGroup> ownLoops;
+  private final CertificateRole serverRole;
   private final Identity self;
   private final Optional<StoreId> target;
   private final String server;
-  private @Nullable CompletableFuture<Channel> session;
+
+  /** The last one takes new calls; the others finish theirs. Guarded by this. */
+  private final List<Dialled> channels = new ArrayList<>();
+
+  private boolean closed;
+
+  /** A gRPC channel, all of whose connections use one transport. Guarded by the owner. */
+  private static final class Dialled {
+    private final ManagedChannel channel;
+    private final ClientTransport transport;
+    private @Nullable CompletableFuture<Channel> session;
+    private int calls;
+
+    Dialled(ManagedChannel channel, ClientTransport transport) {
+      this.channel = channel;
+      this.transport = transport;
+    }
+  }
 
   private ControlChannel(
-      ManagedChannel channel,
+      Supplier<NettyChannelBuilder> builder,
       Optional<EventLoopGroup> ownLoops,
+      CertificateRole serverRole,
       Identity self,
       Optional<StoreId> target,
       String server) {
-    this.channel = channel;
+    this.builder = builder;
     this.ownLoops = ownLoops;
+    this.serverRole = serverRole;
     this.self = self;
     this.target = target;
     this.server = server;
+    channels.add(dial());
   }
 
-  static ControlChannel to(HostAndPort address, Identity self, Optional<StoreId> target) {
-    ManagedChannel channel =
-        configured(NettyChannelBuilder.forAddress(address.host(), address.port()))
-            // No proxy stands between the members of a cluster, whatever the environment says.
-            .proxyDetector(ignored -> null)
-            .build();
-    return new ControlChannel(channel, Optional.empty(), self, target, address.toString());
+  /**
+   * @param serverRole what the server's certificate must say
+   */
+  static ControlChannel to(
+      HostAndPort address, CertificateRole serverRole, Identity self, Optional<StoreId> target) {
+    return new ControlChannel(
+        () ->
+            NettyChannelBuilder.forAddress(address.host(), address.port())
+                // No proxy stands between the members of a cluster, whatever the environment says.
+                .proxyDetector(ignored -> null),
+        Optional.empty(),
+        serverRole,
+        self,
+        target,
+        address.toString());
   }
 
+  /** To a volume host. */
   static ControlChannel toSocket(Path socket, Identity self) {
     EventLoopGroup loops =
         new MultiThreadIoEventLoopGroup(
             1, new DefaultThreadFactory("control-client", true), NioIoHandler.newFactory());
-    ManagedChannel channel =
-        configured(NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(socket)))
-            .channelType(NioDomainSocketChannel.class)
-            .eventLoopGroup(loops)
-            .overrideAuthority("localhost")
-            .build();
     return new ControlChannel(
-        channel, Optional.of(loops), self, Optional.empty(), socket.toString());
+        () ->
+            NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(socket))
+                .channelType(NioDomainSocketChannel.class)
+                .eventLoopGroup(loops)
+                .overrideAuthority("localhost"),
+        Optional.of(loops),
+        CertificateRole.NODE,
+        self,
+        Optional.empty(),
+        socket.toString());
+  }
+
+  private Dialled dial() {
+    ClientTransport transport = self.credentials().transportTo(serverRole, server);
+    NettyChannelBuilder configured = configured(builder.get());
+    if (transport.canBecomeOutdated()) {
+      GrpcTransports.dial(configured, transport);
+    }
+    return new Dialled(configured.build(), transport);
+  }
+
+  private synchronized Dialled beginCall() {
+    if (!closed && channels.getLast().transport.isOutdated()) {
+      channels.add(dial());
+      closeDrained();
+    }
+    Dialled current = channels.getLast();
+    current.calls++;
+    return current;
+  }
+
+  private synchronized void endCall(Dialled used) {
+    used.calls--;
+    closeDrained();
+  }
+
+  private void closeDrained() {
+    for (int i = channels.size() - 2; i >= 0; i--) {
+      if (channels.get(i).calls == 0) {
+        var _ = channels.remove(i).channel.shutdown();
+      }
+    }
   }
 
   private static NettyChannelBuilder configured(NettyChannelBuilder builder) {
@@ -100,11 +170,13 @@ final class ControlChannel implements AutoCloseable {
   }
 
   <A, B> CompletableFuture<B> call(MethodDescriptor<A, B> method, A request, Deadline deadline) {
+    Dialled dialled = beginCall();
     // Whoever calls has waited as long as he wants to: gRPC's own pause grows to two minutes.
-    channel.resetConnectBackoff();
+    dialled.channel.resetConnectBackoff();
     Span span = Span.current().remoteCall(method.getFullMethodName());
     span.tag("server.address", server);
-    CompletableFuture<B> answer = attempt(method, request, deadline, span, 1);
+    CompletableFuture<B> answer = attempt(dialled, method, request, deadline, span, 1);
+    var _ = answer.whenComplete((_, _) -> endCall(dialled));
     var _ =
         answer.whenComplete((_, thrown) ->
             span.end(Optional.ofNullable(thrown).map(failed -> failure(failed).text())));
@@ -112,15 +184,24 @@ final class ControlChannel implements AutoCloseable {
   }
 
   private <A, B> CompletableFuture<B> attempt(
-      MethodDescriptor<A, B> method, A request, Deadline deadline, Span span, int number) {
-    CompletableFuture<Channel> open = session(deadline);
+      Dialled dialled,
+      MethodDescriptor<A, B> method,
+      A request,
+      Deadline deadline,
+      Span span,
+      int number) {
+    CompletableFuture<Channel> open = session(dialled, deadline);
     return open.thenCompose(with -> unary(continuing(span, with), method, request, deadline))
         .exceptionallyCompose(thrown -> {
           if (number < HANDSHAKES_PER_CALL && isSessionLost(thrown)) {
-            forget(open);
-            return attempt(method, request, deadline, span, number + 1);
+            forget(dialled, open);
+            return attempt(dialled, method, request, deadline, span, number + 1);
           }
-          return CompletableFuture.failedFuture(failure(thrown));
+          // A call that has left may have been applied, whatever became of later connections.
+          KurveException failure = failure(thrown);
+          boolean unsent = open.isCompletedExceptionally() || Failures.isAway(failure);
+          Optional<KurveException> tls = unsent ? dialled.transport.failure() : Optional.empty();
+          return CompletableFuture.failedFuture(tls.orElse(failure));
         });
   }
 
@@ -161,22 +242,24 @@ final class ControlChannel implements AutoCloseable {
     return thrown instanceof CompletionException ? thrown.getCause() : thrown;
   }
 
-  private synchronized CompletableFuture<Channel> session(Deadline deadline) {
-    if (session == null || session.isCompletedExceptionally()) {
-      session = handshake(deadline);
+  private synchronized CompletableFuture<Channel> session(Dialled dialled, Deadline deadline) {
+    if (dialled.session == null || dialled.session.isCompletedExceptionally()) {
+      dialled.session = handshake(dialled, deadline);
     }
-    return session;
+    return dialled.session;
   }
 
-  private synchronized void forget(CompletableFuture<Channel> lost) {
-    if (lost.equals(session)) {
-      session = null;
+  private synchronized void forget(Dialled dialled, CompletableFuture<Channel> lost) {
+    if (lost.equals(dialled.session)) {
+      dialled.session = null;
     }
   }
 
-  private CompletableFuture<Channel> handshake(Deadline ofCall) {
+  private CompletableFuture<Channel> handshake(Dialled dialled, Deadline ofCall) {
+    Channel channel = dialled.channel;
     Deadline deadline = ofCall.minimum(Deadline.after(HANDSHAKE_SECONDS, TimeUnit.SECONDS));
-    ClientHandshake handshake = new ClientHandshake(self, target, server);
+    ClientHandshake handshake =
+        new ClientHandshake(self, target, server, dialled.transport.isTls());
     return unary(channel, SessionGrpc.getOpenMethod(), handshake.hello(), deadline)
         .thenCompose(challenge ->
             unary(channel, SessionGrpc.getProveMethod(), handshake.answer(challenge), deadline))
@@ -226,7 +309,14 @@ final class ControlChannel implements AutoCloseable {
 
   @Override
   public void close() {
-    ManagedChannel unused = channel.shutdownNow();
+    List<Dialled> open;
+    synchronized (this) {
+      closed = true;
+      open = List.copyOf(channels);
+    }
+    for (Dialled dialled : open) {
+      var _ = dialled.channel.shutdownNow();
+    }
     ownLoops.ifPresent(loops -> {
       var _ = loops.shutdownGracefully(0, 2, TimeUnit.SECONDS);
     });

@@ -35,7 +35,7 @@ import java.util.regex.Pattern;
 
 /**
  * Serves the control plane, each call on a virtual thread of its own. A caller first proves with
- * the cluster's key who it is, unless it only checks the server's health.
+ * the cluster's key or a certificate who it is, unless it only checks the server's health.
  */
 public final class ControlServer implements AutoCloseable {
   /** Of a file's mode. */
@@ -139,7 +139,7 @@ public final class ControlServer implements AutoCloseable {
         new ControlServer(server, executor, Optional.of(loops), socket.toString());
     try {
       Server unused = server.start();
-      // Whoever connects before this line still has to know the cluster's key.
+      // Whoever connects before this line still has to authenticate.
       Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-------"));
       return started;
     } catch (IOException failed) {
@@ -166,6 +166,7 @@ public final class ControlServer implements AutoCloseable {
           case DiskAgentServices agent -> List.of(agent.bind());
         };
     bound.forEach(builder::addService);
+    self.credentials().tls().ifPresent(tls -> GrpcTransports.accept(builder, tls));
     VersionService versions = new VersionService();
     return builder
         .addService(new ServerSession.Service())

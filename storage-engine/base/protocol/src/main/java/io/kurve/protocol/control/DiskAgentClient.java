@@ -6,6 +6,7 @@ import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.protocol.convert.DiskMessages;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.v1.Nothing;
@@ -26,7 +27,7 @@ public final class DiskAgentClient implements DiskAgent, AutoCloseable {
    * @param timeout of each call; a format goes on behind it, and is waited for by asking again
    */
   public DiskAgentClient(HostAndPort address, Identity self, Duration timeout) {
-    this.channel = ControlChannel.to(address, self, Optional.empty());
+    this.channel = ControlChannel.to(address, CertificateRole.DISK_AGENT, self, Optional.empty());
     this.timeout = timeout;
   }
 

@@ -8,6 +8,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.protocol.convert.BadMessage;
+import io.kurve.protocol.tls.ClientTransport;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
@@ -180,7 +181,7 @@ final class Failures {
 
   /** Whether the server was not reached; else the failure is its own answer. */
   static boolean isAway(KurveException failure) {
-    return failure.getCause() instanceof Away;
+    return failure.getCause() instanceof Away || ClientTransport.isTlsFailure(failure);
   }
 
   /** Of the innermost exception: that of the operating system, where gRPC has only a class. */

@@ -19,8 +19,10 @@ import io.kurve.core.metadata.Scrubbing;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.core.telemetry.Span;
 import io.kurve.protocol.handshake.Identity;
+import io.kurve.protocol.tls.ClientTransport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -60,7 +62,8 @@ public final class MdsClient implements AutoCloseable {
     }
     this.addresses = List.copyOf(addresses);
     this.config = config;
-    addresses.forEach(a -> servers.add(ControlChannel.to(a, self, Optional.empty())));
+    addresses.forEach(
+        a -> servers.add(ControlChannel.to(a, CertificateRole.MDS, self, Optional.empty())));
   }
 
   public MetadataService metadata() {
@@ -186,7 +189,8 @@ public final class MdsClient implements AutoCloseable {
     private CompletableFuture<B> failed(int asked, KurveException failure) {
       // One that is passed over is there, or may be.
       unreached = Failures.isAway(failure) && silent < 0 ? unreached + 1 : 0;
-      if (failure.code() == ErrorCode.UNAVAILABLE && !Failures.isAway(failure)) {
+      if (failure.code() == ErrorCode.UNAVAILABLE
+          && (!Failures.isAway(failure) || ClientTransport.isTlsFailure(failure))) {
         refusals.put(asked, failure);
       } else {
         refusals.remove(asked);

@@ -22,6 +22,7 @@ import io.kurve.protocol.handshake.Peer;
 import io.kurve.protocol.handshake.Purpose;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.handshake.ServerHandshake;
+import io.kurve.protocol.tls.ServerTransport;
 import io.kurve.protocol.v1.Challenge;
 import io.kurve.protocol.v1.ChunkserverCommandsGrpc;
 import io.kurve.protocol.v1.ChunkserverRegistryGrpc;
@@ -103,10 +104,12 @@ final class ServerSession {
   private final Identity self;
   private final String remote;
   private final boolean welcome;
+  private final ServerTransport transport;
   private @Nullable ServerHandshake handshake;
   private @Nullable Peer peer;
 
-  private ServerSession(Identity self, String remote, boolean welcome) {
+  private ServerSession(Identity self, String remote, boolean welcome, ServerTransport transport) {
+    this.transport = transport;
     this.self = self;
     this.remote = remote;
     this.welcome = welcome;
@@ -114,7 +117,7 @@ final class ServerSession {
 
   private synchronized Challenge open(Hello hello) {
     peer = null;
-    ServerHandshake begun = new ServerHandshake(self, remote);
+    ServerHandshake begun = new ServerHandshake(self, remote, transport);
     Challenge challenge = begun.hello(hello.toByteArray());
     handshake = begun;
     return challenge;
@@ -158,7 +161,9 @@ final class ServerSession {
       String remote = String.valueOf(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
       boolean welcome = connected.incrementAndGet() <= limit;
       return attributes.toBuilder()
-          .set(OF_CONNECTION, new ServerSession(self, remote, welcome))
+          .set(
+              OF_CONNECTION,
+              new ServerSession(self, remote, welcome, GrpcTransports.of(attributes)))
           .build();
     }
 

@@ -8,6 +8,7 @@ import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.ServerVersion;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.v1.Nothing;
 import io.kurve.protocol.v1.VersionList;
@@ -69,7 +70,9 @@ public final class VersionSurvey {
 
   private CompletableFuture<List<ServerVersion>> ask(
       String role, String name, HostAndPort address) {
-    ControlChannel channel = ControlChannel.to(address, self, Optional.empty());
+    ControlChannel channel =
+        ControlChannel.to(
+            address, CertificateRole.parse(role).orElseThrow(), self, Optional.empty());
     return channel
         .call(
             VersionsGrpc.getListVersionsMethod(),

@@ -10,6 +10,7 @@ import io.kurve.protocol.frame.OtherVersion;
 import io.kurve.protocol.handshake.ClientHandshake;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Refusal;
+import io.kurve.protocol.tls.ClientTransport;
 import io.kurve.protocol.v1.Challenge;
 import io.kurve.protocol.v1.Refused;
 import io.kurve.protocol.v1.Welcome;
@@ -24,6 +25,7 @@ final class ClientHandshakeHandler extends SimpleChannelInboundHandler<Frame> {
   private final FrameConnection connection;
   private final Link link;
   private final Link.Target target;
+  private final ClientTransport transport;
   private final ClientHandshake handshake;
   private final int deadlineMillis;
   private @Nullable Future<?> deadline;
@@ -34,11 +36,14 @@ final class ClientHandshakeHandler extends SimpleChannelInboundHandler<Frame> {
       Link link,
       Identity self,
       Link.Target target,
+      ClientTransport transport,
       int deadlineMillis) {
+    this.transport = transport;
     this.connection = connection;
     this.link = link;
     this.target = target;
-    this.handshake = new ClientHandshake(self, target.store(), target.address().toString());
+    this.handshake =
+        new ClientHandshake(self, target.store(), target.address().toString(), transport.isTls());
     this.deadlineMillis = deadlineMillis;
   }
 
@@ -86,7 +91,7 @@ final class ClientHandshakeHandler extends SimpleChannelInboundHandler<Frame> {
         told = true;
         Welcome welcome = Welcome.parseFrom(frame.header());
         connection.authenticated(
-            this, link.opened(connection, welcome, handshake.serverGeneration()));
+            this, link.opened(connection, transport, welcome, handshake.serverGeneration()));
       }
       case REFUSED -> throw Refusal.fromWire(Refused.parseFrom(frame.header()));
       case HELLO,
@@ -130,11 +135,15 @@ final class ClientHandshakeHandler extends SimpleChannelInboundHandler<Frame> {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    fail(unavailable("closed the connection in the handshake"));
+    fail(
+        transport.failure().orElseGet(() -> unavailable("closed the connection in the handshake")));
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    fail(unavailable("failed in the handshake: " + cause.getMessage()));
+    fail(
+        transport
+            .failure()
+            .orElseGet(() -> unavailable("failed in the handshake: " + cause.getMessage())));
   }
 }

@@ -8,6 +8,7 @@ import io.kurve.protocol.frame.EventLoops;
 import io.kurve.protocol.frame.FrameConnection;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Peer;
+import io.kurve.protocol.tls.ServerTransport;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -171,6 +172,9 @@ public final class DataServer implements AutoCloseable {
                   takePlace(channel);
                   return serving.serve(connection, channel, peer);
                 }));
+    self.credentials()
+        .tls()
+        .ifPresent(tls -> channel.pipeline().addFirst(ServerTransport.detector(tls)));
   }
 
   private void takePlace(Channel channel) {

@@ -6,11 +6,14 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.StoreGeneration;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.protocol.frame.EventLoops;
 import io.kurve.protocol.frame.Frame;
 import io.kurve.protocol.frame.FrameConnection;
+import io.kurve.protocol.frame.FrameType;
 import io.kurve.protocol.frame.Outbox;
 import io.kurve.protocol.handshake.Identity;
+import io.kurve.protocol.tls.ClientTransport;
 import io.kurve.protocol.v1.Welcome;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -34,7 +37,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way to one store at one address: at most one connection, made when there is something to
+ * The way to one store at one address: one connection for requests, made when there is something to
  * send. All state belongs to one event loop.
  *
  * <pre>
@@ -43,6 +46,10 @@ import org.slf4j.LoggerFactory;
  *     ^                  | failed                                        |
  *     +------------------+  back-off: asks fail at once until it is over +
  * </pre>
+ *
+ * <p>An open link replaces a connection whose {@link ClientTransport} is outdated. It opens the new
+ * connection first. New requests then wait for one ping on the old connection, so that the server
+ * receives all requests in order. The old connection stays open until its replies have arrived.
  */
 final class Link {
   /**
@@ -59,12 +66,21 @@ final class Link {
 
   private static final Logger log = LoggerFactory.getLogger(Link.class);
   private static final long SWEEP_MILLIS = 20;
+  private static final long TRANSPORT_CHECK_MILLIS = 250;
 
   private enum State {
     IDLE,
     CONNECTING,
     OPEN,
     CLOSED
+  }
+
+  /** The steps of replacing an open link's connection. */
+  private enum Replacement {
+    NONE,
+    CONNECTING,
+    AWAITING_PONG,
+    DRAINING
   }
 
   private final Target target;
@@ -86,6 +102,12 @@ final class Link {
   private KurveException lastFailure =
       new KurveException(ErrorCode.UNAVAILABLE, "never connected", "");
   private boolean sweeping;
+  private Replacement replacement = Replacement.NONE;
+
+  /** The replaced connection, which carried the requests up to {@link #lastOnRetired}. */
+  private @Nullable FrameConnection retired;
+
+  private long lastOnRetired;
 
   Link(
       Target target,
@@ -137,6 +159,7 @@ final class Link {
     if (connection != null) {
       connection.close();
     }
+    closeRetired();
     if (before != State.OPEN) {
       failAll(new KurveException(ErrorCode.UNAVAILABLE, "the data client is closed", ""));
     }
@@ -156,7 +179,7 @@ final class Link {
               false);
       return;
     }
-    if (state == State.OPEN) {
+    if (state == State.OPEN && replacement != Replacement.AWAITING_PONG) {
       write(ask);
       sweepLater();
       return;
@@ -191,6 +214,10 @@ final class Link {
       return;
     }
     state = State.CONNECTING;
+    resolveAndConnect();
+  }
+
+  private void resolveAndConnect() {
     HostAndPort address = target.address();
     if (NetUtil.isValidIpV4Address(address.host()) || NetUtil.isValidIpV6Address(address.host())) {
       connect(new InetSocketAddress(address.host(), address.port()));
@@ -209,7 +236,7 @@ final class Link {
   }
 
   private void connect(InetSocketAddress address) {
-    if (state != State.CONNECTING) {
+    if (state == State.CLOSED) {
       return;
     }
     if (address.isUnresolved()) {
@@ -221,6 +248,10 @@ final class Link {
       return;
     }
     int millis = (int) config.connectTime().toMillis();
+    CertificateRole expected =
+        target.store().isPresent() ? CertificateRole.CHUNKSERVER : CertificateRole.METASERVER;
+    ClientTransport transport =
+        self.credentials().transportTo(expected, target.address().toString());
     new Bootstrap()
         .group(loop)
         .channel(loops.channel())
@@ -236,7 +267,10 @@ final class Link {
                     .addFirst(
                         new IdleStateHandler(
                             config.silenceTime().toMillis(), 0, 0, TimeUnit.MILLISECONDS))
-                    .addLast(new ClientHandshakeHandler(made, Link.this, self, target, millis));
+                    .addLast(
+                        new ClientHandshakeHandler(
+                            made, Link.this, self, target, transport, millis));
+                transport.install(channel);
               }
             })
         .connect(address)
@@ -257,7 +291,7 @@ final class Link {
     if (state == State.CONNECTING) {
       state = State.IDLE;
     }
-    if (why.code() != ErrorCode.UNAVAILABLE) {
+    if (why.code() != ErrorCode.UNAVAILABLE || ClientTransport.isTlsFailure(why)) {
       metrics.refused(DataClient.SIDE);
       if (!why.text().equals(lastFailure.text())) {
         log.warn("no connection with {}: {}", target.address(), why.oneLine());
@@ -267,25 +301,110 @@ final class Link {
     long jittered = ThreadLocalRandom.current().nextLong(backOffNanos) + backOffNanos / 2;
     retryAtNanos = System.nanoTime() + jittered;
     backOffNanos = Math.min(backOffNanos * 2, config.longestBackOff().toNanos());
-    failAll(why);
+    if (replacement == Replacement.CONNECTING) {
+      replacement = Replacement.NONE;
+    } else {
+      failAll(why);
+    }
   }
 
   /** The handshake is done. */
-  LinkHandler opened(FrameConnection made, Welcome welcome, Optional<StoreGeneration> server) {
+  LinkHandler opened(
+      FrameConnection made,
+      ClientTransport transport,
+      Welcome welcome,
+      Optional<StoreGeneration> server) {
     LinkHandler handler = new LinkHandler(made, this, target.address(), server);
-    connection = made;
     if (state == State.CLOSED) {
       made.close();
       return handler;
     }
     metrics.opened(DataClient.SIDE);
     serverLimit = welcome.getMaxInFlight() > 0 ? welcome.getMaxInFlight() : Integer.MAX_VALUE;
+    if (replacement == Replacement.CONNECTING) {
+      retire();
+    }
+    connection = made;
     state = State.OPEN;
+    writeWaiting();
+    if (transport.canBecomeOutdated()) {
+      checkLater(made, transport);
+    }
+    return handler;
+  }
+
+  private void writeWaiting() {
     for (Ask ask = waiting.poll(); ask != null; ask = waiting.poll()) {
       write(ask);
     }
-    made.flush();
-    return handler;
+    flush();
+  }
+
+  private void checkLater(FrameConnection open, ClientTransport transport) {
+    var _ =
+        loop.schedule(() -> check(open, transport), TRANSPORT_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private void check(FrameConnection open, ClientTransport transport) {
+    if (state != State.OPEN || !open.equals(connection)) {
+      return;
+    }
+    if (replacement == Replacement.DRAINING && sentOnRetired().isEmpty()) {
+      closeRetired();
+    } else if (replacement == Replacement.NONE
+        && transport.isOutdated()
+        && System.nanoTime() - retryAtNanos >= 0) {
+      replacement = Replacement.CONNECTING;
+      resolveAndConnect();
+    }
+    checkLater(open, transport);
+  }
+
+  /** Sends the current connection's last request: a ping, which the server answers in order. */
+  private void retire() {
+    Ask.Answer pong =
+        new Ask.Answer() {
+          @Override
+          public void answered(Frame frame) {
+            resume();
+          }
+
+          @Override
+          public void failed(ErrorCode code, String why, boolean sent) {
+            closeRetired();
+            resume();
+          }
+        };
+    long deadline = System.nanoTime() + config.connectTime().toNanos();
+    write(new Ask(FrameType.PING, new byte[0], List.of(), deadline, pong));
+    flush();
+    sweepLater();
+    retired = connection;
+    lastOnRetired = correlation;
+    replacement = Replacement.AWAITING_PONG;
+  }
+
+  private void resume() {
+    if (replacement == Replacement.AWAITING_PONG) {
+      replacement = Replacement.DRAINING;
+      writeWaiting();
+    }
+  }
+
+  private List<Long> sentOnRetired() {
+    return inFlight.keySet().stream().takeWhile(number -> number <= lastOnRetired).toList();
+  }
+
+  private void closeRetired() {
+    if (retired != null) {
+      retired.close();
+    }
+  }
+
+  void ponged(Frame frame) throws InvalidProtocolBufferException {
+    if (inFlight.containsKey(frame.correlation())) {
+      answered(frame);
+    }
   }
 
   /**
@@ -332,15 +451,35 @@ final class Link {
     return !inFlight.isEmpty();
   }
 
-  /** The open connection is gone. */
-  void lost(String why) {
-    if (connection == null) {
-      return;
+  /** A connection that was open is gone. */
+  void lost(FrameConnection gone, String why) {
+    if (gone.equals(retired)) {
+      retiredLost(why);
+    } else if (gone.equals(connection)) {
+      currentLost(why);
     }
+  }
+
+  private void retiredLost(String why) {
+    retired = null;
+    metrics.closed(DataClient.SIDE);
+    List<Ask> sent = sentOnRetired().stream().map(inFlight::remove).toList();
+    sent.forEach(ask -> ask.answer().failed(ErrorCode.UNAVAILABLE, why, true));
+    replacement = Replacement.NONE;
+  }
+
+  private void currentLost(String why) {
     connection = null;
     metrics.closed(DataClient.SIDE);
+    boolean connecting = replacement == Replacement.CONNECTING;
+    replacement = Replacement.NONE;
+    if (retired != null) {
+      metrics.closed(DataClient.SIDE);
+      closeRetired();
+      retired = null;
+    }
     if (state == State.OPEN) {
-      state = State.IDLE;
+      state = connecting ? State.CONNECTING : State.IDLE;
       // A server that welcomes and hangs up must not be called in a tight loop.
       retryAtNanos = System.nanoTime() + ThreadLocalRandom.current().nextLong(backOffNanos);
     }

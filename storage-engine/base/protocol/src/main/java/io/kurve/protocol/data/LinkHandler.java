@@ -48,7 +48,7 @@ final class LinkHandler extends SimpleChannelInboundHandler<Frame> {
       throws InvalidProtocolBufferException {
     silences = 0;
     switch (frame.type()) {
-      case PONG -> {}
+      case PONG -> link.ponged(frame);
       case DATA_REPLY, CALL_REPLY -> link.answered(frame);
       case PEER_REPLY -> {
         server.ifPresent(link::heard);
@@ -89,7 +89,7 @@ final class LinkHandler extends SimpleChannelInboundHandler<Frame> {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    link.lost(why);
+    link.lost(connection, why);
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Peer;
 import io.kurve.protocol.handshake.Refusal;
 import io.kurve.protocol.handshake.ServerHandshake;
+import io.kurve.protocol.tls.ServerTransport;
 import io.kurve.protocol.v1.Proof;
 import io.kurve.protocol.v1.Welcome;
 import io.netty.channel.ChannelHandler;
@@ -51,7 +52,7 @@ final class ServerHandshakeHandler extends SimpleChannelInboundHandler<Frame> {
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
-    handshake = new ServerHandshake(self, connection.remote());
+    handshake = new ServerHandshake(self, connection.remote(), ServerTransport.PLAIN);
     deadline =
         context
             .executor()
@@ -137,6 +138,8 @@ final class ServerHandshakeHandler extends SimpleChannelInboundHandler<Frame> {
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
     if (event instanceof OtherVersion(int version)) {
       refuse(Refusal.otherVersion(connection.remote(), version));
+    } else if (event instanceof ServerTransport transport) {
+      handshake = new ServerHandshake(self, connection.remote(), transport);
     }
   }
 

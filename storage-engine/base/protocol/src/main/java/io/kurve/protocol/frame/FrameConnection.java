@@ -4,6 +4,7 @@ import io.kurve.core.disk.Disk;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,7 @@ public final class FrameConnection {
 
   private final Channel channel;
   private final FrameDecoder decoder = new FrameDecoder();
+  private final ReceiveBuffers receiveBuffers = new ReceiveBuffers(decoder);
 
   /** Written since the last flush, and who waits for each to be gone. */
   private List<Frame> gathered = new ArrayList<>();
@@ -37,7 +39,7 @@ public final class FrameConnection {
   /** Puts the codec, and behind it the handshake, into a new channel's pipeline. */
   public static FrameConnection install(Channel channel) {
     FrameConnection connection = new FrameConnection(channel);
-    channel.config().setRecvByteBufAllocator(new ReceiveBuffers(connection.decoder));
+    channel.config().setRecvByteBufAllocator(connection.receiveBuffers);
     channel.pipeline().addLast(new FrameEncoder()).addLast(connection.decoder);
     return connection;
   }
@@ -45,6 +47,9 @@ public final class FrameConnection {
   /** The handshake is over: now other frames may come, and no more of it. */
   public void authenticated(ChannelHandler handshake, ChannelHandler next) {
     decoder.authenticated();
+    if (channel.pipeline().get(SslHandler.class) == null) {
+      receiveBuffers.readIntoPayloads();
+    }
     channel.pipeline().replace(handshake, null, next);
   }
 

@@ -14,10 +14,16 @@ final class ReceiveBuffers extends DefaultMaxMessagesRecvByteBufAllocator {
   private static final int READS_IN_A_ROW = 16;
 
   private final FrameDecoder decoder;
+  private boolean intoPayloads;
 
   ReceiveBuffers(FrameDecoder decoder) {
     super(READS_IN_A_ROW);
     this.decoder = decoder;
+  }
+
+  /** Only for a connection without TLS, where the socket's bytes are the frames' bytes. */
+  void readIntoPayloads() {
+    intoPayloads = true;
   }
 
   @Override
@@ -30,7 +36,7 @@ final class ReceiveBuffers extends DefaultMaxMessagesRecvByteBufAllocator {
 
       @Override
       public ByteBuf allocate(ByteBufAllocator allocator) {
-        ByteBuf payload = decoder.unfinishedPayload();
+        ByteBuf payload = intoPayloads ? decoder.unfinishedPayload() : null;
         return payload == null ? super.allocate(allocator) : payload.retain();
       }
     };

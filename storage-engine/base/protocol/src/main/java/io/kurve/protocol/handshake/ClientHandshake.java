@@ -18,11 +18,14 @@ public final class ClientHandshake {
   private final Identity self;
   private final Optional<StoreId> target;
   private final String serverAddress;
+  private final Optional<ClusterKey> key;
   private byte[] hello = new byte[0];
   private @Nullable Transcript transcript;
   private Optional<StoreGeneration> serverGeneration = Optional.empty();
 
-  public ClientHandshake(Identity self, Optional<StoreId> target, String serverAddress) {
+  public ClientHandshake(
+      Identity self, Optional<StoreId> target, String serverAddress, boolean insideTls) {
+    this.key = insideTls ? Optional.empty() : Optional.of(self.key());
     this.self = self;
     this.target = target;
     this.serverAddress = serverAddress;
@@ -36,8 +39,8 @@ public final class ClientHandshake {
             .setProtocolVersion(ServerHandshake.VERSION)
             .setCluster(Ids.uuid(self.cluster().value()))
             .setRole(Ids.role(self.role()))
-            .setNonce(ByteString.copyFrom(nonce))
-            .setKeyFingerprint(self.key().fingerprint());
+            .setNonce(ByteString.copyFrom(nonce));
+    key.ifPresent(secret -> message.setKeyFingerprint(secret.fingerprint()));
     self.chunkserver().ifPresent(id -> message.setChunkserverId(id.value()));
     self.store().ifPresent(store -> message.setStore(Ids.uuid(store.value())));
     self.generation().ifPresent(generation -> message.setStoreGeneration(generation.value()));
@@ -54,14 +57,14 @@ public final class ClientHandshake {
     if (challenge.getProtocolVersion() != ServerHandshake.VERSION) {
       throw Refusal.otherVersion(serverAddress, challenge.getProtocolVersion());
     }
-    transcript = new Transcript(self.key(), hello, challenge);
+    transcript = new Transcript(key, hello, challenge);
     if (!Transcript.same(challenge.getProof().toByteArray(), transcript.serverProof())) {
       throw new KurveException(
           ErrorCode.REFUSED,
           "the server at "
               + serverAddress
               + " could not prove that it has "
-              + self.key()
+              + key.map(ClusterKey::toString).orElse("a certificate")
               + " of this cluster",
           "correct the address, or use the key file that was created with the cluster");
     }

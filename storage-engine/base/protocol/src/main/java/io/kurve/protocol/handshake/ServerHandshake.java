@@ -9,7 +9,9 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.StoreGeneration;
 import io.kurve.core.id.StoreId;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.protocol.convert.Ids;
+import io.kurve.protocol.tls.ServerTransport;
 import io.kurve.protocol.v1.Challenge;
 import io.kurve.protocol.v1.Hello;
 import io.kurve.protocol.v1.Proof;
@@ -27,10 +29,12 @@ public final class ServerHandshake {
 
   private final Identity self;
   private final String callerAddress;
+  private final ServerTransport transport;
   private @Nullable Transcript transcript;
   private @Nullable Peer claimed;
 
-  public ServerHandshake(Identity self, String callerAddress) {
+  public ServerHandshake(Identity self, String callerAddress, ServerTransport transport) {
+    this.transport = transport;
     this.self = self;
     this.callerAddress = callerAddress;
   }
@@ -57,7 +61,7 @@ public final class ServerHandshake {
             .setNonce(ByteString.copyFrom(nonce));
     self.store().ifPresent(store -> challenge.setStore(Ids.uuid(store.value())));
     self.generation().ifPresent(start -> challenge.setStoreGeneration(start.value()));
-    transcript = new Transcript(self.key(), bytes, challenge.build());
+    transcript = new Transcript(key(), bytes, challenge.build());
     return challenge.setProof(ByteString.copyFrom(transcript.serverProof())).build();
   }
 
@@ -82,6 +86,41 @@ public final class ServerHandshake {
               + self.cluster(),
           "correct the address or the cluster id in the configuration");
     }
+    transport
+        .certificate()
+        .ifPresentOrElse(role -> checkCertificate(hello, role), () -> checkPlain(hello));
+    if (hello.hasTargetStore()) {
+      StoreId wanted = new StoreId(Ids.uuid(hello.getTargetStore()));
+      if (!self.store().equals(Optional.of(wanted))) {
+        throw wrongStore(wanted, self.store());
+      }
+    }
+  }
+
+  /** The key that the proofs use; none inside TLS. */
+  private Optional<ClusterKey> key() {
+    return transport.certificate().isPresent() ? Optional.empty() : Optional.of(self.key());
+  }
+
+  private static void checkCertificate(Hello hello, CertificateRole certificate) {
+    if (!Ids.role(hello.getRole()).suits(certificate)) {
+      throw new KurveException(
+          ErrorCode.REFUSED,
+          caller(hello) + " has a certificate with the role " + certificate.word(),
+          "give it the TLS folder of its own role");
+    }
+  }
+
+  private void checkPlain(Hello hello) {
+    boolean server = Ids.role(hello.getRole()).isServer();
+    if (self.credentials().key().isEmpty()
+        || self.credentials().tls().filter(tls -> !tls.admitsPlain(server)).isPresent()) {
+      throw new KurveException(
+          ErrorCode.REFUSED,
+          caller(hello) + " does not use TLS, which the " + self.role() + " requires of it",
+          "use Kurve 0.5.0 or later with a TLS folder: --tls-dir for a server, `tls:` in the"
+              + " cluster file for commands, or TlsCredentials for the embedded client");
+    }
     String fingerprint = self.key().fingerprint();
     if (!hello.getKeyFingerprint().equals(fingerprint)) {
       throw new KurveException(
@@ -95,12 +134,6 @@ public final class ServerHandshake {
               + fingerprint
               + "'",
           "use the key file that was created with the cluster on both sides");
-    }
-    if (hello.hasTargetStore()) {
-      StoreId wanted = new StoreId(Ids.uuid(hello.getTargetStore()));
-      if (!self.store().equals(Optional.of(wanted))) {
-        throw wrongStore(wanted, self.store());
-      }
     }
   }
 
@@ -130,7 +163,8 @@ public final class ServerHandshake {
         store.isEmpty() || hello.getStoreGeneration() < 0
             ? Optional.empty()
             : Optional.of(new StoreGeneration(hello.getStoreGeneration()));
-    return new Peer(Ids.role(hello.getRole()), replica, generation, callerAddress);
+    return new Peer(
+        Ids.role(hello.getRole()), replica, generation, callerAddress, transport.certificate());
   }
 
   public Peer proof(Proof proof) {
@@ -140,9 +174,13 @@ public final class ServerHandshake {
     if (!Transcript.same(proof.getProof().toByteArray(), transcript.clientProof())) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          callerAddress + " could not prove that it has " + self.key() + " of this cluster",
+          callerAddress
+              + " could not prove that it has "
+              + key().map(ClusterKey::toString).orElse("a certificate")
+              + " of this cluster",
           "use the key file that was created with the cluster on both sides");
     }
+    transport.admitted(claimed.role().isServer());
     return claimed;
   }
 

@@ -4,16 +4,18 @@ import io.kurve.protocol.v1.Challenge;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.util.Optional;
 
 /**
  * What both sides have said, as the proofs cover it: the Hello's bytes as sent and the Challenge's
  * without its proof, each with its length in front. Labels keep one proof from passing for another.
+ * Inside TLS there is no key, and every proof is empty.
  */
 final class Transcript {
-  private final ClusterKey key;
+  private final Optional<ClusterKey> key;
   private final byte[] said;
 
-  Transcript(ClusterKey key, byte[] hello, Challenge challenge) {
+  Transcript(Optional<ClusterKey> key, byte[] hello, Challenge challenge) {
     this.key = key;
     byte[] answer = challenge.toBuilder().clearProof().build().toByteArray();
     this.said =
@@ -39,7 +41,8 @@ final class Transcript {
   }
 
   private byte[] proof(String label) {
-    return key.hmac(label.getBytes(StandardCharsets.US_ASCII), said);
+    return key.map(secret -> secret.hmac(label.getBytes(StandardCharsets.US_ASCII), said))
+        .orElseGet(() -> new byte[0]);
   }
 
   static boolean same(byte[] one, byte[] other) {

@@ -57,7 +57,9 @@ class HostileInputTest {
         Frame.of(
             FrameType.HELLO,
             0,
-            new ClientHandshake(plane.client(), Optional.empty(), "raw").hello().toByteArray()));
+            new ClientHandshake(plane.client(), Optional.empty(), "raw", false)
+                .hello()
+                .toByteArray()));
   }
 
   private static byte[] readRequest() {
@@ -201,7 +203,7 @@ class HostileInputTest {
   @Test
   void aNewerVersionIsRefusedByName() throws Exception {
     Hello newer =
-        new ClientHandshake(plane.client(), Optional.empty(), "raw")
+        new ClientHandshake(plane.client(), Optional.empty(), "raw", false)
             .hello().toBuilder().setProtocolVersion(2).build();
     Refused byHello = refusal(RawPeer.encode(Frame.of(FrameType.HELLO, 0, newer.toByteArray())));
     assertThat(byHello.getCode()).isEqualTo("UNSUPPORTED");

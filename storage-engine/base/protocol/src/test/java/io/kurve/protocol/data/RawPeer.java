@@ -90,7 +90,7 @@ final class RawPeer implements AutoCloseable {
   }
 
   void handshake(Identity self) throws IOException {
-    ClientHandshake handshake = new ClientHandshake(self, Optional.empty(), "raw");
+    ClientHandshake handshake = new ClientHandshake(self, Optional.empty(), "raw", false);
     send(encode(Frame.of(FrameType.HELLO, 0, handshake.hello().toByteArray())));
     Challenge challenge = Challenge.parseFrom(receive().header());
     send(encode(Frame.of(FrameType.PROOF, 0, handshake.answer(challenge).toByteArray())));

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,7 +68,7 @@ class ClusterKeyTest {
             .setProof(ByteString.copyFromUtf8("not part of it"))
             .build();
     Transcript transcript =
-        new Transcript(key, "hello".getBytes(StandardCharsets.US_ASCII), challenge);
+        new Transcript(Optional.of(key), "hello".getBytes(StandardCharsets.US_ASCII), challenge);
     ByteArrayOutputStream proofs = new ByteArrayOutputStream();
     proofs.writeBytes(transcript.serverProof());
     proofs.writeBytes(transcript.clientProof());
