@@ -143,10 +143,17 @@ final class KubectlPluginTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "volume attach v", "volume detach v --force", "fs mount f /mnt", "store check /dev/sdb",
-            "playground",
-        "bench machine", "mds --help", "cluster make-key k", "volume resize v --socket=/s",
-            "disk list --dir d"
+        "volume attach v",
+        "volume detach v --force",
+        "fs mount f /mnt",
+        "store check /dev/sdb",
+        "playground",
+        "bench machine",
+        "mds --help",
+        "cluster make-key k",
+        "cluster make-certificates d",
+        "volume resize v --socket=/s",
+        "disk list --dir d"
       })
   void aNodeLocalCommandIsRefusedWithTheReason(String command) throws Exception {
     Result result = run((command + " -o json").split(" "));

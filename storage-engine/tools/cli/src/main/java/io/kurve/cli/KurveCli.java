@@ -10,6 +10,7 @@ import io.kurve.cli.command.CopysetCommand;
 import io.kurve.cli.command.DashboardCommand;
 import io.kurve.cli.command.DiskCommand;
 import io.kurve.cli.command.FsCommand;
+import io.kurve.cli.command.MakeCertificatesCommand;
 import io.kurve.cli.command.MetadataCommand;
 import io.kurve.cli.command.PathConverter;
 import io.kurve.cli.command.PlaygroundCommand;
@@ -97,10 +98,12 @@ public final class KurveCli {
         : arguments;
   }
 
-  private static CommandLine withVerbs(Object command) {
+  private static CommandLine withVerbs(Object command, Session session) {
     CommandLine line = new CommandLine(command);
     if (command instanceof FsCommand fs) {
       fs.subcommands().forEach(line::addSubcommand);
+    } else if (command instanceof ClusterCommand) {
+      line.addSubcommand(new MakeCertificatesCommand(session));
     }
     return line;
   }
@@ -131,7 +134,8 @@ public final class KurveCli {
             .filter(command -> command.getClass().getAnnotation(Command.class).name().equals(first))
             .toList();
     CommandLine line = new CommandLine(new Root());
-    (named.isEmpty() ? all : named).forEach(command -> line.addSubcommand(withVerbs(command)));
+    (named.isEmpty() ? all : named)
+        .forEach(command -> line.addSubcommand(withVerbs(command, session)));
     Map<String, String> codes = new LinkedHashMap<>();
     Arrays.stream(ExitCode.values())
         .forEach(code -> codes.put(" " + code.number(), code.meaning()));

@@ -128,7 +128,7 @@ public final class StoreCommand {
     return 0;
   }
 
-  private static ClusterId clusterId(String text) {
+  static ClusterId clusterId(String text) {
     try {
       return ClusterId.parse(text);
     } catch (IllegalArgumentException e) {

@@ -35,6 +35,7 @@ class JsonShapesTest {
           PoolCommand.PoolView.class,
           ClusterCommand.StatusView.class,
           ClusterCommand.StopView.class,
+          MakeCertificatesCommand.CertificatesView.class,
           Reason.class,
           MetadataCommand.CopyView.class,
           CopysetCommand.LossesView.class,
