@@ -2,7 +2,9 @@ package io.kurve.client;
 
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.security.DataKey;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -19,6 +21,11 @@ public interface BlockVolume {
   Volume volume();
 
   AttachmentId attachment();
+
+  /** Present if the volume is encrypted. Reads and writes use the key by themselves. */
+  default Optional<DataKey> dataKey() {
+    return Optional.empty();
+  }
 
   /** Fills the target's remaining bytes; it must not be touched before the stage ends. */
   CompletionStage<Void> read(long offset, ByteBuffer target, Flight flight);

@@ -58,7 +58,10 @@ public final class BackupCreator {
             cluster.snapshots().snapshotByName(request.name().volume(), request.name().snapshot()));
     Supplier<List<Snapshot>> siblings =
         () -> await(cluster.snapshots().listSnapshots(Optional.of(snapshot.volume())));
-    return create(request, new SnapshotSource(repository, cluster, snapshot, siblings), progress);
+    return create(
+        EncryptedVolumes.protect(request, snapshot),
+        new SnapshotSource(repository, cluster, snapshot, siblings),
+        progress);
   }
 
   Backup create(Request request, BackupSource content, Progress progress) {

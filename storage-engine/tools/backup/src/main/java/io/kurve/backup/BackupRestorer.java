@@ -8,6 +8,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.security.MasterKeyName;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -63,12 +64,24 @@ public final class BackupRestorer {
       String pool,
       Optional<EncryptionKey> key,
       Progress progress) {
+    return restore(selection, name, pool, key, EncryptedVolumes.Choice.NONE, progress);
+  }
+
+  /** The same, optionally into an encrypted volume, which gets a new data key. */
+  public Restored restore(
+      Selection selection,
+      String name,
+      String pool,
+      Optional<EncryptionKey> key,
+      EncryptedVolumes.Choice encryption,
+      Progress progress) {
     try (Download download =
         new Download(repository, selection, key, cluster.id() + "/" + name, progress)) {
+      EncryptedVolumes.requireConsent(download.description(), encryption);
       warnOfLeftovers(
           use -> use.attachments().isEmpty() && !use.volume().name().equals(temporaryName(name)),
           progress);
-      return restore(download, name, pool);
+      return restore(download, name, pool, encryption.masterKey());
     } catch (KurveException failure) {
       if (isPermanent(failure)) {
         try {
@@ -97,7 +110,8 @@ public final class BackupRestorer {
                     .formatted(name, name)));
   }
 
-  private Restored restore(Download download, String name, String pool) {
+  private Restored restore(
+      Download download, String name, String pool, Optional<MasterKeyName> masterKey) {
     Description.Shape shape = download.shape();
     VolumeAdmin.NewVolume wanted =
         new VolumeAdmin.NewVolume(
@@ -105,7 +119,8 @@ public final class BackupRestorer {
             shape.sizeBytes(),
             shape.logicalBlockBytes(),
             shape.shared(),
-            pool);
+            pool,
+            masterKey);
     return takeOverLeftover(name, wanted)
         .flatMap(leftover -> fill(download, leftover, name, true))
         .or(() -> fill(download, create(wanted), name, false))
@@ -165,7 +180,7 @@ public final class BackupRestorer {
         .forEach(attachment -> await(cluster.volumes().fence(attachment.id())));
   }
 
-  /** Fences earlier attempts, and deletes their volumes unless one has the wanted size and pool. */
+  /** Fences earlier attempts, and deletes their volumes unless one is what is wanted. */
   private Optional<Volume> takeOverLeftover(String name, VolumeAdmin.NewVolume wanted) {
     VolumeAdmin volumes = cluster.volumes();
     List<VolumeAdmin.VolumeUse> existing = await(volumes.list());
@@ -184,7 +199,8 @@ public final class BackupRestorer {
         use.attachments().forEach(attachment -> await(volumes.fence(attachment.id())));
         if (leftover.state() == Volume.State.ACTIVE
             && leftover.sizeBytes() == wanted.sizeBytes()
-            && leftover.pool().equals(wanted.pool())) {
+            && leftover.pool().equals(wanted.pool())
+            && leftover.masterKey().equals(wanted.masterKey())) {
           fitting = Optional.of(leftover);
         } else {
           await(volumes.delete(leftover.id(), Optional.of(Duration.ZERO)));

@@ -71,6 +71,11 @@ final class Download implements AutoCloseable {
                 "wait for `kurve backup create` to end or repeat it, or use another backup"));
   }
 
+  /** From the authenticated manifest. */
+  Description description() {
+    return manifest.description();
+  }
+
   Backup backup() {
     return found.backup();
   }

@@ -99,7 +99,9 @@ final class MemoryCluster implements ClusterAccess {
                 of.logicalBlockBytes(),
                 of.formatted(),
                 Instant.ofEpochSecond(lastId),
-                Optional.empty()),
+                Optional.empty(),
+                Optional.empty(),
+                of.masterKey()),
             new TreeMap<>(volume.blocks),
             Set.copyOf(earlier)));
     earlier.add(snapshot);

@@ -6,6 +6,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.security.DataKey;
 import io.kurve.core.telemetry.Span;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -24,7 +25,7 @@ import org.slf4j.event.Level;
  * <pre>
  *   user --> OpenVolume --> Admission --> Request --> Segments (where?)      --> MDS
  *            bounds         window,       pieces  --> Call / ReadModifyWrite --> DataTransport
- *                           overlaps                  retries, leaders (Copysets, Route)
+ *                           overlaps      BlockCipher retries, leaders (Copysets, Route)
  * </pre>
  *
  * Callbacks of the stages run on the loop and must not block it.
@@ -126,6 +127,11 @@ public final class OpenVolume implements BlockVolume {
   @Override
   public AttachmentId attachment() {
     return session.attachment();
+  }
+
+  @Override
+  public Optional<DataKey> dataKey() {
+    return session.dataKey();
   }
 
   @Override

@@ -62,16 +62,17 @@ final class ReadModifyWrite {
       return;
     }
     ByteBuffer block = ByteBuffer.allocate(Geometry.BLOCK_BYTES);
-    block.put(data.data().duplicate());
+    BlockCipher cipher = calls.session().cipher();
+    cipher.decrypt(change.place.address(), change.offset, data.data(), 0, block);
     block.put(change.skip, change.bytes, change.bytes.position(), change.bytes.remaining());
-    block.clear();
+    ByteBuffer stored = cipher.encrypt(change.place.address(), change.offset, block.clear());
     calls.call(
         ids.forChange(),
         change.place,
         new DataRequest.Write(
             change.offset,
-            block,
-            new int[] {BlockChecksum.of(block)},
+            stored,
+            new int[] {BlockChecksum.of(stored)},
             Optional.of(data.checksums()[0])),
         this::haveWritten);
   }

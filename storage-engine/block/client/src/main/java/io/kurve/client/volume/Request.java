@@ -226,7 +226,7 @@ final class Request {
               calls,
               new PieceIds(piece),
               new ReadModifyWrite.Change(place, offset, piece.skip(), bytes),
-              reply -> answered(piece, reply))
+              reply -> answered(piece, place, reply))
           .begin();
       return;
     }
@@ -234,21 +234,24 @@ final class Request {
         switch (asked.operation()) {
           case READ, FLUSH -> new DataRequest.Read(offset, length);
           case WRITE -> {
-            ByteBuffer bytes = part(piece);
+            ByteBuffer bytes =
+                calls.session().cipher().encrypt(place.address(), offset, part(piece));
             yield new DataRequest.Write(
                 offset, bytes, BlockChecksum.ofBlocks(bytes), Optional.empty());
           }
           case WRITE_ZEROES -> new DataRequest.WriteZeroes(offset, length);
           case DISCARD -> new DataRequest.Discard(offset, length);
         };
-    calls.call(id(piece, 0), place, operation, reply -> answered(piece, reply));
+    calls.call(id(piece, 0), place, operation, reply -> answered(piece, place, reply));
   }
 
-  private void answered(Piece piece, DataReply reply) {
+  private void answered(Piece piece, DataCalls.Place place, DataReply reply) {
     switch (reply) {
       case DataReply.Done done -> pieceEnded();
       case DataReply.Data data -> {
-        part(piece).put(data.data().slice(data.data().position() + piece.skip(), piece.length()));
+        BlockCipher cipher = home.engine().session().cipher();
+        cipher.decrypt(
+            place.address(), piece.blockOffset(), data.data(), piece.skip(), part(piece));
         pieceEnded();
       }
       case DataReply.Mismatch mismatch ->

@@ -6,6 +6,7 @@ import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.security.DataKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Session {
   private final VolumeIdentity identity;
+  private final BlockCipher cipher;
   private final List<Runnable> onFenced = new ArrayList<>();
   private @Nullable KurveException fenced;
 
@@ -25,6 +27,7 @@ final class Session {
 
   Session(VolumeIdentity identity) {
     this.identity = identity;
+    this.cipher = BlockCipher.of(identity.opened());
     this.volume = identity.opened().volume();
   }
 
@@ -40,6 +43,14 @@ final class Session {
     return identity.opened().attachment();
   }
 
+  Optional<DataKey> dataKey() {
+    return identity.opened().key();
+  }
+
+  BlockCipher cipher() {
+    return cipher;
+  }
+
   boolean isExclusive() {
     return identity.mode() == AccessMode.EXCLUSIVE;
   }
@@ -50,6 +61,9 @@ final class Session {
 
   void volume(Volume present) {
     volume = present;
+    if (present.masterKey().isPresent() && dataKey().isEmpty()) {
+      fence("the volume is encrypted, but the attachment was resumed without its key");
+    }
   }
 
   boolean isFenced() {

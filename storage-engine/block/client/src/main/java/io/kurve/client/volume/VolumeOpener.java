@@ -7,6 +7,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
+import io.kurve.core.metadata.OpenRequest;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.telemetry.Span;
@@ -105,16 +106,21 @@ public final class VolumeOpener {
    */
   public CompletionStage<BlockVolume> resume(Resumption resumption) {
     Volume volume = resumption.volume();
-    OpenVolume resumed =
-        new OpenVolume(
-            new VolumeIdentity(
-                cluster,
-                host,
-                volume.shared() ? AccessMode.SHARED : AccessMode.EXCLUSIVE,
-                new Opened(volume, resumption.attachment(), RESUMED_LEASE)),
-            ports,
-            limits,
-            new NumberWindow(limits.numberSpan(), resumption));
+    OpenVolume resumed;
+    try {
+      resumed =
+          new OpenVolume(
+              new VolumeIdentity(
+                  cluster,
+                  host,
+                  volume.shared() ? AccessMode.SHARED : AccessMode.EXCLUSIVE,
+                  new Opened(volume, resumption.attachment(), RESUMED_LEASE, resumption.key())),
+              ports,
+              limits,
+              new NumberWindow(limits.numberSpan(), resumption));
+    } catch (KurveException noCipher) {
+      return CompletableFuture.failedStage(noCipher);
+    }
     count(resumed);
     return resumed.startResumed(CONFIRMATION).thenApply(confirmed -> resumed);
   }
@@ -142,7 +148,14 @@ public final class VolumeOpener {
   private CompletionStage<Opened> open(Asked asked) {
     return ports
         .metadata()
-        .open(asked.volumeName(), host, asked.requestId(), asked.mode(), asked.takeOver());
+        .open(
+            new OpenRequest(
+                asked.volumeName(),
+                host,
+                asked.requestId(),
+                asked.mode(),
+                asked.takeOver(),
+                /* supportsEncryption= */ true));
   }
 
   private void ask(Asked asked, Runnable onSilence, CompletableFuture<BlockVolume> future) {
@@ -151,14 +164,7 @@ public final class VolumeOpener {
     metadata.ask(
         () -> asked.caller().within(() -> open(asked)),
         () -> ports.loop().nanoTime() - askedAt < timeout,
-        opened -> {
-          OpenVolume volume =
-              new OpenVolume(
-                  new VolumeIdentity(cluster, host, asked.mode(), opened), ports, limits);
-          count(volume);
-          volume.start();
-          future.complete(volume);
-        },
+        opened -> start(new VolumeIdentity(cluster, host, asked.mode(), opened), future),
         failure -> {
           if (!MetadataCalls.mayPass(failure.code())) {
             future.completeExceptionally(failure);
@@ -172,6 +178,34 @@ public final class VolumeOpener {
                       .formatted(asked.volumeName(), failure.text()),
                   "check with `kurve cluster status` that an MDS is running",
                   failure));
+        });
+  }
+
+  private void start(VolumeIdentity identity, CompletableFuture<BlockVolume> future) {
+    OpenVolume volume;
+    try {
+      volume = new OpenVolume(identity, ports, limits);
+    } catch (KurveException noCipher) {
+      release(identity.opened(), noCipher, future);
+      return;
+    }
+    count(volume);
+    volume.start();
+    future.complete(volume);
+  }
+
+  /** Releases an attachment that cannot be used, so that the volume can be opened elsewhere. */
+  private void release(
+      Opened opened, KurveException reason, CompletableFuture<BlockVolume> future) {
+    long askedAt = ports.loop().nanoTime();
+    long timeout = limits.retry().attachmentDeadline().toNanos();
+    metadata.ask(
+        () -> ports.metadata().close(host, opened.attachment()),
+        () -> ports.loop().nanoTime() - askedAt < timeout,
+        _ -> future.completeExceptionally(reason),
+        failure -> {
+          reason.addSuppressed(failure);
+          future.completeExceptionally(reason);
         });
   }
 }

@@ -15,6 +15,8 @@ import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.unit.Geometry;
 import io.kurve.testkit.volume.VolumeFixture;
@@ -47,6 +49,8 @@ public final class FakeMds implements MetadataService {
   long sizeBytes;
   boolean shared;
   RateLimits limits = RateLimits.NONE;
+  Optional<MasterKeyName> masterKey = Optional.empty();
+  Optional<DataKey> dataKey = Optional.empty();
 
   private final EventLoop loop;
   private final FakeChunkservers chunkservers;
@@ -63,7 +67,7 @@ public final class FakeMds implements MetadataService {
   Opened openNow() {
     AttachmentId attachment = new AttachmentId(++lastAttachment);
     chunkservers.admitted.add(attachment);
-    return new Opened(record(), attachment, LEASE);
+    return new Opened(record(), attachment, LEASE, dataKey);
   }
 
   void down() {
@@ -159,6 +163,7 @@ public final class FakeMds implements MetadataService {
         .name("demo")
         .sizeBytes(sizeBytes)
         .limits(limits)
+        .masterKey(masterKey)
         .build();
   }
 

@@ -8,6 +8,7 @@ import io.kurve.core.data.DataRequest;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.metadata.MetadataService.AccessMode;
+import io.kurve.core.security.DataKey;
 import io.kurve.core.unit.Geometry;
 import io.kurve.testkit.time.SeededRandom;
 import java.nio.ByteBuffer;
@@ -48,6 +49,16 @@ class OpenVolumeModelTest {
   }
 
   @ParameterizedTest
+  @ValueSource(longs = {21, 22, 23, 24, 25, 26})
+  void s12EveryByteOfAnEncryptedVolumeIsRightUnderTheSameTrouble(long seed) {
+    AccessMode mode = seed % 2 == 0 ? AccessMode.EXCLUSIVE : AccessMode.SHARED;
+
+    assertThat(run(seed, null, mode, Optional.of(EncryptionTest.KEY)))
+        .as("the requests")
+        .isEqualTo(run(seed, null, mode));
+  }
+
+  @ParameterizedTest
   @ValueSource(longs = {31, 32})
   void theSameSeedGivesTheSameRun(long seed) {
     assertThat(run(seed, null, AccessMode.EXCLUSIVE))
@@ -56,7 +67,12 @@ class OpenVolumeModelTest {
 
   private static List<String> run(
       long seed, FakeChunkservers.@Nullable Script script, AccessMode mode) {
-    TestVolume test = new TestVolume(seed, mode, VolumeLimits.defaults());
+    return run(seed, script, mode, Optional.empty());
+  }
+
+  private static List<String> run(
+      long seed, FakeChunkservers.@Nullable Script script, AccessMode mode, Optional<DataKey> key) {
+    TestVolume test = new TestVolume(seed, mode, VolumeLimits.defaults(), key);
     SeededRandom dice = new SeededRandom(seed * 31);
     if (script == null) {
       test.chunkservers.script = trouble(test, dice.fork());

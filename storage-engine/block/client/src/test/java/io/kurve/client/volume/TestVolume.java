@@ -7,12 +7,15 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.MetadataService.AccessMode;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.unit.Geometry;
 import io.kurve.testkit.time.ManualEventLoop;
 import io.kurve.testkit.time.SeededRandom;
 import io.prometheus.client.CollectorRegistry;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -36,7 +39,13 @@ final class TestVolume {
   }
 
   TestVolume(long seed, AccessMode mode, VolumeLimits limits) {
+    this(seed, mode, limits, Optional.empty());
+  }
+
+  TestVolume(long seed, AccessMode mode, VolumeLimits limits, Optional<DataKey> key) {
     random = new SeededRandom(seed);
+    mds.dataKey = key;
+    mds.masterKey = key.map(_ -> new MasterKeyName("default"));
     volume = open(mode, limits);
   }
 

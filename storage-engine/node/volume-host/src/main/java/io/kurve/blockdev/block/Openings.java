@@ -6,6 +6,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetadataService.AccessMode;
+import io.kurve.core.metadata.OpenRequest;
 import io.kurve.core.metadata.TakeOver;
 import java.io.IOException;
 import java.time.Duration;
@@ -129,16 +130,26 @@ public final class Openings {
 
   private static CompletionStage<Void> giveUp(Note note, String host, MetadataService metadata) {
     return metadata
-        .open(note.volumeName(), host, note.requestId(), AccessMode.SHARED)
+        .open(repeated(note, host, AccessMode.SHARED))
         .exceptionallyCompose(thrown ->
             codeOf(thrown) == ErrorCode.INVALID_ARGUMENT
-                ? metadata.open(note.volumeName(), host, note.requestId(), AccessMode.EXCLUSIVE)
+                ? metadata.open(repeated(note, host, AccessMode.EXCLUSIVE))
                 : CompletableFuture.failedStage(thrown))
         .thenCompose(opened -> metadata.close(host, opened.attachment()))
         .exceptionallyCompose(thrown ->
             isAnswer(codeOf(thrown))
                 ? CompletableFuture.completedStage(null)
                 : CompletableFuture.failedStage(thrown));
+  }
+
+  private static OpenRequest repeated(Note note, String host, AccessMode mode) {
+    return new OpenRequest(
+        note.volumeName(),
+        host,
+        note.requestId(),
+        mode,
+        TakeOver.FROM_NOBODY,
+        /* supportsEncryption= */ true);
   }
 
   /** What was asked for in another cluster is nothing to this one. */

@@ -1,14 +1,17 @@
 package io.kurve.blockdev.fuse;
 
 import io.kurve.client.Flight;
+import io.kurve.core.checksum.BlockChecksum;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.security.DataKey;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.IntStream;
@@ -21,7 +24,9 @@ import java.util.stream.IntStream;
  *    0  u64 magic "KVFLIGHT"
  *    8  u32 version, u32 slots
  *   16  u64 the highest request number that was used
- *   24  u64 the marker of the {@link RequestFile}, whose first page this table is
+ *   24  u32 the marker of the {@link RequestFile}, whose first page this table is
+ *   28  version 2: u32 CRC32C of the data key
+ *   32  version 2: the data key
  *   64  slots: { u64 the kernel's request number, or 0; u64 ours }     in host order
  *
  *   request read --> number noted --> sent ... answered in /dev/fuse --> slot cleared
@@ -30,6 +35,9 @@ import java.util.stream.IntStream;
  *
  * The kernel's number is written last and cleared first: a kill between two stores leaves no half
  * of an entry.
+ *
+ * <p>Only an encrypted volume has version 2. A release without encryption refuses that version, and
+ * so never serves ciphertext.
  */
 public final class FlightTable {
   /** Two for each buffer: those of a predecessor stay until it is known whether they come again. */
@@ -39,9 +47,12 @@ public final class FlightTable {
 
   private static final long MAGIC = 0x5448_4749_4C46_564BL;
   private static final int VERSION = 1;
+  private static final int VERSION_WITH_KEY = 2;
   private static final long VERSION_AT = 8;
   private static final long SLOTS_AT = 12;
   private static final long HIGHEST_AT = 16;
+  private static final long KEY_CHECKSUM_AT = 28;
+  private static final long KEY_AT = 32;
   private static final long FIRST_SLOT_AT = 64;
   private static final long SLOT_BYTES = 16;
   private static final VarHandle LONG = ValueLayout.JAVA_LONG.varHandle();
@@ -81,7 +92,7 @@ public final class FlightTable {
   static FlightTable left(MemorySegment memory) {
     int version = memory.get(ValueLayout.JAVA_INT, VERSION_AT);
     if (memory.get(ValueLayout.JAVA_LONG, 0) != MAGIC
-        || version != VERSION
+        || (version != VERSION && version != VERSION_WITH_KEY)
         || memory.get(ValueLayout.JAVA_INT, SLOTS_AT) != SLOTS) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
@@ -100,6 +111,39 @@ public final class FlightTable {
       }
     }
     return table;
+  }
+
+  /** Lets a successor resume without the master key. Call it before the keeper gets the file. */
+  void storeKey(DataKey key) {
+    keyBytes().copyFrom(MemorySegment.ofArray(key.bytes()));
+    memory.set(ValueLayout.JAVA_INT, KEY_CHECKSUM_AT, keyChecksum());
+    memory.set(ValueLayout.JAVA_INT, VERSION_AT, VERSION_WITH_KEY);
+  }
+
+  /**
+   * Empty if the volume is not encrypted.
+   *
+   * @throws KurveException KEY_UNAVAILABLE if the key is damaged
+   */
+  Optional<DataKey> key() {
+    if (memory.get(ValueLayout.JAVA_INT, VERSION_AT) != VERSION_WITH_KEY) {
+      return Optional.empty();
+    }
+    if (memory.get(ValueLayout.JAVA_INT, KEY_CHECKSUM_AT) != keyChecksum()) {
+      throw new KurveException(
+          ErrorCode.KEY_UNAVAILABLE,
+          "the previous volume host left a damaged data key",
+          "attach the volume again");
+    }
+    return Optional.of(new DataKey(keyBytes().toArray(ValueLayout.JAVA_BYTE)));
+  }
+
+  private MemorySegment keyBytes() {
+    return memory.asSlice(KEY_AT, DataKey.BYTES);
+  }
+
+  private int keyChecksum() {
+    return BlockChecksum.of(keyBytes().asByteBuffer());
   }
 
   long highest() {

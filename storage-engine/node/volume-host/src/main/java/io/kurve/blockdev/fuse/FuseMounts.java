@@ -83,7 +83,9 @@ public final class FuseMounts {
     FuseMount.Parts parts;
     try {
       RequestFile file = createRequestFile(volume.attachment());
-      Requests none = new Requests(file, FlightTable.fresh(file.firstPage()), List.of());
+      FlightTable flights = FlightTable.fresh(file.firstPage());
+      volume.dataKey().ifPresent(flights::storeKey);
+      Requests none = new Requests(file, flights, List.of());
       mountOn(directory, number, volume);
       parts = parts(descriptor, volume, limits, none, onRefused);
     } catch (IOException | RuntimeException e) {
@@ -156,7 +158,8 @@ public final class FuseMounts {
     /** With what its volume is resumed. */
     public Resumption resumption(Volume volume) {
       FlightTable flights = requests.flights();
-      return new Resumption(volume, attachment, flights.highest(), flights.unanswered());
+      return new Resumption(
+          volume, attachment, flights.highest(), flights.unanswered(), flights.key());
     }
 
     /**

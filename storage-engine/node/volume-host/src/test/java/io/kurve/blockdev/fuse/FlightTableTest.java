@@ -3,7 +3,10 @@ package io.kurve.blockdev.fuse;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.security.DataKey;
+import io.kurve.testkit.golden.GoldenFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.foreign.MemorySegment;
@@ -14,6 +17,9 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class FlightTableTest {
+  private static final DataKey KEY =
+      new DataKey(HexFormat.of().parseHex("07".repeat(DataKey.BYTES)));
+
   @AutoClose private final MemoryFiles files = new MemoryFiles();
   private final RequestFile requests;
   private final MemorySegment memory;
@@ -83,15 +89,42 @@ class FlightTableTest {
     FlightTable read = FlightTable.left(left.firstPage());
     assertThat(read.unanswered()).containsExactly(5L, 6L);
     assertThat(read.highest()).isEqualTo(9);
+    assertThat(read.key()).isEmpty();
     assertThat(left.unanswered()).isEqualTo(RequestFile.Unanswered.NONE);
   }
 
   @Test
+  void s13TheKeyOfAnEncryptedVolumeReachesTheSuccessor() {
+    table.storeKey(KEY);
+    table.change(0x1122).takes(5);
+    new GoldenFile(FlightTableTest.class, "flight-table-v2.hex")
+        .assertWrites(memory.asSlice(0, 80).toArray(ValueLayout.JAVA_BYTE));
+    requests.format();
+    requests.markAllAnswered();
+
+    FlightTable next = FlightTable.left(memory);
+
+    assertThat(next.key()).contains(KEY);
+    assertThat(next.unanswered()).containsExactly(5L);
+  }
+
+  @Test
+  void s13ADamagedKeyIsRefused() {
+    table.storeKey(KEY);
+    memory.set(ValueLayout.JAVA_BYTE, 40, (byte) 0);
+
+    assertThatThrownBy(() -> FlightTable.left(memory).key())
+        .isInstanceOfSatisfying(
+            KurveException.class,
+            failure -> assertThat(failure.code()).isEqualTo(ErrorCode.KEY_UNAVAILABLE));
+  }
+
+  @Test
   void aNewerVersionIsRefused() {
-    memory.set(ValueLayout.JAVA_INT, 8, 2);
+    memory.set(ValueLayout.JAVA_INT, 8, 3);
     assertThatThrownBy(() -> FlightTable.left(memory))
         .isInstanceOf(KurveException.class)
-        .hasMessageContaining("version 2");
+        .hasMessageContaining("version 3");
   }
 
   private static byte[] golden() throws IOException {

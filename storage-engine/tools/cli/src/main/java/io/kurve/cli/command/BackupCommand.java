@@ -7,6 +7,7 @@ import io.kurve.backup.BackupId;
 import io.kurve.backup.BackupName;
 import io.kurve.backup.BackupRestorer;
 import io.kurve.backup.Backups;
+import io.kurve.backup.EncryptedVolumes;
 import io.kurve.backup.Selection;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -160,11 +161,13 @@ public final class BackupCommand {
       @Parameters(index = "1", paramLabel = "NEW", description = "the name of the new volume")
           String name,
       @Mixin PoolOption pool,
+      @Mixin RestoreEncryptionOptions encryption,
       @Mixin EncryptionOption key,
       @Mixin CommonOptions options)
       throws IOException {
     Selection selection = backup.selection();
     VolumeRules.name("volume", name);
+    EncryptedVolumes.Choice choice = encryption.choice();
     String target = pool.existing(() -> session.connections().cluster(options.cluster.cluster()));
     try (BackupBucket bucket = options.bucket();
         Connections.BackupClient cluster = connect(options)) {
@@ -175,6 +178,7 @@ public final class BackupCommand {
                   name,
                   target,
                   key.read(),
+                  choice,
                   output.progress("restoring " + selection.name()));
       RestoreView view =
           new RestoreView(BackupView.of(restored.backup()), name, restored.volume().id().value());
