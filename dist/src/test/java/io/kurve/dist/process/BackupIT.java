@@ -15,7 +15,6 @@ import io.kurve.dist.process.Shell.Result;
 import io.kurve.objectstore.S3ObjectStore;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
-import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.testkit.object.S3TestServer;
@@ -310,7 +309,7 @@ class BackupIT {
     playground.json("volume", "create", "db", "--size", "32MiB", "--block-size", "4096");
     Volume.Formatted xfs = new Volume.Formatted("xfs", UUID.randomUUID().toString());
     ClusterFile file = ClusterFile.read(playground.directory().resolve("kurve.yaml"));
-    Identity self = Identity.of(file.cluster(), ClusterKey.load(file.key()), Role.CLI);
+    Identity self = Identity.of(file.cluster(), file.credentials().load(file.cluster()), Role.CLI);
     try (MdsClient mds = new MdsClient(file.mds(), self, MdsClientConfig.defaults())) {
       MetadataService.Opened opened =
           await(mds.metadata().open("db", "test", "open", MetadataService.AccessMode.EXCLUSIVE));

@@ -9,7 +9,6 @@ import io.kurve.core.metadata.Claim;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
-import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.testkit.object.S3TestServer;
@@ -98,7 +97,7 @@ final class DashboardIT {
     String overcommit = playground.json("cluster", "policy").get("overcommit").asText();
     playground.json("cluster", "policy", "--overcommit", "100");
     ClusterFile file = ClusterFile.read(playground.directory().resolve(ClusterFile.NAME));
-    Identity self = Identity.of(file.cluster(), ClusterKey.load(file.key()), Role.CLI);
+    Identity self = Identity.of(file.cluster(), file.credentials().load(file.cluster()), Role.CLI);
     Shell.Running dashboard = playground.start("dashboard", "--port", "0");
     try (MdsClient mds = new MdsClient(file.mds(), self, MdsClientConfig.defaults());
         Browser browser = new Browser()) {

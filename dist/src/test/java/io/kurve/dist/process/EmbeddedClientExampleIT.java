@@ -77,7 +77,7 @@ final class EmbeddedClientExampleIT {
         "com.example.HelloVolume",
         cluster.mds().getFirst().toString(),
         cluster.cluster().toString(),
-        cluster.key().toString(),
+        cluster.credentials().key().orElseThrow().toString(),
         volume);
   }
 

@@ -12,7 +12,6 @@ import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
-import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import java.nio.file.Files;
@@ -56,7 +55,8 @@ final class MdsIT {
   }
 
   private MdsClient client(List<HostAndPort> addresses, Duration timeout) {
-    Identity self = Identity.of(cluster.cluster(), ClusterKey.load(cluster.key()), Role.CLI);
+    Identity self =
+        Identity.of(cluster.cluster(), cluster.credentials().load(cluster.cluster()), Role.CLI);
     return new MdsClient(
         addresses,
         self,

@@ -198,7 +198,7 @@ final class PoolsIT {
         "--cluster-id",
         cluster.cluster().toString(),
         "--key-file",
-        cluster.key().toString(),
+        cluster.credentials().key().orElseThrow().toString(),
         "--mds",
         playground.process("mds-1").get("address").asText(),
         "--failure-domain",

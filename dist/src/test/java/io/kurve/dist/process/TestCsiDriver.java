@@ -36,7 +36,9 @@ final class TestCsiDriver implements AutoCloseable {
     Files.writeString(
         Files.createDirectory(folder.resolve("clusters")).resolve("kurve"),
         new ClusterContact(
-                cluster.cluster(), Files.readString(cluster.key()).strip(), cluster.mds())
+                cluster.cluster(),
+                Files.readString(cluster.credentials().key().orElseThrow()).strip(),
+                cluster.mds())
             .toText());
     Files.createSymbolicLink(
         Files.createDirectory(folder.resolve(cluster.cluster().toString())).resolve("host.sock"),

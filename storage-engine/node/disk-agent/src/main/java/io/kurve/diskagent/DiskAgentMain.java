@@ -5,10 +5,11 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.option.CommandLine;
 import io.kurve.core.option.Option;
 import io.kurve.core.option.Syntax;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.protocol.control.ControlServer;
 import io.kurve.protocol.control.DiskAgentServices;
-import io.kurve.protocol.handshake.ClusterKey;
+import io.kurve.protocol.handshake.CredentialFiles;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import java.nio.file.Path;
@@ -25,7 +26,6 @@ public final class DiskAgentMain {
   private static final Logger LOG = LoggerFactory.getLogger(DiskAgentMain.class);
 
   private static final Option<ClusterId> CLUSTER_ID = Option.clusterId();
-  private static final Option<Path> KEY_FILE = Option.keyFile();
   private static final Option<HostAndPort> LISTEN =
       Option.address("--listen", "the address of the agent's control plane").required();
   private static final Option<Path> DEVICE =
@@ -35,10 +35,10 @@ public final class DiskAgentMain {
       new Syntax(
           "disk-agent",
           """
-          Lists this machine's disks, and formats a disk on request, for callers that have the cluster's key.
+          Lists this machine's disks, and formats a disk on request, for the cluster's administrators.
           Needs access to the machine's /dev, /sys and processes.
           """,
-          List.of(CLUSTER_ID, KEY_FILE, LISTEN, DEVICE));
+          List.of(CLUSTER_ID, CredentialFiles.KEY_FILE, CredentialFiles.TLS_DIR, LISTEN, DEVICE));
 
   private DiskAgentMain() {}
 
@@ -63,7 +63,10 @@ public final class DiskAgentMain {
     ControlServer server =
         ControlServer.start(
             line.get(LISTEN),
-            Identity.of(cluster, ClusterKey.load(line.get(KEY_FILE)), Role.DISK_AGENT),
+            Identity.of(
+                cluster,
+                CredentialFiles.of(line).loadForServer(cluster, CertificateRole.DISK_AGENT),
+                Role.DISK_AGENT),
             new DiskAgentServices(disks));
     LOG.info("the disk agent of cluster {} listens on {}", cluster, server.address());
     new CountDownLatch(1).await();

@@ -11,6 +11,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.protocol.handshake.CredentialFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,12 +26,22 @@ import org.jspecify.annotations.Nullable;
  * mds: ["127.0.0.1:7400"]     # all MDS addresses
  * cluster: 3f0c…              # the cluster's id
  * key: cluster.key            # path of the key, relative to this file
+ * tls: tls/admin              # a role's TLS folder, likewise; with it, the key is optional
  * </pre>
  */
-public record ClusterFile(List<HostAndPort> mds, ClusterId cluster, Path key) {
+public record ClusterFile(List<HostAndPort> mds, ClusterId cluster, CredentialFiles credentials) {
   public static final String NAME = "kurve.yaml";
 
-  private record Yaml(@Nullable List<String> mds, @Nullable String cluster, @Nullable String key) {}
+  private record Yaml(
+      @Nullable List<String> mds,
+      @Nullable String cluster,
+      @Nullable String key,
+      @Nullable String tls) {}
+
+  /** With the cluster key alone. */
+  public ClusterFile(List<HostAndPort> mds, ClusterId cluster, Path key) {
+    this(mds, cluster, new CredentialFiles(Optional.of(key), Optional.empty()));
+  }
 
   public static ClusterFile read(Path file) {
     if (!Files.isRegularFile(file)) {
@@ -50,8 +61,7 @@ public record ClusterFile(List<HostAndPort> mds, ClusterId cluster, Path key) {
       return new ClusterFile(
           addresses(file, required(file, "mds", yaml == null ? null : yaml.mds())),
           cluster(file, required(file, "cluster", yaml == null ? null : yaml.cluster())),
-          file.toAbsolutePath()
-              .resolveSibling(required(file, "key", yaml == null ? null : yaml.key())));
+          credentials(file, required(file, "key", yaml)));
     } catch (UnrecognizedPropertyException e) {
       throw invalid(file, "has an unknown key '" + e.getPropertyName() + "'", e);
     } catch (JsonMappingException e) {
@@ -70,6 +80,11 @@ public record ClusterFile(List<HostAndPort> mds, ClusterId cluster, Path key) {
     }
   }
 
+  /** The folder that holds the key, or else the TLS folder. */
+  public Path credentialsFolder() {
+    return credentials.key().or(credentials::tls).orElseThrow().resolveSibling(".").normalize();
+  }
+
   public void write(Path file) throws IOException {
     Files.writeString(
         file,
@@ -77,12 +92,27 @@ public record ClusterFile(List<HostAndPort> mds, ClusterId cluster, Path key) {
         # How commands find this cluster: pass this file with --cluster FILE.
         mds: [%s]
         cluster: %s
-        key: %s
+        %s%s\
         """
             .formatted(
                 String.join(", ", mds.stream().map(address -> "\"" + address + "\"").toList()),
                 cluster,
-                file.toAbsolutePath().resolve("..").normalize().relativize(key.toAbsolutePath())));
+                line(file, "key", credentials.key()),
+                line(file, "tls", credentials.tls())));
+  }
+
+  private static String line(Path file, String name, Optional<Path> value) {
+    Path folder = file.toAbsolutePath().resolve("..").normalize();
+    return value
+        .map(path -> name + ": " + folder.relativize(path.toAbsolutePath()) + "\n")
+        .orElse("");
+  }
+
+  private static CredentialFiles credentials(Path file, Yaml yaml) {
+    String key = yaml.tls() == null ? required(file, "key", yaml.key()) : yaml.key();
+    return new CredentialFiles(
+        Optional.ofNullable(key).map(file.toAbsolutePath()::resolveSibling),
+        Optional.ofNullable(yaml.tls()).map(file.toAbsolutePath()::resolveSibling));
   }
 
   /** Without the words of the parser, which are about its own classes. */
@@ -133,7 +163,7 @@ public record ClusterFile(List<HostAndPort> mds, ClusterId cluster, Path key) {
     return new KurveException(
         ErrorCode.INVALID_ARGUMENT,
         file + " " + what,
-        "its keys are mds (a list of host:port), cluster (an id) and key (a path)",
+        "its keys are mds (a list of host:port), cluster (an id), and key (a path), tls (a folder) or both",
         cause);
   }
 }

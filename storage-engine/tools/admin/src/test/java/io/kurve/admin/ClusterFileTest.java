@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.protocol.handshake.CredentialFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,7 +28,18 @@ class ClusterFileTest {
     Path file = write("mds: ['127.0.0.1:7', 'b:8']\ncluster: " + ID + "\nkey: k/cluster.key\n");
     ClusterFile read = ClusterFile.read(file);
     assertThat(read.mds()).hasSize(2);
-    assertThat(read.key()).isEqualTo(folder.resolve("k/cluster.key"));
+    assertThat(read.credentials().key()).contains(folder.resolve("k/cluster.key"));
+    read.write(file);
+    assertThat(ClusterFile.read(file)).isEqualTo(read);
+  }
+
+  @Test
+  void aTlsFolderReplacesTheKey() throws IOException {
+    Path file = write("mds: ['127.0.0.1:7']\ncluster: " + ID + "\ntls: admin\n");
+    ClusterFile read = ClusterFile.read(file);
+    assertThat(read.credentials())
+        .isEqualTo(new CredentialFiles(Optional.empty(), Optional.of(folder.resolve("admin"))));
+    assertThat(read.credentialsFolder()).isEqualTo(folder);
     read.write(file);
     assertThat(ClusterFile.read(file)).isEqualTo(read);
   }

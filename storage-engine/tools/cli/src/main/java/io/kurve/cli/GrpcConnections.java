@@ -26,7 +26,7 @@ import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
 import io.kurve.protocol.control.VersionSurvey;
 import io.kurve.protocol.control.VolumeHostClient;
-import io.kurve.protocol.handshake.ClusterKey;
+import io.kurve.protocol.handshake.Credentials;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.prometheus.client.CollectorRegistry;
@@ -62,14 +62,14 @@ final class GrpcConnections implements Connections {
 
   private static final class GrpcCluster implements Cluster {
     private final ClusterFile file;
-    private final ClusterKey key;
+    private final Credentials credentials;
     private final MdsClient mds;
     private final Map<Path, VolumeHostClient> hosts = new HashMap<>();
     private @Nullable MetaserverClient metaservers;
 
     GrpcCluster(ClusterFile file) {
       this.file = file;
-      this.key = ClusterKey.load(file.key());
+      this.credentials = file.credentials().load(file.cluster());
       this.mds = new MdsClient(file.mds(), identity(Role.CLI), config(file));
     }
 
@@ -85,7 +85,7 @@ final class GrpcConnections implements Connections {
     }
 
     private Identity identity(Role role) {
-      return Identity.of(file.cluster(), key, role);
+      return Identity.of(file.cluster(), credentials, role);
     }
 
     @Override

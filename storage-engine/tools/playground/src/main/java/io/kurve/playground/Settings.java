@@ -103,7 +103,7 @@ public record Settings(
 
   /** The folder of the playground that a cluster is, if it is one. */
   public static Optional<Path> playgroundOf(ClusterFile cluster) {
-    Path directory = cluster.key().resolveSibling(".").normalize();
+    Path directory = cluster.credentialsFolder();
     return Optional.of(directory).filter(folder -> Files.exists(file(folder)));
   }
 

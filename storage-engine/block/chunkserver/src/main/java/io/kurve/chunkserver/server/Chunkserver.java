@@ -15,6 +15,7 @@ import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
 import io.kurve.core.metadata.ChunkserverRegistry.Newcomer;
 import io.kurve.core.metadata.ChunkserverRegistry.Registration;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.core.unit.ByteSize;
@@ -29,7 +30,7 @@ import io.kurve.protocol.data.DataServer;
 import io.kurve.protocol.data.DataServerConfig;
 import io.kurve.protocol.data.PeerServices;
 import io.kurve.protocol.data.WireMetrics;
-import io.kurve.protocol.handshake.ClusterKey;
+import io.kurve.protocol.handshake.Credentials;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.observability.ObservabilityServer;
 import io.prometheus.client.CollectorRegistry;
@@ -95,13 +96,15 @@ public final class Chunkserver implements AutoCloseable {
         new ServiceMetrics(
             registry, new RequestTraces(tracer, config.cluster(), config.diskName()));
     this.faults = faults;
-    ClusterKey key = ClusterKey.load(config.keyFile());
+    Credentials credentials =
+        config.credentials().loadForServer(config.cluster(), CertificateRole.CHUNKSERVER);
     requireExpected(config, disk);
     this.store = OpenStore.open(disk, config.cluster(), faults, new WalMetrics(registry));
     warnOfSmallHeap(disk);
     this.memory = new StoreMemory(store.chunks());
     StoreId storeId = store.chunks().identity().store();
-    this.identity = Identity.ofStore(config.cluster(), key, storeId, store.chunks().generation());
+    this.identity =
+        Identity.ofStore(config.cluster(), credentials, storeId, store.chunks().generation());
     this.pools = new Pools(faults);
     ChunkserverConfig.Ports ports = config.ports();
     this.dataServer =

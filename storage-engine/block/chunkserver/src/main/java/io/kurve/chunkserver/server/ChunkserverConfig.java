@@ -10,6 +10,7 @@ import io.kurve.core.metadata.Pool;
 import io.kurve.core.option.CommandLine;
 import io.kurve.core.option.Option;
 import io.kurve.core.option.Syntax;
+import io.kurve.protocol.handshake.CredentialFiles;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +26,7 @@ import java.util.Optional;
 public record ChunkserverConfig(
     Path store,
     ClusterId cluster,
-    Path keyFile,
+    CredentialFiles credentials,
     List<HostAndPort> mds,
     Ports ports,
     String failureDomain,
@@ -51,7 +52,6 @@ public record ChunkserverConfig(
   private static final Option<Path> STORE =
       Option.path("--store", "PATH", "the disk or file that holds the store").required();
   private static final Option<ClusterId> CLUSTER_ID = Option.clusterId();
-  private static final Option<Path> KEY_FILE = Option.keyFile();
   private static final Option<List<HostAndPort>> MDS = Option.mds();
   private static final Option<String> FAILURE_DOMAIN =
       Option.text(
@@ -121,7 +121,8 @@ public record ChunkserverConfig(
           List.of(
               STORE,
               CLUSTER_ID,
-              KEY_FILE,
+              CredentialFiles.KEY_FILE,
+              CredentialFiles.TLS_DIR,
               MDS,
               FAILURE_DOMAIN,
               DISK_NAME,
@@ -145,7 +146,7 @@ public record ChunkserverConfig(
     return new ChunkserverConfig(
         store,
         line.get(CLUSTER_ID),
-        line.get(KEY_FILE),
+        CredentialFiles.of(line),
         line.get(MDS),
         new Ports(
             line.get(BIND),

@@ -4,11 +4,11 @@ import io.kurve.core.disk.Disk;
 import io.kurve.core.disk.FileDisk;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.core.time.RandomSource;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
-import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.observability.ObservabilityServer;
@@ -54,7 +54,10 @@ final class Rejoining {
       throws IOException, InterruptedException {
     ChunkserverConfig.Ports ports = config.ports();
     Identity identity =
-        Identity.of(config.cluster(), ClusterKey.load(config.keyFile()), Role.CHUNKSERVER);
+        Identity.of(
+            config.cluster(),
+            config.credentials().loadForServer(config.cluster(), CertificateRole.CHUNKSERVER),
+            Role.CHUNKSERVER);
     RandomSource random = new SystemRandom();
     try (MdsClient mds = new MdsClient(config.mds(), identity, MdsClientConfig.defaults());
         ObservabilityServer probes =

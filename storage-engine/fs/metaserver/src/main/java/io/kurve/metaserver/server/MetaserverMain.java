@@ -8,6 +8,7 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.option.CommandLine;
 import io.kurve.core.option.Option;
 import io.kurve.core.option.Syntax;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.ThreadEventLoop;
@@ -20,7 +21,7 @@ import io.kurve.protocol.control.MdsClientConfig;
 import io.kurve.protocol.data.DataServer;
 import io.kurve.protocol.data.DataServerConfig;
 import io.kurve.protocol.data.WireMetrics;
-import io.kurve.protocol.handshake.ClusterKey;
+import io.kurve.protocol.handshake.CredentialFiles;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.observability.ObservabilityServer;
@@ -41,7 +42,6 @@ public final class MetaserverMain {
 
   private static final Option<List<HostAndPort>> MDS = Option.mds();
   private static final Option<ClusterId> CLUSTER_ID = Option.clusterId();
-  private static final Option<Path> KEY_FILE = Option.keyFile();
   private static final Option<String> BIND =
       Option.text("--bind", "HOST", "the address that it listens on; volume hosts connect to it")
           .notBlank()
@@ -76,7 +76,8 @@ public final class MetaserverMain {
           List.of(
               MDS,
               CLUSTER_ID,
-              KEY_FILE,
+              CredentialFiles.KEY_FILE,
+              CredentialFiles.TLS_DIR,
               BIND,
               PORT,
               METRICS_PORT,
@@ -94,7 +95,11 @@ public final class MetaserverMain {
     }
     CommandLine line = SYNTAX.parse(arguments);
     ClusterId cluster = line.get(CLUSTER_ID);
-    Identity identity = Identity.of(cluster, ClusterKey.load(line.get(KEY_FILE)), Role.CLIENT);
+    Identity identity =
+        Identity.of(
+            cluster,
+            CredentialFiles.of(line).loadForServer(cluster, CertificateRole.METASERVER),
+            Role.CLIENT);
     FaultHandler faults = MetaserverMain::halt;
     CollectorRegistry registry = new CollectorRegistry();
     String name = "metaserver-" + UUID.randomUUID();

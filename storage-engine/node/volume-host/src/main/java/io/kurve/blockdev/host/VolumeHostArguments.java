@@ -11,6 +11,7 @@ import io.kurve.core.option.Syntax;
 import io.kurve.core.option.Syntax.Leniency;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.fsclient.CacheLimits;
+import io.kurve.protocol.handshake.CredentialFiles;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -25,7 +26,7 @@ import java.util.Set;
 public record VolumeHostArguments(
     List<HostAndPort> mds,
     ClusterId clusterId,
-    Path keyFile,
+    CredentialFiles credentials,
     String host,
     Places places,
     HostAndPort metrics,
@@ -36,7 +37,6 @@ public record VolumeHostArguments(
     boolean syncsVolumes) {
   private static final Option<List<HostAndPort>> MDS = Option.mds();
   private static final Option<ClusterId> CLUSTER_ID = Option.clusterId();
-  private static final Option<Path> KEY_FILE = Option.keyFile();
   private static final Option<String> HOST =
       Option.text(
               "--host", "NAME", "the name under which the cluster records this host's attachments")
@@ -119,7 +119,8 @@ public record VolumeHostArguments(
           List.of(
               MDS,
               CLUSTER_ID,
-              KEY_FILE,
+              CredentialFiles.KEY_FILE,
+              CredentialFiles.TLS_DIR,
               HOST,
               RUN_DIR,
               SOCKET,
@@ -171,7 +172,7 @@ public record VolumeHostArguments(
     return new VolumeHostArguments(
         line.get(MDS),
         line.get(CLUSTER_ID),
-        line.get(KEY_FILE),
+        CredentialFiles.of(line),
         line.get(HOST),
         new Places(line.get(RUN_DIR), line.get(SOCKET), line.get(LINK_DIR), line.find(KEEPER)),
         line.get(METRICS),

@@ -17,6 +17,7 @@ import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.linux.loop.SyncWorker;
@@ -28,7 +29,7 @@ import io.kurve.protocol.control.ControlServer;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
 import io.kurve.protocol.control.VolumeHostServices;
-import io.kurve.protocol.handshake.ClusterKey;
+import io.kurve.protocol.handshake.Credentials;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.observability.ObservabilityServer;
@@ -102,8 +103,9 @@ final class VolumeHostProcess implements AutoCloseable {
       VolumeHostArguments arguments, Posix posix, FaultHandler faults, Tracer tracer)
       throws IOException, InterruptedException {
     CollectorRegistry registry = new CollectorRegistry();
-    ClusterKey key = ClusterKey.load(arguments.keyFile());
-    Identity identity = Identity.of(arguments.clusterId(), key, Role.VOLUME_HOST);
+    Credentials credentials =
+        arguments.credentials().loadForServer(arguments.clusterId(), CertificateRole.NODE);
+    Identity identity = Identity.of(arguments.clusterId(), credentials, Role.VOLUME_HOST);
     MdsClient mds = part(new MdsClient(arguments.mds(), identity, MdsClientConfig.defaults()));
     KurveClient client =
         part(

@@ -74,7 +74,7 @@ public final class ClusterOptions {
    * file that names it is.
    */
   Path playgroundDirectory() {
-    return cluster().key().resolveSibling(".").normalize();
+    return cluster().credentialsFolder();
   }
 
   /** For commands that need a volume host and were given no socket. */
