@@ -94,10 +94,18 @@ topologySpreadConstraints:
       matchLabels: {{ include "kurve.selector" . }}
 {{- end }}
 
-{{/* The operator keeps the Secret: how to reach each cluster. */}}
+{{/*
+Takes the names of the operator's Secrets that say how to reach each cluster. The operator knows a driver that can
+use certificates by the name of this volume (ADR 182).
+*/}}
 {{- define "kurve.driverVolumes" -}}
-- name: clusters
-  secret: {secretName: kurve-clusters, optional: true, defaultMode: 288}
+- name: contacts
+  projected:
+    defaultMode: 288
+    sources:
+      {{- range . }}
+      - secret: {name: {{ . }}, optional: true}
+      {{- end }}
 - name: scratch
   emptyDir: {medium: Memory, sizeLimit: 64Mi}
 - {{ include "kurve.telemetryVolume" . }}

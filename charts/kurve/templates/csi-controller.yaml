@@ -77,7 +77,7 @@ spec:
           resources: {{ toJson .Values.csi.controller.resources }}
           volumeMounts:
             - {name: socket, mountPath: /csi}
-            - {name: clusters, mountPath: /etc/kurve/clusters, readOnly: true}
+            - {name: contacts, mountPath: /etc/kurve/clusters, readOnly: true}
             - {name: scratch, mountPath: /tmp}
             - {{ include "kurve.telemetryMount" . }}
           {{- include "kurve.restrictedContainer" . | nindent 10 }}
@@ -110,4 +110,4 @@ spec:
         {{- end }}
       volumes:
         - {name: socket, emptyDir: {}}
-        {{- include "kurve.driverVolumes" . | nindent 8 }}
+        {{- include "kurve.driverVolumes" (list "kurve-clusters" "kurve-clusters-admin") | nindent 8 }}

@@ -65,7 +65,7 @@ spec:
             # A private copy of a volume's mount would keep the volume from being detached.
             - {name: state, mountPath: /var/lib/kurve, mountPropagation: HostToContainer}
             - {name: devices, mountPath: /dev}
-            - {name: clusters, mountPath: /etc/kurve/clusters, readOnly: true}
+            - {name: contacts, mountPath: /etc/kurve/clusters, readOnly: true}
             - {name: scratch, mountPath: /tmp}
             - {{ include "kurve.telemetryMount" . }}
             # mount and blkid keep their tables here.
@@ -76,4 +76,4 @@ spec:
         - {name: state, hostPath: {path: /var/lib/kurve, type: DirectoryOrCreate}}
         - {name: devices, hostPath: {path: /dev, type: Directory}}
         - {name: run, emptyDir: {medium: Memory, sizeLimit: 16Mi}}
-        {{- include "kurve.driverVolumes" . | nindent 8 }}
+        {{- include "kurve.driverVolumes" (list "kurve-clusters") | nindent 8 }}

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Clusters from a folder with a {@link ClusterContact} for each, named after it: a Secret that the
  * operator keeps, and the kubelet brings up to date. A cluster with object stores also has the file
- * {@code .NAME.object-stores}, with lines {@code STORE URL}.
+ * {@code .NAME.object-stores}, with lines {@code STORE URL}. The controller's folder has the file
+ * {@code .NAME.admin} for a cluster with TLS, which replaces the contact of the role node.
  */
 public final class ClusterFolder implements Clusters {
 
@@ -48,9 +49,10 @@ public final class ClusterFolder implements Clusters {
     Map<String, ClusterContact> wanted = new TreeMap<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "[!.]*")) {
       for (Path file : files) {
-        wanted.put(
-            file.getFileName().toString(),
-            ClusterContact.parse(Files.readString(file), file.toString()));
+        String name = file.getFileName().toString();
+        Path admin = folder.resolve("." + name + ".admin");
+        Path chosen = Files.exists(admin) ? admin : file;
+        wanted.put(name, ClusterContact.parse(Files.readString(chosen), chosen.toString()));
       }
     }
     for (Map.Entry<String, Connected> known : Map.copyOf(connected).entrySet()) {

@@ -33,4 +33,19 @@ class ClusterFolderTest {
     Files.delete(contact);
     assertThat(clusters.all()).isEmpty();
   }
+
+  @Test
+  void theAdministratorsContactReplacesTheNodes(@TempDir Path folder) throws IOException {
+    List<HostAndPort> mds = List.of(HostAndPort.parse("127.0.0.1:1"));
+    Path admin = folder.resolve(".kurve.admin");
+    Files.writeString(
+        admin, new ClusterContact(FakeFileSystems.CLUSTER, "ab".repeat(32), mds).toText());
+    Files.writeString(folder.resolve("kurve"), "not read");
+    ClusterFolder clusters = new ClusterFolder(folder, folder);
+
+    assertThat(clusters.all()).map(Cluster::name).containsExactly("kurve");
+
+    Files.delete(folder.resolve("kurve"));
+    assertThat(clusters.all()).isEmpty();
+  }
 }
