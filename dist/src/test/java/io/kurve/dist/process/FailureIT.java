@@ -53,8 +53,11 @@ final class FailureIT {
     }
 
     playground.awaitHealth("ok");
+    // A replica is healthy once its log is nearly complete, but counts entries as it applies them.
+    Deadline.await(
+        killed + " counts what it missed",
+        () -> caughtUp(killed, "log") + caughtUp(killed, "delta") > 0);
     assertThat(caughtUp(killed, "full")).isZero();
-    assertThat(caughtUp(killed, "log") + caughtUp(killed, "delta")).isPositive();
   }
 
   /** Of what is being written: a segment lies on one copyset, and a follower's death is easy. */

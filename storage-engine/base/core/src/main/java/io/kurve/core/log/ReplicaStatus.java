@@ -46,6 +46,9 @@ public record ReplicaStatus(
 
   /**
    * @param durable the last entry that is, committed or not
+   * @param committed the last committed entry that this replica has
+   * @param committedInGroup the last entry known to be committed, even if this replica lacks it
    */
-  public record Indexes(long first, LogPosition durable, long committed, long applied) {}
+  public record Indexes(
+      long first, LogPosition durable, long committed, long committedInGroup, long applied) {}
 }

@@ -84,7 +84,7 @@ public final class Reporter {
     // Not by the vote alone: one that can't commit its first entry serves nobody. And in this term:
     // one that is deposed hears it after what it still applies.
     boolean leading = replica.machine().leadingTerm().equals(OptionalLong.of(status.term()));
-    replica.catchingUp(status.leader().isEmpty(), indexes.applied() < indexes.committed());
+    replica.catchingUp(status.leader().isEmpty(), indexes.applied() < indexes.committedInGroup());
     List<ReplicaId> lagging =
         leading
             ? status.membership().voters().stream()

@@ -9,11 +9,13 @@ import org.junit.jupiter.api.Test;
 class ReporterTest {
   @Test
   void rule11AnUncommittedTailIsNotReportedAsDurable() {
-    assertThat(Reporter.durableForGood(new Indexes(1, new LogPosition(2, 9), 7, 7))).isEqualTo(7);
+    assertThat(Reporter.durableForGood(new Indexes(1, new LogPosition(2, 9), 7, 7, 7)))
+        .isEqualTo(7);
   }
 
   @Test
   void rule11WhatIsCommittedButNotDurableHereIsNotReportedAsDurable() {
-    assertThat(Reporter.durableForGood(new Indexes(1, new LogPosition(2, 7), 9, 7))).isEqualTo(7);
+    assertThat(Reporter.durableForGood(new Indexes(1, new LogPosition(2, 7), 9, 9, 7)))
+        .isEqualTo(7);
   }
 }

@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -79,6 +80,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
   private final OwnMembership own;
   private final AtomicReference<@Nullable Transfer> transfer = new AtomicReference<>();
   private final AtomicBoolean droppingLog = new AtomicBoolean();
+  private final AtomicLong committedByLeader = new AtomicLong();
   private volatile boolean closed;
   private volatile boolean installing;
   private volatile boolean failed;
@@ -225,6 +227,7 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
 
   @Override
   public ReplicaStatus status() {
+    long committed = whileActive(node::getLastCommittedIndex);
     return new ReplicaStatus(
         role(),
         term(),
@@ -233,9 +236,15 @@ final class JraftReplica<R> implements ReplicatedLog<R> {
         new ReplicaStatus.Indexes(
             log.firstIndex(),
             lastDurable(),
-            whileActive(node::getLastCommittedIndex),
+            committed,
+            Math.max(committed, committedByLeader.get()),
             whileActive(node::getLastAppliedLogIndex)),
         followers.standings(term(), lease, log));
+  }
+
+  /** jraft limits a follower's commit index to its own log, which hides how far behind it is. */
+  void leaderCommitted(long index) {
+    committedByLeader.accumulateAndGet(index, Math::max);
   }
 
   private LogPosition lastDurable() {

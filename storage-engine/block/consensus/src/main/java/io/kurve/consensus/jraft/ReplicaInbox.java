@@ -143,6 +143,7 @@ final class ReplicaInbox {
       refuse(responder, RaftError.EINVAL, "the entries are invalid");
       return;
     }
+    replica.leaderCommitted(request.getCommittedIndex());
     if (request.getTerm() >= replica.term() && !replica.voteGate().heardLeader()) {
       refuse(responder, RaftError.EBUSY, "a vote is being written");
       return;

@@ -172,6 +172,24 @@ final class JraftAdapterTest extends ThreeReplicas {
   }
 
   @Test
+  void aFollowerKnowsHowFarItIsBehindBeforeItGetsTheEntries() throws Exception {
+    ReplicaId leader = startAll();
+    ReplicaId follower = others(leader).getFirst();
+    applied("all have it");
+    awaitCaughtUp(leader, follower);
+    wal(follower).space(100, 100);
+    applied("missed");
+    long missed = cluster.log(awaitLeader()).status().indexes().committed();
+
+    Conditions.await(
+        "the follower hears the leader's commit index",
+        DEADLINE,
+        () -> cluster.log(follower).status().indexes().committedInGroup() >= missed);
+
+    assertThat(cluster.log(follower).status().indexes().committed()).isLessThan(missed);
+  }
+
+  @Test
   void aFollowerThatCatchesUpKeepsNeitherTheNetworksThreadsNorMuchMemory() throws Exception {
     ReplicaId leader = startAll();
     ReplicaId follower = others(leader).getFirst();

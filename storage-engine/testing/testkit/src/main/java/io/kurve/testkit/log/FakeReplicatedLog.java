@@ -222,7 +222,11 @@ public final class FakeReplicatedLog<R> implements ReplicatedLog<R> {
         leader,
         membership,
         new ReplicaStatus.Indexes(
-            1, new LogPosition(term, Math.max(held, index)), Math.max(heard, index), index),
+            1,
+            new LogPosition(term, Math.max(held, index)),
+            Math.max(heard, index),
+            Math.max(heard, index),
+            index),
         answering.stream()
             .collect(
                 Collectors.toMap(

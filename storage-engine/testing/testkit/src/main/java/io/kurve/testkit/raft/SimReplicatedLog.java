@@ -326,6 +326,7 @@ public final class SimReplicatedLog<R> implements ReplicatedLog<R> {
             log.base().index() + 1,
             new LogPosition(log.termAt(log.durableIndex()), log.durableIndex()),
             standing.commitIndex(),
+            standing.commitIndex(),
             standing.appliedIndex()),
         replication.standings());
   }
