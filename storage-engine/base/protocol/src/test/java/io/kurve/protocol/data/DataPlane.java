@@ -96,7 +96,11 @@ final class DataPlane implements AutoCloseable {
   }
 
   DataClient client(Identity identity) {
-    DataClient client = new DataClient(DataClientConfig.defaults(), identity, metrics);
+    return client(identity, DataClientConfig.defaults());
+  }
+
+  DataClient client(Identity identity, DataClientConfig config) {
+    DataClient client = new DataClient(config, identity, metrics);
     open.add(client);
     return client;
   }

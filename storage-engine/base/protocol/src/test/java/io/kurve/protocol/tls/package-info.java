@@ -1,0 +1,4 @@
+@NullMarked
+package io.kurve.protocol.tls;
+
+import org.jspecify.annotations.NullMarked;
