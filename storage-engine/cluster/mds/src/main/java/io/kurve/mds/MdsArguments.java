@@ -14,6 +14,7 @@ import io.kurve.core.unit.TimeSpan;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.mds.topology.CopysetCounts;
 import io.kurve.metastore.etcd.EtcdAccess;
+import io.kurve.protocol.handshake.CredentialFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -26,14 +27,13 @@ record MdsArguments(
     Metastore metastore,
     Place place,
     ClusterId cluster,
-    Path keyFile,
+    CredentialFiles credentials,
     Optional<Bootstrap> bootstrap,
     RepairPolicy repair,
     Optional<Path> readyFile) {
   private static final String ETCD = "etcd:";
 
   private static final Option<ClusterId> CLUSTER_ID = Option.clusterId();
-  private static final Option<Path> KEY_FILE = Option.keyFile().notBlank();
   private static final Option<List<HostAndPort>> METASTORE =
       Option.of(
           "--metastore",
@@ -157,7 +157,8 @@ record MdsArguments(
           """,
           List.of(
               CLUSTER_ID,
-              KEY_FILE,
+              CredentialFiles.KEY_FILE,
+              CredentialFiles.TLS_DIR,
               DATA_DIR,
               METASTORE,
               ETCD_CA,
@@ -256,7 +257,7 @@ record MdsArguments(
         metastore(line),
         place,
         line.get(CLUSTER_ID),
-        line.get(KEY_FILE),
+        CredentialFiles.of(line),
         line.has(BOOTSTRAP) ? Optional.of(bootstrap(line)) : Optional.empty(),
         RepairPolicy.standard().withGrace(line.get(GRACE)),
         line.find(READY_FILE));

@@ -5,6 +5,7 @@ import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metastore.MetaStore;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.core.time.ThreadEventLoop;
@@ -13,7 +14,6 @@ import io.kurve.mds.leadership.Timings;
 import io.kurve.mds.metrics.ClusterMetrics;
 import io.kurve.protocol.control.ChunkserverCommandsClient;
 import io.kurve.protocol.control.ControlServer;
-import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.observability.ObservabilityServer;
@@ -59,7 +59,10 @@ public final class MdsMain {
   private static void run(MdsArguments arguments, Tracer tracer) throws IOException {
     FaultHandler faults = MdsMain::halt;
     Identity self =
-        Identity.of(arguments.cluster(), ClusterKey.load(arguments.keyFile()), Role.MDS);
+        Identity.of(
+            arguments.cluster(),
+            arguments.credentials().loadForServer(arguments.cluster(), CertificateRole.MDS),
+            Role.MDS);
     CollectorRegistry registry = new CollectorRegistry();
     DefaultExports.register(registry);
     MetastoreOpening opening = new MetastoreOpening(arguments.metastore(), arguments.cluster());

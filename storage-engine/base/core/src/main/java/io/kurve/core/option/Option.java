@@ -97,10 +97,6 @@ public record Option<T>(
     return of("--cluster-id", "UUID", "the cluster's ID", Option::parseClusterId).required();
   }
 
-  public static Option<Path> keyFile() {
-    return path("--key-file", "FILE", "the file with the cluster's key").required();
-  }
-
   public static Option<List<HostAndPort>> mds() {
     return of(
             "--mds",
