@@ -96,6 +96,26 @@ final class ArchitectureTest {
               "modules talk in the plain types of io.kurve.core; wire formats change in one place");
 
   @ArchTest
+  static final ArchRule boringSslStaysInTheTlsPackage =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("io.kurve.protocol.tls..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage("io.netty.internal.tcnative..")
+          .because("everything else must work with the JDK's TLS too (ADR 176)");
+
+  @ArchTest
+  static final ArchRule oneClassUsesTheInternalApiOfGrpc =
+      noClasses()
+          .that()
+          .haveNameNotMatching(".*\\.GrpcTransports(\\$.*)?")
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching("io\\.grpc\\.netty\\.Internal.*")
+          .because("any release of gRPC may change that API (ADR 176)");
+
+  @ArchTest
   static final ArchRule etcdUsesNettyForTlsOnly =
       noClasses()
           .that()

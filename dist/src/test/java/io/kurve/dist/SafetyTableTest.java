@@ -22,7 +22,7 @@ final class SafetyTableTest {
   /** A rule's section: its heading, what it says, and its last paragraph, which lists the tests. */
   private static final Pattern RULE =
       Pattern.compile(
-          "(?ms)^### Rule (?<number>[DF]?\\d+):.*?^\\*\\*Tests:\\*\\*(?<tests>.*?)(?=^#|\\z)");
+          "(?ms)^### Rule (?<number>[DFS]?\\d+):.*?^\\*\\*Tests:\\*\\*(?<tests>.*?)(?=^#|\\z)");
 
   /** {@code Class.rule02…}, followed by a count if there is more than one such test. */
   private static final Pattern SHOWN =
@@ -31,7 +31,8 @@ final class SafetyTableTest {
 
   private static final Pattern NAMED =
       Pattern.compile("`(?<type>[A-Z]\\w+)(?:\\.(?<member>\\w+))?");
-  private static final Pattern RULE_TEST = Pattern.compile("void (?<name>(?:rule|[df])\\d\\w*)\\(");
+  private static final Pattern RULE_TEST =
+      Pattern.compile("void (?<name>(?:ruleS?|[df])\\d\\w*)\\(");
 
   private static final Pattern ADR_TEST =
       Pattern.compile("`(?<type>[A-Z]\\w*(?:Test|IT|Contract))(?:\\.(?<member>\\w+))?");
@@ -113,7 +114,7 @@ final class SafetyTableTest {
   /** A test's name may begin with several rules of the file system: {@code f8f10…}. */
   private static boolean isShown(String test, String prefix) {
     return prefix.startsWith("rule")
-        ? test.startsWith(prefix)
+        ? test.matches(prefix + (prefix.matches("ruleS\\d+") ? "\\D.*" : ".*"))
         : test.matches("(f\\d+)*" + prefix + "\\D.*");
   }
 

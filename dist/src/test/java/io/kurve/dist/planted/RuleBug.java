@@ -1037,7 +1037,34 @@ enum RuleBug {
       ");",
       "maintenance/NamespaceTest",
       "f20ACommitNeverTakesTheCreditOfAnotherSession",
-      "expected: 28 but was: 0");
+      "expected: 28 but was: 0"),
+
+  SERVER_OF_ANY_ROLE_ACCEPTED(
+      "protocol",
+      "tls/PeerTrust",
+      "expected.get() != peer.role()",
+      "false",
+      "data/TlsFramesTest",
+      "ruleS1CallsReachOnlyAMetaserver",
+      "Expecting code to raise a throwable"),
+
+  PLAIN_CLIENTS_REFUSED_TOO_EARLY(
+      "protocol",
+      "tls/TlsCredentials",
+      "case OPTIONAL -> !server;",
+      "case OPTIONAL -> false;",
+      "data/TlsFramesTest",
+      "ruleS3AStricterModeClosesThePlainConnectionsThatItRefuses",
+      "to be true but was false"),
+
+  EXPIRED_CERTIFICATE_REPLACES_A_VALID_ONE(
+      "protocol",
+      "tls/TlsCredentials",
+      "problem.isPresent() && current.own().dateProblem().isEmpty()",
+      "false",
+      "tls/TlsCredentialsTest",
+      "ruleS5TheLastValidSetStaysUntilTheNextIsComplete",
+      "expected: TlsState");
 
   private final WrongLine line;
   private final Witness witness;
@@ -1064,6 +1091,7 @@ enum RuleBug {
     return witness
         .method()
         .replaceFirst("^rule0?(\\d+).*", "$1")
+        .replaceFirst("^ruleS(\\d+).*", "S$1")
         .replaceFirst("^f(\\d+).*", "F$1")
         .replaceFirst("^d(\\d+).*", "D$1");
   }
