@@ -99,7 +99,7 @@ final class StagedFileSystem {
       throw new KurveException(
           ErrorCode.ALREADY_EXISTS,
           "file system " + wanted.name() + " exists already",
-          "choose another name, or delete the file system first");
+          "choose another name (for `fs import`, with --as), or delete the file system first");
     }
   }
 

@@ -5,6 +5,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.time.EventLoop;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.SliceStore;
+import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.Blocks;
 import io.kurve.metaserver.records.DeadSlices;
@@ -22,13 +23,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Copies the inherited objects that a file or a pin needs into the clone's prefix, and then forgets
  * the ancestors (F26). It walks the live, doomed and held slices together by id, so a slice that
  * moves between those tables is not missed. A new metaserver continues the walk.
  */
-record Flattener(Namespace namespace, SliceStore slices, EventLoop loop) {
+record Flattener(Namespace namespace, SliceStore slices, TaskLimit copies, EventLoop loop) {
+  private static final Logger LOG = LoggerFactory.getLogger(Flattener.class);
   private static final int PER_STEP = 32;
   private static final int MAX_STEP_BYTES = 4 * FileLimits.BLOCK_BYTES;
 
@@ -50,10 +54,18 @@ record Flattener(Namespace namespace, SliceStore slices, EventLoop loop) {
     return namespace
         .transact(records -> batch(records, lineage.getCopiedBelow(), end))
         .thenCompose(batch ->
-            Chore.all(batch.needed().stream().map(this::copy))
+            copyAll(batch.needed())
                 .thenComposeAsync(
                     _ -> namespace.transact(records -> advance(records, batch.below(), end)),
                     loop));
+  }
+
+  /** A batch is on the heap while it is copied, and many clones may be flattened at once. */
+  private CompletionStage<?> copyAll(List<DeadSlice> needed) {
+    return copies.run(
+        needed.stream().mapToLong(DeadSlice::getLength).sum(),
+        () -> Chore.all(needed.stream().map(this::copy)),
+        () -> LOG.warn("A step of flattening has stalled, so another copy begins beside it"));
   }
 
   private static Batch batch(Records records, long from, long end) {

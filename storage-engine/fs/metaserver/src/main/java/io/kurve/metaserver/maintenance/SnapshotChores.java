@@ -5,6 +5,7 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Problem;
 import io.kurve.core.time.EventLoop;
 import io.kurve.fsprotocol.SliceStore;
+import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.Pins;
 import java.time.Duration;
@@ -22,11 +23,15 @@ public final class SnapshotChores {
   private final CompletableFuture<Boolean> flat = new CompletableFuture<>();
 
   private SnapshotChores(
-      Namespace namespace, SliceStore slices, ReleaseGuard guard, EventLoop loop) {
+      Namespace namespace,
+      SliceStore slices,
+      TaskLimit copies,
+      ReleaseGuard guard,
+      EventLoop loop) {
     this.namespace = namespace;
     this.releases =
         new Chore("releasing pins", loop, PAUSE, new PinReleases(namespace, guard, loop)::step);
-    Flattener flattener = new Flattener(namespace, slices, loop);
+    Flattener flattener = new Flattener(namespace, slices, copies, loop);
     this.flattening =
         new Chore("flattening", loop, PAUSE, () -> flattener.step().thenApply(this::noteProgress));
     var _ = flat.thenRunAsync(flattening::stop, loop);
@@ -41,8 +46,12 @@ public final class SnapshotChores {
 
   /** May be called on any thread. */
   public static SnapshotChores start(
-      Namespace namespace, SliceStore slices, ReleaseGuard guard, EventLoop loop) {
-    SnapshotChores chores = new SnapshotChores(namespace, slices, guard, loop);
+      Namespace namespace,
+      SliceStore slices,
+      TaskLimit copies,
+      ReleaseGuard guard,
+      EventLoop loop) {
+    SnapshotChores chores = new SnapshotChores(namespace, slices, copies, guard, loop);
     loop.execute(chores.releases::wake);
     return chores;
   }

@@ -172,7 +172,8 @@ final class OpenFileSystem implements AutoCloseable {
               () -> attempt.await(onLoop(loop, ownership::confirm)),
               record);
       closers.push(points::close);
-      SnapshotChores snapshots = SnapshotChores.start(namespace, slices, points, loop);
+      SnapshotChores snapshots =
+          SnapshotChores.start(namespace, slices, resources.bucketCompactions(), points, loop);
       closers.push(() -> loop.execute(snapshots::stop));
       Orders orders =
           new Orders(

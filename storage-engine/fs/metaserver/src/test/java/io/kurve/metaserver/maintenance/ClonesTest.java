@@ -14,13 +14,16 @@ import io.kurve.fsprotocol.v1.Sessions;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.metaserver.maintenance.Family.Member;
 import io.kurve.metaserver.maintenance.Family.Snapshot;
+import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.Inode;
 import io.kurve.metaserver.volume.SimulatedVolume;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -130,6 +133,24 @@ final class ClonesTest {
 
     family.verify();
     assertThat(grandchild.rig.stored()).isEmpty();
+  }
+
+  @Test
+  void flatteningWaitsWhileOtherCopiesFillTheHeap() {
+    origin.write(file, 0, new byte[] {1, 2, 3});
+    Member clone = origin.snapshot().cloned();
+    CompletableFuture<Boolean> others = new CompletableFuture<>();
+    for (int count = 0; count < TaskLimit.MAX_RUNNING; count++) {
+      var _ = clone.rig.flattenings.run(() -> others, () -> {});
+    }
+
+    clone.beginFlattening();
+    clone.rig.loop.advance(TaskLimit.STALL_TIME.dividedBy(2));
+    assertThat(clone.rig.stored()).isEmpty();
+
+    others.complete(true);
+    clone.rig.loop.advance(Duration.ofSeconds(1));
+    assertThat(clone.rig.stored()).hasSize(1);
   }
 
   @Test

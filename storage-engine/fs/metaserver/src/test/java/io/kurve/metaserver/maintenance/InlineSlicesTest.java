@@ -304,7 +304,7 @@ final class InlineSlicesTest {
     expectAllStored();
   }
 
-  /** Time stands still here, so only the pressure on the table starts compaction. */
+  /** The clock does not advance here, so only the pressure on the table starts compaction. */
   @Test
   void compactionKeepsUpWithALongUntarOnAVolume() {
     rig = upgraded(Rig.onVolume(128 << 20));

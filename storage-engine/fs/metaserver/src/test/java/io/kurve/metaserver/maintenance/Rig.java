@@ -62,6 +62,7 @@ final class Rig {
 
   private final StoreRig volumes = new StoreRig();
   final ManualEventLoop loop = volumes.loop;
+  final TaskLimit flattenings = new TaskLimit(loop);
   private final MemoryStore store;
   private final Start start;
   private final ObjectStore objects;
@@ -132,7 +133,8 @@ final class Rig {
           Maintenance.onBucket(
               namespace, new HeldPuts(), ownership, loop, random, new TaskLimit(loop));
     }
-    snapshots = SnapshotChores.start(namespace, slices, pin -> guard.mayRelease(pin), loop);
+    snapshots =
+        SnapshotChores.start(namespace, slices, flattenings, pin -> guard.mayRelease(pin), loop);
   }
 
   /** Without a session. */

@@ -17,6 +17,7 @@ import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.fsprotocol.BucketSlices;
 import io.kurve.metaserver.maintenance.SnapshotChores;
+import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.store.MemoryStore;
 import io.kurve.testkit.object.InMemoryObjectStore;
@@ -61,6 +62,7 @@ final class OrdersTest {
               SnapshotChores.start(
                   namespace,
                   new BucketSlices(new InMemoryObjectStore(), "fs/"),
+                  new TaskLimit(loop),
                   _ -> CompletableFuture.completedStage(true),
                   loop)),
           () -> {
