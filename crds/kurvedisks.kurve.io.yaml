@@ -158,6 +158,7 @@ spec:
                       - "ImageTooOld"
                       - "Joining"
                       - "Lvm"
+                      - "MasterKeyUnusable"
                       - "MdsUnreachable"
                       - "MetadataCopyFailed"
                       - "MetaserversStarting"

@@ -82,6 +82,10 @@ spec:
               target:
                 description: "The claim to create. It must not exist."
                 properties:
+                  allowPlaintext:
+                    description: "Allows the backup of an encrypted volume to be restored\
+                      \ with a class that has no masterKey."
+                    type: "boolean"
                   claim:
                     description: "The name of the new claim. Defaults to source.claim."
                     pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
@@ -150,6 +154,7 @@ spec:
                       - "ImageTooOld"
                       - "Joining"
                       - "Lvm"
+                      - "MasterKeyUnusable"
                       - "MdsUnreachable"
                       - "MetadataCopyFailed"
                       - "MetaserversStarting"

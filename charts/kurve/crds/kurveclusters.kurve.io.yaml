@@ -368,6 +368,80 @@ spec:
                         type: "string"
                     type: "object"
                 type: "object"
+              masterKeys:
+                description: "The keys for encrypted volumes. They need format 3 and\
+                  \ the TLS mode Required. A change restarts the MDS."
+                items:
+                  properties:
+                    name:
+                      description: "The name for the StorageClass parameter masterKey."
+                      maxLength: 63
+                      pattern: "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"
+                      type: "string"
+                    secret:
+                      description: "A Secret with the key's versions NAME.1, NAME.2\
+                        \ and so on, of 64 hexadecimal digits each. The operator never\
+                        \ changes or deletes it."
+                      pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
+                      type: "string"
+                    vault:
+                      description: "A key in the transit engine of Vault or OpenBao."
+                      properties:
+                        address:
+                          description: "The server, as https://HOST[:PORT]."
+                          pattern: "^https?://([A-Za-z0-9][-.A-Za-z0-9]*|\\[[0-9A-Fa-f:.]+\\\
+                            ])(:[0-9]{1,5})?/?$"
+                          type: "string"
+                        authMount:
+                          description: "The path of Kubernetes authentication. Defaults\
+                            \ to kubernetes."
+                          pattern: "^[-A-Za-z0-9_]+([./][-A-Za-z0-9_]+)*$"
+                          type: "string"
+                        caSecret:
+                          description: "A Secret whose ca.crt verifies the server."
+                          pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
+                          type: "string"
+                        key:
+                          description: "The transit key. Defaults to the master key's\
+                            \ name."
+                          pattern: "^[-A-Za-z0-9_]+([./][-A-Za-z0-9_]+)*$"
+                          type: "string"
+                        mount:
+                          description: "The path of the transit engine. Defaults to\
+                            \ transit."
+                          pattern: "^[-A-Za-z0-9_]+([./][-A-Za-z0-9_]+)*$"
+                          type: "string"
+                        namespace:
+                          description: "The Vault namespace."
+                          pattern: "^[-A-Za-z0-9_]+([./][-A-Za-z0-9_]+)*$"
+                          type: "string"
+                        role:
+                          description: "The role for Kubernetes authentication. Bind\
+                            \ it to the ServiceAccount kurve-mds and the audience\
+                            \ vault."
+                          pattern: "^[-A-Za-z0-9_]+([./][-A-Za-z0-9_]+)*$"
+                          type: "string"
+                        tokenSecret:
+                          description: "A Secret whose item token is a Vault token."
+                          pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
+                          type: "string"
+                      required:
+                      - "address"
+                      type: "object"
+                      x-kubernetes-validations:
+                      - message: "set exactly one of role and tokenSecret"
+                        rule: "has(self.role) != has(self.tokenSecret)"
+                  required:
+                  - "name"
+                  type: "object"
+                  x-kubernetes-validations:
+                  - message: "set exactly one of secret and vault"
+                    rule: "has(self.secret) != has(self.vault)"
+                maxItems: 32
+                type: "array"
+                x-kubernetes-validations:
+                - message: "each master key needs a name of its own"
+                  rule: "self.all(one, self.exists_one(other, other.name == one.name))"
               mds:
                 default:
                   replicas: 3
@@ -1354,6 +1428,7 @@ spec:
                       - "ImageTooOld"
                       - "Joining"
                       - "Lvm"
+                      - "MasterKeyUnusable"
                       - "MdsUnreachable"
                       - "MetadataCopyFailed"
                       - "MetaserversStarting"

@@ -237,6 +237,7 @@ spec:
                       - "ImageTooOld"
                       - "Joining"
                       - "Lvm"
+                      - "MasterKeyUnusable"
                       - "MdsUnreachable"
                       - "MetadataCopyFailed"
                       - "MetaserversStarting"

@@ -63,6 +63,12 @@ spec:
                 - "Delete"
                 - "Retain"
                 type: "string"
+              masterKey:
+                description: "Encrypts the volume with this entry of the cluster's\
+                  \ spec.masterKeys."
+                maxLength: 63
+                pattern: "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"
+                type: "string"
               pool:
                 description: "The name of a KurvePool: CLUSTER for the pool default,\
                   \ or else CLUSTER.POOL."
@@ -87,6 +93,10 @@ spec:
             - "pool"
             - "size"
             type: "object"
+            x-kubernetes-validations:
+            - message: "masterKey can't be changed after the volume is created"
+              rule: "has(self.masterKey) ? has(oldSelf.masterKey) && self.masterKey\
+                \ == oldSelf.masterKey : !has(oldSelf.masterKey)"
           status:
             properties:
               attachedTo:
@@ -129,6 +139,7 @@ spec:
                       - "ImageTooOld"
                       - "Joining"
                       - "Lvm"
+                      - "MasterKeyUnusable"
                       - "MdsUnreachable"
                       - "MetadataCopyFailed"
                       - "MetaserversStarting"

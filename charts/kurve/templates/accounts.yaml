@@ -1,5 +1,5 @@
-{{- /* For pods that never call Kubernetes. The operator's templates name the last two. */}}
-{{- range list "kurve-csi-node" "kurve-server" "kurve-devices" }}
+{{- /* For pods that never call Kubernetes. The operator's templates name the last three. */}}
+{{- range list "kurve-csi-node" "kurve-server" "kurve-mds" "kurve-devices" }}
 ---
 apiVersion: v1
 kind: ServiceAccount

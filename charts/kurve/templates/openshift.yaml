@@ -1,6 +1,6 @@
 {{- if or (.Values.openshift).enabled (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
 {{- /* Not restricted-v2, which forbids a fixed user; not anyuid, which forbids a seccomp profile. */}}
-{{- $grants := dict "nonroot-v2" (list "kurve-operator" "kurve-csi-controller" "kurve-server") "privileged" (list "kurve-csi-node" "kurve-devices") }}
+{{- $grants := dict "nonroot-v2" (list "kurve-operator" "kurve-csi-controller" "kurve-server" "kurve-mds") "privileged" (list "kurve-csi-node" "kurve-devices") }}
 {{- range $constraint, $accounts := $grants }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -15,7 +15,6 @@ import io.kurve.operator.backup.SyncWarnings;
 import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.cluster.OperatorContext;
 import io.kurve.operator.cluster.RemoteEngine;
-import io.kurve.operator.etcd.EtcdCertificate;
 import io.kurve.operator.failover.Failover;
 import io.kurve.operator.failover.KubeletLeases;
 import io.kurve.operator.failover.Repeater;
@@ -93,7 +92,6 @@ public final class OperatorMain {
             image,
             pullSecrets,
             RemoteEngine::new,
-            EtcdCertificate::make,
             InstantSource.system(),
             new Statuses(client, InstantSource.system()));
     Clusters clusters = new Clusters(context);

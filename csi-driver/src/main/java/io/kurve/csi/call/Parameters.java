@@ -13,6 +13,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.StorageClassParameters;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.unit.TimeSpan;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +27,7 @@ import java.util.TreeMap;
  * @param cluster name of a KurveCluster; empty: the only one
  * @param retention empty: the pool's
  * @param fileSystem empty: as the capability says
+ * @param masterKey empty: not encrypted
  */
 public record Parameters(
     Optional<String> cluster,
@@ -33,7 +35,8 @@ public record Parameters(
     Optional<Duration> retention,
     boolean allowSharedBlock,
     String mkfsOptions,
-    String fileSystem) {
+    String fileSystem,
+    Optional<MasterKeyName> masterKey) {
 
   /**
    * @throws CsiException INVALID_ARGUMENT, also for a typo
@@ -50,7 +53,8 @@ public record Parameters(
         Optional.ofNullable(given.get(RETENTION)).map(Parameters::retention),
         shared.equals("true"),
         given.getOrDefault(MKFS_OPTIONS, "").strip(),
-        fileSystem(given));
+        fileSystem(given),
+        masterKey(given));
   }
 
   static void requireKnown(Map<String, String> given, List<String> known) {
@@ -77,6 +81,14 @@ public record Parameters(
       return pool.isEmpty() ? Pool.DEFAULT : Pool.checkName(pool);
     } catch (KurveException e) {
       throw invalid(e.text(), "use default, or a name from the KurveCluster's spec.pools");
+    }
+  }
+
+  static Optional<MasterKeyName> masterKey(Map<String, String> given) {
+    try {
+      return StorageClassParameters.masterKey(given);
+    } catch (KurveException e) {
+      throw invalid(e.text(), "set masterKey to a name from the KurveCluster's spec.masterKeys");
     }
   }
 

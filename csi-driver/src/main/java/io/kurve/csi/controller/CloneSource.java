@@ -11,6 +11,7 @@ import io.kurve.core.metadata.Snapshots.Source;
 import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Use;
@@ -25,7 +26,11 @@ import java.util.Optional;
  * @param fileSystem the type that is on record
  */
 record CloneSource(
-    String description, long sizeBytes, int logicalBlockBytes, Optional<String> fileSystem) {
+    String description,
+    long sizeBytes,
+    int logicalBlockBytes,
+    Optional<String> fileSystem,
+    Optional<MasterKeyName> masterKey) {
 
   /**
    * Does not ask the MDS: a retry must find its clone even if the source is gone by then.
@@ -83,7 +88,8 @@ record CloneSource(
             "snapshot " + snapshot.fullName(),
             snapshot.sizeBytes(),
             snapshot.logicalBlockBytes(),
-            snapshot.formatted().map(Volume.Formatted::fileSystem));
+            snapshot.formatted().map(Volume.Formatted::fileSystem),
+            snapshot.masterKey());
       }
       case Source.OfVolume(var id) -> {
         Volume volume = Stages.await(cluster.provisioning().provisioned(id)).volume();
@@ -91,7 +97,8 @@ record CloneSource(
             "volume " + volume.name(),
             volume.sizeBytes(),
             volume.logicalBlockBytes(),
-            volume.formatted().map(Volume.Formatted::fileSystem));
+            volume.formatted().map(Volume.Formatted::fileSystem),
+            volume.masterKey());
       }
     };
   }

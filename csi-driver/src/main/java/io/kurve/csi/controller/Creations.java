@@ -120,8 +120,8 @@ final class Creations {
     refuseBadMountOptions(uses);
     refuseBadMkfsOptions(sizeBytes);
     NewVolume wanted =
-        new NewVolume(
-            name, sizeBytes, shared ? SHARED_BLOCK_BYTES : 512, shared, parameters.pool());
+        new NewVolume(name, sizeBytes, shared ? SHARED_BLOCK_BYTES : 512, shared, parameters.pool())
+            .withMasterKey(parameters.masterKey());
     return make(
         sizeBytes + "/" + shared,
         requestId -> cluster.provisioning().provision(requestId, wanted, parameters.retention()));
@@ -169,6 +169,7 @@ final class Creations {
 
   /** The size of a new clone, unless the clone could never be used as requested. */
   private long checkedSize(CloneSource source) throws IOException, InterruptedException {
+    Encryption.requireSame(source.description(), source.masterKey(), parameters.masterKey());
     List<Use> complete =
         uses.stream().map(use -> source.complete(use, parameters.mkfsOptions())).toList();
     long sizeBytes = Sizes.holding(source, request.getName(), request.getSize(), complete);
@@ -186,6 +187,7 @@ final class Creations {
     if (!Sizes.fits(volume.sizeBytes(), request.getSize())
         || !sharingFits
         || !volume.pool().equals(parameters.pool())
+        || !volume.masterKey().equals(parameters.masterKey())
         || !made.retention().equals(parameters.retention())) {
       throw alreadyExists(volume);
     }

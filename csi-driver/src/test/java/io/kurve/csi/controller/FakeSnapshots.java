@@ -12,8 +12,10 @@ import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Snapshots.CloneOrigin;
 import io.kurve.core.metadata.Snapshots.NewClone;
+import io.kurve.core.metadata.Snapshots.Source;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHostService;
 import io.kurve.core.metadata.VolumeSync;
@@ -137,6 +139,11 @@ final class FakeSnapshots {
         }
         yield taken;
       }
+      case "provision" -> {
+        volumes.add(
+            VolumeFixture.from((NewVolume) arguments[1]).id(new VolumeId(++lastId)).build());
+        yield volumes.getLast();
+      }
       case "cloneVolume" ->
           cloneRequests.computeIfAbsent((String) arguments[0], _ -> add((NewClone) arguments[1]));
       default -> throw new AssertionError(call + " is not expected");
@@ -163,7 +170,9 @@ final class FakeSnapshots {
               volume.logicalBlockBytes(),
               volume.formatted(),
               NOW,
-              group));
+              group,
+              Optional.empty(),
+              volume.masterKey()));
     }
     snapshots.addAll(taken);
     return taken;
@@ -180,6 +189,12 @@ final class FakeSnapshots {
             .name(clone.name())
             .sizeBytes(clone.sizeBytes().orElseThrow())
             .shared(clone.shared().orElseThrow())
+            .masterKey(
+                switch (clone.source()) {
+                  case Source.OfVolume(var id) -> byId(id).masterKey();
+                  case Source.OfSnapshot(var id) ->
+                      one(snapshots, snapshot -> snapshot.id().equals(id)).masterKey();
+                })
             .build());
     return volumes.getLast();
   }

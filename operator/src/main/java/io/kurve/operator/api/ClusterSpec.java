@@ -114,6 +114,13 @@ public record ClusterSpec(
             message = "each object store needs a name of its own")
         @Nullable List<ObjectStoreSpec> objectStores,
     @JsonPropertyDescription(
+            "The keys for encrypted volumes. They need format 3 and the TLS mode Required. A change restarts the MDS.")
+        @Size(max = 32)
+        @ValidationRule(
+            value = "self.all(one, self.exists_one(other, other.name == one.name))",
+            message = "each master key needs a name of its own")
+        @Nullable List<MasterKeySpec> masterKeys,
+    @JsonPropertyDescription(
             "The HTTP proxy for S3. A change restarts the MDS, the metaservers and the volume hosts.")
         @Nullable ProxySpec proxy,
     @JsonPropertyDescription("The level and the format of the logs. A change restarts no pod.")
@@ -142,6 +149,10 @@ public record ClusterSpec(
             chunkservers.volumeClaims(),
             pool.snapshotReservePercent());
     return Stream.concat(Stream.of(first), Stream.ofNullable(pools).flatMap(List::stream)).toList();
+  }
+
+  public List<MasterKeySpec> allMasterKeys() {
+    return masterKeys == null ? List.of() : masterKeys;
   }
 
   public Optional<PoolSpec> poolNamed(String name) {

@@ -90,7 +90,10 @@ public final class KurveRestore extends CustomResource<KurveRestore.Spec, KurveR
       @JsonPropertyDescription(
               "The size that the new claim requests, for a backup that has not recorded it. It must round up to the size of the backup's volume.")
           @Pattern("^[0-9]{1,15}([.][0-9]{1,9})?([KMGT]i|[kMGT])?$")
-          @Nullable String size) {}
+          @Nullable String size,
+      @JsonPropertyDescription(
+              "Allows the backup of an encrypted volume to be restored with a class that has no masterKey.")
+          @Nullable Boolean allowPlaintext) {}
 
   /** Completed and Failed are final. */
   public enum Phase {

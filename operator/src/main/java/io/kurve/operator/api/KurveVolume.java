@@ -48,6 +48,11 @@ public final class KurveVolume extends CustomResource<KurveVolume.Spec, KurveVol
   public static final String MIRROR = "kurve.io/mirror-of";
 
   /** What is wanted. */
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  @ValidationRule(
+      value =
+          "has(self.masterKey) ? has(oldSelf.masterKey) && self.masterKey == oldSelf.masterKey : !has(oldSelf.masterKey)",
+      message = "masterKey can't be changed after the volume is created")
   public record Spec(
       @JsonPropertyDescription(
               "The name of a KurvePool: CLUSTER for the pool default, or else CLUSTER.POOL.")
@@ -69,7 +74,12 @@ public final class KurveVolume extends CustomResource<KurveVolume.Spec, KurveVol
               "What happens to the volume when this object is deleted. Retain keeps the volume;"
                   + " Delete moves it to the recycle bin.")
           @Default("Retain")
-          DeletionPolicy deletionPolicy) {}
+          DeletionPolicy deletionPolicy,
+      @JsonPropertyDescription(
+              "Encrypts the volume with this entry of the cluster's spec.masterKeys.")
+          @Size(max = 63)
+          @Pattern(Forms.SHORT_NAME)
+          @Nullable String masterKey) {}
 
   /** What becomes of the volume when its object is deleted. */
   public enum DeletionPolicy {

@@ -17,6 +17,7 @@ public enum Reason {
   ImageTooOld(false),
   ObjectStoreUnusable(true),
   ObjectStoreRemoved(true),
+  MasterKeyUnusable(true),
   WaitingForMetaserver(false),
   Stalled(true),
   Degraded(true),

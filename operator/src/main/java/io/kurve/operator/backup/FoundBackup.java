@@ -52,6 +52,10 @@ record FoundBackup(
     return Quantities.bytes(rounded) == sizeBytes ? rounded : Long.toString(sizeBytes);
   }
 
+  boolean isOfEncryptedVolume() {
+    return kind() == BackupKind.VOLUME && labels.containsKey(Commands.MASTER_KEY);
+  }
+
   boolean hasDamage() {
     return state.equals("damaged");
   }

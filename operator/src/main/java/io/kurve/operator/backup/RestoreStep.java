@@ -13,12 +13,14 @@ import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveRestore.Phase;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.cluster.ClusterAccess;
 import io.kurve.operator.cluster.OperatorContext;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.JobManifests.Command;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -156,18 +158,26 @@ final class RestoreStep {
     }
     RestoredClaim wanted = new RestoredClaim(client, restore, backup);
     cluster.requirePool(wanted.pool());
-    ObjectNode job =
-        target.mark(
-            cluster
-                .jobs()
-                .resumable(
-                    commands()
-                        .restore(
-                            backup,
-                            target.volume(),
-                            wanted.pool(),
-                            wanted.objectStore().map(cluster::fileSystemStore))),
-            target.volume());
+    Command command =
+        commands()
+            .restore(
+                backup,
+                target.volume(),
+                wanted.pool(),
+                wanted.objectStore().map(cluster::fileSystemStore));
+    Optional<MasterKeyName> masterKey = wanted.masterKey();
+    if (masterKey.isPresent()) {
+      cluster.requireMasterKey(masterKey.get());
+      command = command.with("--master-key=" + masterKey.get());
+    } else if (backup.isOfEncryptedVolume()) {
+      if (!allowsPlaintext()) {
+        return Outcome.failed(
+            "backup %s is of an encrypted volume, but the StorageClass has no masterKey — create a new restore with another target.storageClassName, or with target.allowPlaintext"
+                .formatted(backup.name()));
+      }
+      command = command.with("--allow-plaintext");
+    }
+    ObjectNode job = target.mark(cluster.jobs().resumable(command), target.volume());
     job.withObject("/metadata/annotations")
         .put(BACKUP, client.getKubernetesSerialization().asJson(backup));
     Optional<PersistentVolumeClaim> claim = target.findClaim(client);
@@ -183,6 +193,12 @@ final class RestoreStep {
               + " exists, and is never overwritten — delete it, or create a new restore with target.claim");
     }
     return start(job, copying(backup));
+  }
+
+  private boolean allowsPlaintext() {
+    return Optional.ofNullable(restore.getSpec().target())
+        .map(KurveRestore.Target::allowPlaintext)
+        .orElse(false);
   }
 
   private Outcome followCopy(Job job) {

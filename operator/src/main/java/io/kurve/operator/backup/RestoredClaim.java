@@ -17,6 +17,7 @@ import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.StorageClassParameters;
 import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.cluster.Quantities;
 import io.kurve.operator.kubernetes.Owned;
@@ -108,6 +109,10 @@ final class RestoredClaim {
     return Optional.ofNullable(
             storageClass.getParameters().get(StorageClassParameters.OBJECT_STORE))
         .filter(name -> !name.isEmpty());
+  }
+
+  Optional<MasterKeyName> masterKey() {
+    return StorageClassParameters.masterKey(storageClass.getParameters());
   }
 
   String pool() {

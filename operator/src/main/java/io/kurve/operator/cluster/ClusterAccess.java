@@ -4,6 +4,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.operator.api.ClusterState;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.ObjectStoreSpec;
@@ -103,6 +104,19 @@ public final class ClusterAccess implements AutoCloseable {
           ErrorCode.NOT_FOUND,
           "there is no Secret %s with the key %s".formatted(secret, JobManifests.KEY_ITEM),
           "create it in the namespace " + reconciliation.context().namespace());
+    }
+  }
+
+  /**
+   * @throws KurveException NOT_FOUND unless {@code spec.masterKeys} has the key
+   */
+  public void requireMasterKey(MasterKeyName name) {
+    if (reconciliation.spec().allMasterKeys().stream()
+        .noneMatch(key -> key.name().equals(name.value()))) {
+      throw new KurveException(
+          ErrorCode.NOT_FOUND,
+          "cluster %s has no master key %s".formatted(reconciliation.name(), name),
+          "add it to the cluster's spec.masterKeys");
     }
   }
 

@@ -7,10 +7,9 @@ import io.kurve.core.metadata.Pool;
 import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.ExternalEtcd;
 import io.kurve.operator.api.KurveCluster;
-import io.kurve.operator.etcd.EtcdCertificate;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
-import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.pki.Issued;
 import io.kurve.protocol.control.ClusterContact;
 import io.kurve.protocol.handshake.ClusterKey;
 import java.nio.charset.StandardCharsets;
@@ -41,6 +40,8 @@ public record ClusterSecret(Secret secret) {
   private static final String ID = "cluster-id";
   private static final String KEY = "cluster.key";
   private static final String SHAPE = "shape";
+  private static final String ETCD_CERTIFICATE = "etcd.crt";
+  private static final String ETCD_KEY = "etcd.key";
   private static final List<String> ORDER = List.of("new-etcd", "bootstrap");
 
   static Optional<ClusterSecret> find(OperatorContext context, String cluster) {
@@ -62,15 +63,6 @@ public record ClusterSecret(Secret secret) {
                 spec.pool().copysets(),
                 spec.zoneLabel(Pool.DEFAULT).isPresent() ? " --failure-domain zone" : ""));
     if (spec.etcd().external() == null) {
-      EtcdCertificate etcd =
-          context
-              .certificates()
-              .apply(
-                  Manifests.pods(name, PodRole.ETCD, spec.etcd().members()).stream()
-                      .map(pod -> Manifests.host(pod, context.namespace()))
-                      .toList());
-      data.put("etcd.crt", etcd.certificate());
-      data.put("etcd.key", etcd.key());
       data.put(ORDER.get(0), "true");
     }
     Secret secret = Secrets.empty(context, Manifests.secretName(name));
@@ -112,7 +104,22 @@ public record ClusterSecret(Secret secret) {
 
   /** An MDS has served: from now on an empty metadata store is a lost one. */
   void withdrawOrder(OperatorContext context) {
-    if (secret.getData().keySet().removeAll(ORDER)) {
+    remove(context, ORDER);
+  }
+
+  /** Earlier releases kept etcd's only certificate here, where every kubelet can read its key. */
+  public Optional<Issued> sharedEtcdCertificate() {
+    return secret.getData().keySet().containsAll(List.of(ETCD_CERTIFICATE, ETCD_KEY))
+        ? Optional.of(new Issued(text(ETCD_CERTIFICATE), text(ETCD_KEY)))
+        : Optional.empty();
+  }
+
+  public void removeSharedEtcdCertificate(OperatorContext context) {
+    remove(context, List.of(ETCD_CERTIFICATE, ETCD_KEY));
+  }
+
+  private void remove(OperatorContext context, List<String> keys) {
+    if (secret.getData().keySet().removeAll(keys)) {
       secret.setMetadata(context.client().resource(secret).update().getMetadata());
     }
   }

@@ -241,6 +241,7 @@ public final class Clusters {
             Pages.all(context.client().resources(KurveDisk.class)));
     owned.apply(DaemonSet.class, reconciliation.manifests().diskAgents(folder.forAgents()));
     owned.apply(DaemonSet.class, reconciliation.manifests().daemonSet(PodRole.KEEPER));
+    report.find(MasterKeyChecks.CONDITION, MasterKeyChecks.of(reconciliation));
     MetadataServers servers = new MetadataServers(reconciliation);
     Finding etcd = servers.applyEtcd(secret);
     report.find(Report.METASTORE, etcd);

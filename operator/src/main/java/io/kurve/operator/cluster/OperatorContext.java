@@ -1,7 +1,6 @@
 package io.kurve.operator.cluster;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.kurve.operator.etcd.EtcdCertificate;
 import io.kurve.operator.kubernetes.Statuses;
 import io.kurve.protocol.control.ClusterContact;
 import java.time.InstantSource;
@@ -14,7 +13,6 @@ import java.util.function.Function;
  * @param namespace the operator's, where the pods of all clusters run
  * @param image for clusters that name none
  * @param pullSecrets the names of the image pull Secrets of all pods
- * @param certificates makes the one of an etcd, for these host names
  */
 public record OperatorContext(
     KubernetesClient client,
@@ -22,6 +20,5 @@ public record OperatorContext(
     String image,
     List<String> pullSecrets,
     Function<ClusterContact, Engine> engines,
-    Function<List<String>, EtcdCertificate> certificates,
     InstantSource clock,
     Statuses statuses) {}

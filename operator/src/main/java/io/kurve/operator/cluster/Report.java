@@ -98,6 +98,7 @@ public final class Report {
                 HEALTHY,
                 PoolSetup.CONDITION,
                 Policies.CONDITION,
+                MasterKeyChecks.CONDITION,
                 ObjectStores.CONDITION)
             .flatMap(type -> Stream.ofNullable(byType.get(type)))
             .filter(one -> one.reason() != Reason.AsWanted)

@@ -29,6 +29,7 @@ import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.disk.Disks;
 import io.kurve.operator.disk.Sightings;
+import io.kurve.operator.etcd.EtcdSecrets;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
@@ -233,6 +234,7 @@ public final class Teardown {
     PoolObjects.deleteAll(reconciliation);
     if (wipe) {
       ObjectStores.deleteCopies(reconciliation);
+      new EtcdSecrets(reconciliation).delete();
       reconciliation.client().resource(secret.orElseThrow().secret()).delete();
     }
     // Last, because a pass that is repeated would start the cache cleaners again.

@@ -1,5 +1,6 @@
 package io.kurve.operator.etcd;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
@@ -27,6 +28,9 @@ public final class MetadataServers {
   private final Owned owned;
   private final Manifests manifests;
 
+  /** Set by {@link #applyEtcd}, unless etcd is external. */
+  private Optional<EtcdCertificates> certificates = Optional.empty();
+
   public MetadataServers(Reconciliation reconciliation) {
     this.reconciliation = reconciliation;
     this.owned = reconciliation.owned();
@@ -39,6 +43,13 @@ public final class MetadataServers {
     if (external != null) {
       return ExternalEtcdSecrets.check(reconciliation.context(), external);
     }
+    EtcdSecrets secrets = new EtcdSecrets(reconciliation);
+    Optional<Finding> conflict = secrets.conflict();
+    if (conflict.isPresent()) {
+      return conflict.get();
+    }
+    EtcdCertificates current = secrets.reconcile(secret);
+    certificates = Optional.of(current);
     if (reconciliation.spec().etcd().usesNodeFolders()) {
       boolean unused =
           secret.ordersBootstrap() && owned.of(StatefulSet.class, PodRole.MDS).isEmpty();
@@ -48,7 +59,10 @@ public final class MetadataServers {
       }
     }
     applySet(PodRole.ETCD, manifests.etcdPods());
-    owned.apply(StatefulSet.class, manifests.etcd());
+    ObjectNode members = manifests.etcd();
+    EtcdSecrets.annotateMembers(members, current);
+    owned.apply(StatefulSet.class, members);
+    secrets.cutOff(current).forEach(owned::delete);
     return etcdFinding();
   }
 
@@ -95,7 +109,12 @@ public final class MetadataServers {
       return false;
     }
     applySet(PodRole.MDS, manifests.mdsPods());
-    owned.apply(StatefulSet.class, manifests.mds());
+    ObjectNode servers = manifests.mds();
+    certificates.ifPresent(current -> EtcdSecrets.annotateClients(servers, current));
+    // Without certificates, a new MDS could not reach the cluster's own etcd.
+    if (certificates.isPresent() || reconciliation.spec().etcd().external() != null) {
+      owned.apply(StatefulSet.class, servers);
+    }
     return true;
   }
 

@@ -14,6 +14,19 @@ public final class Bindings {
         && claim.getMetadata().getUid().equals(volume.getSpec().getClaimRef().getUid());
   }
 
+  /** Empty also if another claim has taken the name of the volume's claim. */
+  public static Optional<PersistentVolumeClaim> claimOf(
+      KubernetesClient client, PersistentVolume volume) {
+    return Optional.ofNullable(volume.getSpec().getClaimRef())
+        .map(to ->
+            client
+                .persistentVolumeClaims()
+                .inNamespace(to.getNamespace())
+                .withName(to.getName())
+                .get())
+        .filter(claim -> isBound(claim, volume));
+  }
+
   /** Empty unless the claim and the volume name each other. */
   public static Optional<PersistentVolume> volumeOf(
       KubernetesClient client, PersistentVolumeClaim claim) {

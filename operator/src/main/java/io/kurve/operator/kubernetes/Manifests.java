@@ -147,7 +147,13 @@ public final class Manifests {
     String storageClass = Objects.requireNonNullElse(spec.etcd().storageClassName(), "");
     return workload(
         PodRole.ETCD,
-        Map.of("replicas", spec.etcd().members(), "storageClass", storageClass),
+        Map.of(
+            "replicas",
+            spec.etcd().members(),
+            "storageClass",
+            storageClass,
+            "memberSecret",
+            MetastoreAccess.memberSecret(cluster)),
         List.of("spread"));
   }
 
@@ -196,7 +202,10 @@ public final class Manifests {
   private MetastoreAccess metastoreAccess() {
     ExternalEtcd external = spec.etcd().external();
     return external == null
-        ? MetastoreAccess.own(templates, etcd(pod -> host(pod, namespace) + ":" + ETCD_CLIENT_PORT))
+        ? MetastoreAccess.own(
+            templates,
+            etcd(pod -> host(pod, namespace) + ":" + ETCD_CLIENT_PORT),
+            MetastoreAccess.clientSecret(cluster))
         : MetastoreAccess.external(templates, external);
   }
 
@@ -389,6 +398,9 @@ public final class Manifests {
     Templates.merge(pod, workload.at("/spec/template"));
     if (usesMetastore) {
       metastoreAccess().addTo(pod);
+    }
+    if (role == PodRole.MDS) {
+      MasterKeyFiles.addTo(pod, templates, spec.allMasterKeys());
     }
     ProxyVariables.addTo(pod, role, spec.proxy());
     role.changes(spec).ifPresent(changes -> change(pod, role, changes));

@@ -19,11 +19,13 @@ import org.jspecify.annotations.Nullable;
  */
 public record MetastoreAccess(List<String> arguments, ObjectNode podPatch) {
 
+  public static final String CA = "ca.crt";
+  public static final String CLIENT_CERTIFICATE = "tls.crt";
   public static final String CLIENT_KEY = "tls.key";
 
   private static final String FOLDER = "/etc/kurve-etcd";
 
-  /** A Secret that the user provides, the keys that it must have, and the arguments that use it. */
+  /** A Secret, the keys that it must have, and the arguments that use it. */
   public record Credential(String secret, List<String> keys, List<String> arguments) {
 
     private Map<String, SecretProjection> source() {
@@ -32,35 +34,39 @@ public record MetastoreAccess(List<String> arguments, ObjectNode podPatch) {
     }
   }
 
-  static MetastoreAccess own(Templates templates, String members) {
-    String certificate = "/etc/kurve/etcd.crt";
-    return new MetastoreAccess(
-        List.of(
-            "--metastore",
-            "etcd:" + members,
-            "--etcd-ca",
-            certificate,
-            "--etcd-cert",
-            certificate,
-            "--etcd-key",
-            "/etc/kurve/etcd.key"),
-        templates.fill("own-etcd-access", Map.of()));
+  /** The Secret of the members of a cluster's own etcd. */
+  public static String memberSecret(String cluster) {
+    return cluster + "-etcd-member-certificate";
+  }
+
+  /** The Secret of the clients of a cluster's own etcd. */
+  public static String clientSecret(String cluster) {
+    return cluster + "-etcd-client-certificate";
+  }
+
+  static MetastoreAccess own(Templates templates, String members, String secret) {
+    return of(templates, List.of("--metastore", "etcd:" + members), tls(secret, secret).toList());
   }
 
   static MetastoreAccess external(Templates templates, ExternalEtcd etcd) {
-    List<String> arguments =
-        new ArrayList<>(
-            List.of(
-                "--metastore",
-                "etcd:" + String.join(",", etcd.endpoints()),
-                "--etcd-prefix",
-                etcd.keyPrefix()));
-    List<Credential> credentials = credentials(etcd);
+    return of(
+        templates,
+        List.of(
+            "--metastore",
+            "etcd:" + String.join(",", etcd.endpoints()),
+            "--etcd-prefix",
+            etcd.keyPrefix()),
+        credentials(etcd));
+  }
+
+  private static MetastoreAccess of(
+      Templates templates, List<String> address, List<Credential> credentials) {
+    List<String> arguments = new ArrayList<>(address);
     credentials.forEach(credential -> arguments.addAll(credential.arguments()));
     return new MetastoreAccess(
         arguments,
         templates.fill(
-            "external-etcd-access",
+            "etcd-access",
             Map.of(
                 "folder",
                 FOLDER,
@@ -69,22 +75,23 @@ public record MetastoreAccess(List<String> arguments, ObjectNode podPatch) {
   }
 
   public static List<Credential> credentials(ExternalEtcd etcd) {
+    Optional<Credential> login =
+        credential(
+            etcd.loginSecret(), List.of("username", "password"), "--etcd-login", "/tmp/etcd.login");
+    return Stream.concat(tls(etcd.caSecret(), etcd.clientCertSecret()), login.stream()).toList();
+  }
+
+  private static Stream<Credential> tls(@Nullable String caSecret, @Nullable String ownSecret) {
     return Stream.of(
-            credential(etcd.caSecret(), List.of("ca.crt"), "--etcd-ca", FOLDER + "/ca.crt"),
+            credential(caSecret, List.of(CA), "--etcd-ca", FOLDER + "/" + CA),
             credential(
-                etcd.clientCertSecret(),
-                List.of("tls.crt", CLIENT_KEY),
+                ownSecret,
+                List.of(CLIENT_CERTIFICATE, CLIENT_KEY),
                 "--etcd-cert",
-                FOLDER + "/tls.crt",
+                FOLDER + "/" + CLIENT_CERTIFICATE,
                 "--etcd-key",
-                FOLDER + "/" + CLIENT_KEY),
-            credential(
-                etcd.loginSecret(),
-                List.of("username", "password"),
-                "--etcd-login",
-                "/tmp/etcd.login"))
-        .flatMap(Optional::stream)
-        .toList();
+                FOLDER + "/" + CLIENT_KEY))
+        .flatMap(Optional::stream);
   }
 
   private static Optional<Credential> credential(

@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.cluster.OperatorContext;
+import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import java.util.Optional;
@@ -15,13 +16,7 @@ final class Claims {
 
   static Optional<PersistentVolumeClaim> of(KubernetesClient client, String volume) {
     return Optional.ofNullable(client.persistentVolumes().withName(volume).get())
-        .map(found -> found.getSpec().getClaimRef())
-        .map(to ->
-            client
-                .persistentVolumeClaims()
-                .inNamespace(to.getNamespace())
-                .withName(to.getName())
-                .get());
+        .flatMap(found -> Bindings.claimOf(client, found));
   }
 
   /** In an event on the claim, where its user looks, unless the volume's status has it already. */

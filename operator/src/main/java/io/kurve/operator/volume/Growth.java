@@ -31,7 +31,11 @@ final class Growth {
     if (growing.isEmpty()) {
       mirror.setSpec(
           new KurveVolume.Spec(
-              spec.pool(), Quantities.of(sizeBytes), spec.shared(), spec.deletionPolicy()));
+              spec.pool(),
+              Quantities.of(sizeBytes),
+              spec.shared(),
+              spec.deletionPolicy(),
+              spec.masterKey()));
       mirror.setMetadata(client.resource(mirror).update().getMetadata());
       return Optional.empty();
     }

@@ -4,6 +4,7 @@ import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SpaceUsage;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
@@ -138,7 +139,8 @@ public final class Mirrors {
             new PoolName(reconciliation.name(), volume.pool()).toString(),
             Quantities.of(Growth.arrivedBytes(reconciliation.client(), volume)),
             volume.shared(),
-            KurveVolume.DeletionPolicy.Retain));
+            KurveVolume.DeletionPolicy.Retain,
+            volume.masterKey().map(MasterKeyName::value).orElse(null)));
     return reconciliation.client().resource(object).create();
   }
 

@@ -12,6 +12,7 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import io.kurve.operator.api.Condition;
@@ -172,14 +173,30 @@ public final class UserVolumes {
     boolean shared = object.getSpec().shared();
     String pool = PoolName.parse(object.getSpec().pool()).pool();
     PoolSetup.requireUsable(engine, pool);
-    return Stages.await(
-        engine
-            .provisioning()
-            .provision(
-                "kurvevolume/" + object.getMetadata().getUid(),
-                new NewVolume(
-                    Owned.name(object), sizeBytes(object), shared ? 4096 : 512, shared, pool),
-                Optional.empty()));
+    Optional<MasterKeyName> key =
+        Optional.ofNullable(object.getSpec().masterKey()).map(MasterKeyName::parse);
+    Volume volume =
+        Stages.await(
+            engine
+                .provisioning()
+                .provision(
+                    "kurvevolume/" + object.getMetadata().getUid(),
+                    new NewVolume(
+                            Owned.name(object),
+                            sizeBytes(object),
+                            shared ? 4096 : 512,
+                            shared,
+                            pool)
+                        .withMasterKey(key),
+                    Optional.empty()));
+    // An MDS of an earlier release ignores the key.
+    if (!volume.masterKey().equals(key)) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "the MDS has created volume " + volume.name() + " without encryption",
+          "upgrade the cluster, delete this object and the volume, and create the object again");
+    }
+    return volume;
   }
 
   private static long sizeBytes(KurveVolume object) {

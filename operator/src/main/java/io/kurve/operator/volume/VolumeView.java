@@ -11,6 +11,7 @@ import io.kurve.core.metadata.SharedFileSystem.Session;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.cluster.Metaservers;
@@ -34,6 +35,7 @@ record VolumeView(
     long sizeBytes,
     Optional<Long> usedBytes,
     boolean shared,
+    Optional<MasterKeyName> masterKey,
     List<String> nodes,
     Finding health) {
 
@@ -72,6 +74,7 @@ record VolumeView(
         volume.sizeBytes(),
         usage.map(report -> report.volumes().get(volume.id())).map(SpaceUsage.OfVolume::heldBytes),
         volume.shared(),
+        volume.masterKey(),
         attachments.stream().map(Attachment::host).distinct().toList(),
         health(failed.or(() -> silent), status));
   }
@@ -100,6 +103,7 @@ record VolumeView(
             Quantities.volumeSize(fileSystem.quotaBytes()),
             serving.map(SharedFileSystem.Report::usedBytes),
             true,
+            Optional.empty(),
             sessions.stream().map(Session::host).distinct().sorted().toList(),
             health(
                 trouble(report.orElse(SharedFileSystem.Report.notServing(Optional.empty()))),

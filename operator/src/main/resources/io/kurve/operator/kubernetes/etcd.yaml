@@ -25,11 +25,14 @@ spec:
             timeoutSeconds: 3
           resources:
             requests: {cpu: 50m, memory: 128Mi}
-          volumeMounts: [{name: data, mountPath: /var/lib/etcd}]
+          volumeMounts: [{name: data, mountPath: /var/lib/etcd}, {name: etcd, mountPath: /etc/kurve-etcd, readOnly: true}]
       volumes:
         - name: secret
           secret:
-            items: [{key: etcd.crt, path: etcd.crt}, {key: etcd.key, path: etcd.key}]
+            secretName: "${memberSecret}"
+            items: [{key: bundle.crt, path: etcd.crt}, {key: tls.key, path: etcd.key}]
+        # `kubectl kurve metadata` runs here with the arguments of the MDS.
+        - {name: etcd, secret: {secretName: "${memberSecret}", defaultMode: 288}} # 0440
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:

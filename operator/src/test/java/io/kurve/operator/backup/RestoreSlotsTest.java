@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class RestoreSlotsTest {
   @Test
-  void s10OneNamespaceLeavesASlotForTheOthers() {
+  void ruleS10OneNamespaceLeavesASlotForTheOthers() {
     RestoreSlots slots = new RestoreSlots(List.of("shop", "shop", "shop"));
 
     assertThat(slots.obstacle("shop")).get().asString().contains("into namespace shop");

@@ -298,7 +298,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
-  void malformedPlansAreDiscardedAndHoldUpNoNode() {
+  void ruleS9MalformedPlansAreDiscardedAndHoldUpNoNode() {
     volume("a", Attachment.State.LEASE_EXPIRED);
     pod("app", OWNED, "a");
     writePlan(1, "{}");
@@ -312,7 +312,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
-  void aPlanDeletesNoPodOfAnotherNodeOrWithOtherVolumes() {
+  void ruleS9APlanDeletesNoPodOfAnotherNodeOrWithOtherVolumes() {
     volume("a", Attachment.State.OPEN);
     pod("app", OWNED, "a");
     pod("bystander", OWNED);
@@ -327,7 +327,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
-  void aClaimThatOnlyNamesAVolumeDoesNotHoldUpItsOwner() {
+  void ruleS9AClaimThatOnlyNamesAVolumeDoesNotHoldUpItsOwner() {
     volume("a", Attachment.State.LEASE_EXPIRED);
     pod("app", OWNED, "a");
     var _ = claimNaming("pretender", world.name + "-a");

@@ -599,6 +599,7 @@ public final class FakeEngine implements Engine {
             .name(wanted.name())
             .sizeBytes(wanted.sizeBytes())
             .pool(wanted.pool())
+            .masterKey(wanted.masterKey())
             .build();
     return unpublished(volume);
   }

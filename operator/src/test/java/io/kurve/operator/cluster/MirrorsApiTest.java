@@ -21,8 +21,17 @@ class MirrorsApiTest extends WorldFixture {
         "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %s, namespace: default}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}"
             .formatted(world.name));
     world.create(
-        "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %1$s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, claimRef: {name: %1$s, namespace: default}, csi: {driver: csi.kurve.io, volumeHandle: x}}}"
-            .formatted(world.name));
+        "{apiVersion: v1, kind: PersistentVolume, metadata: {name: %1$s}, spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, claimRef: {name: %1$s, namespace: default, uid: '%2$s'}, csi: {driver: csi.kurve.io, volumeHandle: x}}}"
+            .formatted(
+                world.name,
+                world
+                    .admin
+                    .persistentVolumeClaims()
+                    .inNamespace("default")
+                    .withName(world.name)
+                    .require()
+                    .getMetadata()
+                    .getUid()));
     Provisioned well = world.engine.made(new NewVolume(world.name, 1 << 30, 512, false));
     world.engine.volumes.put(
         world.name,

@@ -114,7 +114,7 @@ class StoreCopiesTest {
   }
 
   @Test
-  void s7NodesGetNoKeysOfAStoreForBackups() {
+  void ruleS7NodesGetNoKeysOfAStoreForBackups() {
     List<ObjectStoreSpec> spec =
         List.of(
             store("backups", "http://one", Use.Backups),

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class StoreUseApiTest extends RestoreFixture {
 
   @Test
-  void s7OnlyJobsMountTheKeysOfAStoreForBackups() {
+  void ruleS7OnlyJobsMountTheKeysOfAStoreForBackups() {
     world.create(
         "{apiVersion: v1, kind: Secret, metadata: {name: s3, namespace: %s}, stringData: {AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: for-backups}}"
             .formatted(world.name));
@@ -45,7 +45,7 @@ class StoreUseApiTest extends RestoreFixture {
   }
 
   @Test
-  void s10ARestoreStartsBehindAnotherNamespacesBacklog() {
+  void ruleS10ARestoreStartsBehindAnotherNamespacesBacklog() {
     for (int i = 0; i < 6; i++) {
       world.create(
           "{apiVersion: kurve.io/v1alpha1, kind: KurveRestore, metadata: {name: r%1$d, namespace: %2$s}, spec: {cluster: %3$s, objectStore: main, source: {claim: c%1$d}}}"

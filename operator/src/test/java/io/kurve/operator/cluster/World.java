@@ -32,7 +32,6 @@ import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.backup.Restores;
 import io.kurve.operator.backup.Schedules;
 import io.kurve.operator.backup.SyncWarnings;
-import io.kurve.operator.etcd.EtcdCertificate;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
@@ -94,14 +93,13 @@ final class World implements AutoCloseable {
           .withKubernetesSerialization(SERIALIZATION)
           .withHttpClientBuilderConsumer(http -> http.addOrReplaceInterceptor("death", new Death()))
           .build();
-  private final OperatorContext context =
+  final OperatorContext context =
       new OperatorContext(
           mortal,
           name,
           "kurve:1",
           List.of("registry"),
           _ -> engine,
-          _ -> new EtcdCertificate("c", "k"),
           () -> Instant.now().plus(later),
           new Statuses(mortal, InstantSource.system()));
   private Clusters clusters = new Clusters(context);
@@ -124,7 +122,7 @@ final class World implements AutoCloseable {
 
   World() {
     create("{apiVersion: v1, kind: Namespace, metadata: {name: %s}}".formatted(name));
-    for (String account : List.of("default", "kurve-server", "kurve-devices")) {
+    for (String account : List.of("default", "kurve-server", "kurve-mds", "kurve-devices")) {
       create(
           "{apiVersion: v1, kind: ServiceAccount, metadata: {name: %s, namespace: %s}}"
               .formatted(account, name));

@@ -41,7 +41,7 @@ class PlanTest {
         "{'lease':'1','pods':[{'namespace':'a','name':'b','uid':'u','volumes':[]}],'publications':{'H':1}}",
         "{'lease':'1','pods':[{'namespace':'a','name':'b','uid':'u','volumes':['H1']}],'publications':{'H':1}}"
       })
-  void anythingElseIsMalformed(String text) {
+  void ruleS9AnythingElseIsMalformed(String text) {
     assertThat(Plan.parse(text.replace('\'', '"').replace("H", HANDLE))).isEmpty();
   }
 }

@@ -1,5 +1,7 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.security.MasterKeyName;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -17,9 +19,19 @@ public final class StorageClassParameters {
   public static final String FS_TYPE = "fsType";
   public static final String IOPS = "iops";
   public static final String BANDWIDTH = "bandwidth";
+  public static final String MASTER_KEY = "masterKey";
 
   public static final List<String> OF_BLOCK_VOLUMES =
-      List.of(CLUSTER, POOL, RETENTION, ALLOW_SHARED_BLOCK, MKFS_OPTIONS, FS_TYPE, IOPS, BANDWIDTH);
+      List.of(
+          CLUSTER,
+          POOL,
+          RETENTION,
+          ALLOW_SHARED_BLOCK,
+          MKFS_OPTIONS,
+          FS_TYPE,
+          IOPS,
+          BANDWIDTH,
+          MASTER_KEY);
   public static final List<String> OF_SHARED_FILE_SYSTEMS =
       List.of(CLUSTER, POOL, RETENTION, OBJECT_STORE, CACHE_MODE, FS_TYPE);
 
@@ -36,6 +48,13 @@ public final class StorageClassParameters {
         || given.entrySet().stream()
             .anyMatch(one ->
                 isFileSystemType(one.getKey()) && one.getValue().equalsIgnoreCase("kurvefs"));
+  }
+
+  /**
+   * @throws KurveException INVALID_ARGUMENT, also for an empty name: it must not mean plaintext
+   */
+  public static Optional<MasterKeyName> masterKey(Map<String, String> given) {
+    return Optional.ofNullable(given.get(MASTER_KEY)).map(MasterKeyName::parse);
   }
 
   /** Names with a slash are Kubernetes' own. */

@@ -56,7 +56,7 @@ class WhyClaimTest extends KubernetesFixture {
         "Multi-Attach — PLANTED",
         "S3 at http://s3:8333/files: GET a was answered with 403 — PLANTED"
       })
-  void foreignTextIsQuotedAndNeverBecomesARemedy(String text) throws IOException {
+  void ruleS9ForeignTextIsQuotedAndNeverBecomesARemedy(String text) throws IOException {
     String json = JsonNodeFactory.instance.textNode(text).toString().replace("\205", "\\N");
     userPod("next", "node2", "Pending");
     change(
@@ -274,7 +274,8 @@ class WhyClaimTest extends KubernetesFixture {
 
   @ParameterizedTest
   @ValueSource(strings = {"namespace: bank", "name: other", "uid: earlier"})
-  void theVolumeOfAnotherClaimIsOfferedOnlyOnceThatClaimIsGone(String owner) throws IOException {
+  void ruleS9TheVolumeOfAnotherClaimIsOfferedOnlyOnceThatClaimIsGone(String owner)
+      throws IOException {
     change(
         "PersistentVolume/pvc-1",
         "{spec: {persistentVolumeReclaimPolicy: Retain, claimRef: {" + owner + "}}}");
