@@ -110,9 +110,17 @@ final class TestPlayground implements AutoCloseable {
 
   /** The same with the command line of another built source tree. */
   Result kurveOf(Path root, String... arguments) throws Exception {
+    return run(launcher(root, Map.of()), arguments);
+  }
+
+  /** The same with more environment variables. */
+  Result kurveWith(Map<String, String> variables, String... arguments) throws Exception {
+    return run(launcher(Shell.ROOT, variables), arguments);
+  }
+
+  private Result run(List<String> launcher, String... arguments) throws Exception {
     return Shell.run(
-        Stream.concat(launcher(root, Map.of()).stream(), Stream.of(here(arguments)))
-            .toArray(String[]::new));
+        Stream.concat(launcher.stream(), Stream.of(here(arguments))).toArray(String[]::new));
   }
 
   /** The command must fail with one line that contains the text. */

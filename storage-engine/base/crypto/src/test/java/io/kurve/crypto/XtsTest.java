@@ -28,7 +28,7 @@ final class XtsTest {
     "ffffffff, bf53d2dade78e822a4d949a9bc6766b0, 4c82f335abb152c4a93411373aaa8220",
     "ffffffffff, 64497e5a831e4a932c09be3e5393376d, d609d273ad5b0d59631c531f6a0a57b9"
   })
-  void s12MatchesTheVectorsOfIeee1619(String unit, String first, String last) {
+  void ruleS12MatchesTheVectorsOfIeee1619(String unit, String first, String last) {
     byte[] data = counting(512);
 
     xts.encrypt(Long.parseLong(unit, 16), data, 0, data.length);

@@ -77,6 +77,14 @@ final class Decoder {
     return ByteBuffer.wrap(bytes(Long.BYTES)).getLong();
   }
 
+  long positiveInt64() {
+    long value = int64();
+    if (value < 1) {
+      throw damaged(key, "has " + value + " in place of a positive number");
+    }
+    return value;
+  }
+
   boolean flag() {
     return bytes(1)[0] != 0;
   }

@@ -84,7 +84,9 @@ public record Description(
         in.id(),
         new BackupName(in.text(), in.text()),
         new Source(
-            new ClusterId(new UUID(in.int64(), in.int64())), new SnapshotId(in.int64()), in.time()),
+            new ClusterId(new UUID(in.int64(), in.int64())),
+            new SnapshotId(in.positiveInt64()),
+            in.time()),
         new Shape(
             in.int64(),
             in.int32(),

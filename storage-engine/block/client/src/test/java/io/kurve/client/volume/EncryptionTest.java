@@ -42,14 +42,14 @@ final class EncryptionTest {
 
   /** The golden file was computed with OpenSSL. */
   @Test
-  void s12AStoredBlockHasTheDocumentedFormat() {
+  void ruleS12AStoredBlockHasTheDocumentedFormat() {
     test.write(65L * CHUNK_BYTES + 3 * BLOCK_BYTES, counting(BLOCK_BYTES));
 
     assertThat(test.chunkservers.blockOf(test.chunk(65), 3 * BLOCK_BYTES)).isEqualTo(GOLDEN.read());
   }
 
   @Test
-  void s12ACloneReadsTheBlocksOfItsOrigin() {
+  void ruleS12ACloneReadsTheBlocksOfItsOrigin() {
     ChunkAddress ofClone = new ChunkAddress(new VolumeId(99), 65, new ChunkId(12_345));
     ByteBuffer plain = ByteBuffer.allocate(BLOCK_BYTES);
 
@@ -59,7 +59,7 @@ final class EncryptionTest {
   }
 
   @Test
-  void s12WrittenZerosAreEncryptedAndTheSourceIsUnchanged() {
+  void ruleS12WrittenZerosAreEncryptedAndTheSourceIsUnchanged() {
     byte[] zeros = new byte[2 * BLOCK_BYTES];
 
     test.write(0, zeros);
@@ -70,7 +70,7 @@ final class EncryptionTest {
   }
 
   @Test
-  void s12ADiscardFreesWholeBlocksAndEncryptsTheEdges() {
+  void ruleS12ADiscardFreesWholeBlocksAndEncryptsTheEdges() {
     byte[] expected = test.bytes(3 * BLOCK_BYTES);
     test.write(0, expected);
 
@@ -83,7 +83,7 @@ final class EncryptionTest {
   }
 
   @Test
-  void s12TwoHostsChangeOneBlockAtTheSameTime() {
+  void ruleS12TwoHostsChangeOneBlockAtTheSameTime() {
     OpenVolume other = test.open(AccessMode.SHARED, VolumeLimits.defaults());
     byte[] expected = test.bytes(BLOCK_BYTES);
 
@@ -100,7 +100,7 @@ final class EncryptionTest {
   }
 
   @Test
-  void s12AGrownVolumeReadsZerosInItsNewPart() {
+  void ruleS12AGrownVolumeReadsZerosInItsNewPart() {
     test.write(TestVolume.SIZE - 1, new byte[] {7});
     test.mds.sizeBytes += CHUNK_BYTES;
     var _ = test.await(test.volume.refresh());
@@ -111,7 +111,7 @@ final class EncryptionTest {
   }
 
   @Test
-  void s13AnAttachmentResumesWithItsOwnKey() {
+  void ruleS13AnAttachmentResumesWithItsOwnKey() {
     test.write(0, counting(BLOCK_BYTES));
     test.mds.dataKey = Optional.empty();
     ByteBuffer read = ByteBuffer.allocate(BLOCK_BYTES);
@@ -123,7 +123,7 @@ final class EncryptionTest {
   }
 
   @Test
-  void s13AnEncryptedVolumeDoesNotResumeWithoutItsKey() {
+  void ruleS13AnEncryptedVolumeDoesNotResumeWithoutItsKey() {
     assertThat(test.awaitFailure(resume(test.volume.volume(), Optional.empty())))
         .isEqualTo(ErrorCode.KEY_UNAVAILABLE);
 
@@ -134,7 +134,7 @@ final class EncryptionTest {
   }
 
   @Test
-  void s13AnAttachmentWithoutACipherIsReleased() {
+  void ruleS13AnAttachmentWithoutACipherIsReleased() {
     test.mds.dataKey = Optional.empty();
 
     assertThat(test.awaitFailure(opener.open("db", AccessMode.EXCLUSIVE)))

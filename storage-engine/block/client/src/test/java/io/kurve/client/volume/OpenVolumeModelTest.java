@@ -50,7 +50,7 @@ class OpenVolumeModelTest {
 
   @ParameterizedTest
   @ValueSource(longs = {21, 22, 23, 24, 25, 26})
-  void s12EveryByteOfAnEncryptedVolumeIsRightUnderTheSameTrouble(long seed) {
+  void ruleS12EveryByteOfAnEncryptedVolumeIsRightUnderTheSameTrouble(long seed) {
     AccessMode mode = seed % 2 == 0 ? AccessMode.EXCLUSIVE : AccessMode.SHARED;
 
     assertThat(run(seed, null, mode, Optional.of(EncryptionTest.KEY)))

@@ -5,6 +5,7 @@ import io.kurve.metaserver.store.Transaction;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
@@ -27,7 +28,7 @@ final class Page {
   private final byte[] bytes;
   private final char[] offsets;
 
-  /** The bytes must have passed their checksum. */
+  /** The bytes must be well-formed. */
   Page(byte[] bytes) {
     this.bytes = bytes;
     this.offsets = new char[unsignedShort(2)];
@@ -36,6 +37,24 @@ final class Page {
       offsets[cell] = (char) offset;
       offset += CELL_HEADER_BYTES + unsignedShort(offset) + unsignedShort(offset + 2);
     }
+  }
+
+  /** Empty if a cell leaves the page, or an inner cell has no child. */
+  static Optional<Page> decode(byte[] bytes) {
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    int minValueBytes = in.getChar() == 0 ? 0 : PageRef.BYTES;
+    for (int cells = in.getChar(); cells > 0; cells--) {
+      if (in.remaining() < CELL_HEADER_BYTES) {
+        return Optional.empty();
+      }
+      int keyBytes = in.getChar();
+      int valueBytes = in.getChar();
+      if (valueBytes < minValueBytes || keyBytes + valueBytes > in.remaining()) {
+        return Optional.empty();
+      }
+      in.position(in.position() + keyBytes + valueBytes);
+    }
+    return Optional.of(new Page(bytes));
   }
 
   static Page of(int level, List<Transaction.Entry> cells) {

@@ -36,7 +36,11 @@ final class Pages {
                   if (Checksums.of(bytes) != ref.checksum()) {
                     throw Damage.of(volume, "page " + number + " has a wrong checksum");
                   }
-                  return remember(ref, new Page(bytes));
+                  return remember(
+                      ref,
+                      Page.decode(bytes)
+                          .orElseThrow(
+                              () -> Damage.of(volume, "page " + number + " is malformed")));
                 }));
   }
 

@@ -28,6 +28,7 @@ record Superblock(
     byte[] record) {
   private static final long MAGIC = 0x4b55_5256_4546_534dL; // KURVEFSM
   private static final int VERSION = 1;
+  private static final int RECORD_LENGTH_OFFSET = 80;
 
   static Superblock first(Layout layout, long volumeBytes, byte[] record) {
     return new Superblock(
@@ -47,6 +48,10 @@ record Superblock(
           "metadata volume '%s' has format version %d, but this metaserver reads only version %d"
               .formatted(volumeName, version, VERSION),
           "upgrade the metaserver");
+    }
+    int recordBytes = in.getInt(RECORD_LENGTH_OFFSET);
+    if (recordBytes < 0 || recordBytes > block.length - RECORD_LENGTH_OFFSET - Integer.BYTES) {
+      return Optional.empty();
     }
     return Optional.of(
         new Superblock(

@@ -94,7 +94,7 @@ class FlightTableTest {
   }
 
   @Test
-  void s13TheKeyOfAnEncryptedVolumeReachesTheSuccessor() {
+  void ruleS13TheKeyOfAnEncryptedVolumeReachesTheSuccessor() {
     table.storeKey(KEY);
     table.change(0x1122).takes(5);
     new GoldenFile(FlightTableTest.class, "flight-table-v2.hex")
@@ -109,7 +109,7 @@ class FlightTableTest {
   }
 
   @Test
-  void s13ADamagedKeyIsRefused() {
+  void ruleS13ADamagedKeyIsRefused() {
     table.storeKey(KEY);
     memory.set(ValueLayout.JAVA_BYTE, 40, (byte) 0);
 

@@ -17,7 +17,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-final class EncryptedVolumesTest {
+final class EncryptedVolumeBackupsTest {
   private static final Choice UNDER_OTHER = new Choice(masterKey("other"), false);
   private static final Choice PLAINTEXT = new Choice(Optional.empty(), true);
 
@@ -31,7 +31,7 @@ final class EncryptedVolumesTest {
   }
 
   @Test
-  void s14ABackupWithoutAKeyIsRefusedBeforeItWritesAnything() {
+  void ruleS14ABackupWithoutAKeyIsRefusedBeforeItWritesAnything() {
     rig.key = Optional.empty();
 
     Rig.assertFails(ErrorCode.REFUSED, "--encryption-key-file", () -> rig.backUp("a", 0));
@@ -52,14 +52,14 @@ final class EncryptedVolumesTest {
   }
 
   @Test
-  void s14ARestoreNeedsOnlyTheBackupKeyAndAnyMasterKey() {
+  void ruleS14ARestoreNeedsOnlyTheBackupKeyAndAnyMasterKey() {
     rig.backUp("a", 0, 5 * MIB);
 
     assertThat(restore(rig.bucket, UNDER_OTHER).record.masterKey()).isEqualTo(masterKey("other"));
   }
 
   @Test
-  void s14ARestoreIntoPlaintextNeedsConsent() {
+  void ruleS14ARestoreIntoPlaintextNeedsConsent() {
     rig.backUp("a", 0, 5 * MIB);
 
     Rig.assertFails(ErrorCode.REFUSED, "--allow-plaintext", () -> restore(rig.bucket, Choice.NONE));
@@ -69,7 +69,7 @@ final class EncryptedVolumesTest {
   }
 
   @Test
-  void s14AChangedLabelIsNoConsent() {
+  void ruleS14AChangedLabelIsNoConsent() {
     rig.backUp("a", 0);
     for (String name : rig.keys(".*")) {
       int label = new String(rig.get(name), StandardCharsets.ISO_8859_1).indexOf("master-key");
@@ -93,7 +93,7 @@ final class EncryptedVolumesTest {
   }
 
   @Test
-  void s14AnEncryptedRestoreDoesNotContinueInAPlainVolume() {
+  void ruleS14AnEncryptedRestoreDoesNotContinueInAPlainVolume() {
     var _ = interrupted(PLAINTEXT);
 
     assertThat(restore(rig.bucket, UNDER_OTHER).record.masterKey()).isEqualTo(masterKey("other"));

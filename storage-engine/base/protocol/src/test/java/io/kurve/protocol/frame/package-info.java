@@ -1,0 +1,4 @@
+@NullMarked
+package io.kurve.protocol.frame;
+
+import org.jspecify.annotations.NullMarked;
