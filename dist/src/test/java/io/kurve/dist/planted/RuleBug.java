@@ -1039,6 +1039,24 @@ enum RuleBug {
       "f20ACommitNeverTakesTheCreditOfAnotherSession",
       "expected: 28 but was: 0"),
 
+  UNWRITTEN_BLOCKS_DECRYPTED(
+      "client",
+      "volume/XtsBlocks",
+      "!Arrays.equals(block, ZEROS)",
+      "true",
+      "volume/EncryptionTest",
+      "ruleS12AGrownVolumeReadsZerosInItsNewPart",
+      "to contain exactly"),
+
+  ENCRYPTED_VOLUME_BACKED_UP_WITHOUT_A_KEY(
+      "backup",
+      "EncryptedVolumes",
+      "request.key().isEmpty()",
+      "false",
+      "EncryptedVolumeBackupsTest",
+      "ruleS14ABackupWithoutAKeyIsRefusedBeforeItWritesAnything",
+      "Expecting code to raise a throwable"),
+
   SERVER_OF_ANY_ROLE_ACCEPTED(
       "protocol",
       "tls/PeerTrust",
