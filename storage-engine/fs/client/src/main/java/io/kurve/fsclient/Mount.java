@@ -1,5 +1,7 @@
 package io.kurve.fsclient;
 
+import io.kurve.fsprotocol.MountKeys;
+import java.util.Optional;
 import java.util.function.LongConsumer;
 
 /** One session with a file system, and its part of the disk cache. */
@@ -7,6 +9,9 @@ public interface Mount {
   FileOperations files();
 
   MountSettings settings();
+
+  /** Present if the file system is encrypted. A successor needs them to resume the mount. */
+  Optional<MountKeys> keys();
 
   /** Never blocks. */
   MountStatus status();

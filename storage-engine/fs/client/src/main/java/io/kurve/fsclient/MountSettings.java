@@ -1,6 +1,8 @@
 package io.kurve.fsclient;
 
+import io.kurve.core.security.WrappedKey;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * What a mount is started with. The settings are stored in its cache folder.
@@ -25,6 +27,20 @@ public record MountSettings(
 
   /** The note that is "true" if the mount's kernel connection enforces ACLs. */
   public static final String ACLS = "acls";
+
+  /** The note with the URL of the bucket that holds the slices, if one does. */
+  public static final String BUCKET = "bucket";
+
+  /** The note with the wrapped key of the metadata volume, if the file system is encrypted. */
+  public static final String WRAPPED_KEY = "wrappedKey";
+
+  public Optional<WrappedKey> wrappedKey() {
+    return Optional.ofNullable(notes.get(WRAPPED_KEY)).map(WrappedKey::parseText);
+  }
+
+  public boolean hasBucket() {
+    return notes.containsKey(BUCKET);
+  }
 
   public boolean enforcesAcls() {
     return Boolean.parseBoolean(notes.get(ACLS));

@@ -2,9 +2,11 @@ package io.kurve.fsclient;
 
 import io.kurve.core.metadata.HostReport;
 import io.kurve.fsprotocol.FileMetadata;
+import io.kurve.fsprotocol.MountKeys;
 import io.kurve.fsprotocol.SliceStore;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The mounts of one host, which share a disk cache. Calls block, and fail with a {@link
@@ -24,8 +26,10 @@ public interface Mounts {
   /**
    * Continues a mount whose FUSE connection has survived, after a suspension or a kill. Does not
    * wait for the metaserver.
+   *
+   * @param keys see {@link Mount#keys}
    */
-  Mount resume(String mountId, FileMetadata metadata, SliceStore slices);
+  Mount resume(String mountId, Optional<MountKeys> keys, FileMetadata metadata, SliceStore slices);
 
   /**
    * Ends a mount whose FUSE connection is gone, as after a reboot: commits its pending data unless
@@ -41,7 +45,10 @@ public interface Mounts {
    */
   void salvageUnlessFenced(String mountId, String bootId, FileMetadata metadata, SliceStore slices);
 
-  /** The folders in {@code lost/}, one for each file with data that could not be committed. */
+  /**
+   * The folders in {@code lost/}: one for each file with data that could not be committed, or for
+   * each mount whose keys this host no longer gets.
+   */
   List<Path> lost();
 
   /** Finds what impairs this host's file systems, and updates the metrics of that. */

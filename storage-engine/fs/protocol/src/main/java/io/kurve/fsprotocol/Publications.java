@@ -96,4 +96,12 @@ public record Publications(long fileSystem, FileMetadata metadata) {
                     one.getId(), one.getHost(), Duration.ofMillis(one.getUnresponsiveMillis())))
             .toList());
   }
+
+  /** What EACCES means as the answer to a host that wants to mount. */
+  public static KurveException notPublishedTo(String host) {
+    return new KurveException(
+        ErrorCode.FENCED,
+        "the file system is not published to host " + host,
+        "attach its claim to that node first");
+  }
 }

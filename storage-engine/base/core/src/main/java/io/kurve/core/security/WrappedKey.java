@@ -1,9 +1,12 @@
 package io.kurve.core.security;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.metastore.Bytes;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.UUID;
 
 /**
@@ -66,6 +69,26 @@ public record WrappedKey(MasterKeyName masterKey, int version, UUID id, Bytes ci
     byte[] bytes = new byte[length];
     in.get(bytes);
     return bytes;
+  }
+
+  /** One word, for labels and text files. */
+  public String toText() {
+    return Base64.getUrlEncoder().withoutPadding().encodeToString(toBytes());
+  }
+
+  /**
+   * @throws KurveException BAD_STORE unless the text is from {@link #toText}
+   */
+  public static WrappedKey parseText(String text) {
+    try {
+      return parse(Base64.getUrlDecoder().decode(text));
+    } catch (IllegalArgumentException malformed) {
+      throw new KurveException(
+          ErrorCode.BAD_STORE,
+          "a stored wrapped key is unreadable: " + malformed.getMessage(),
+          "use another copy, or the release that wrote it",
+          malformed);
+    }
   }
 
   public byte[] toBytes() {

@@ -197,14 +197,15 @@ public final class DiskCache {
     return true;
   }
 
-  /** As {@link SliceParts#read(FileChannel, int, ByteBuffer)}; returns false for a miss. */
-  public boolean read(SliceParts parts, int offset, ByteBuffer into) {
+  /** As {@link SliceParts#read(SliceBytes, int, ByteBuffer)}; returns false for a miss. */
+  boolean read(SliceParts parts, CacheFormat format, int offset, ByteBuffer into) {
     if (!has(parts)) {
       return false;
     }
     String name = name(parts.slice());
     try {
-      openFiles.read(name, file -> parts.read(file, offset, into));
+      openFiles.read(
+          name, file -> parts.read(format.reader(file, parts.slice().getId()), offset, into));
       return true;
     } catch (IOException e) {
       LOG.debug("The cached slice {} is incomplete or damaged", name, e);
@@ -214,7 +215,7 @@ public final class DiskCache {
     }
   }
 
-  public void store(SliceParts parts, ByteBuffer content) {
+  void store(SliceParts parts, CacheFormat format, ByteBuffer content) {
     synchronized (this) {
       if (budgetBytes - pendingBytes < parts.length()) {
         return;
@@ -222,8 +223,8 @@ public final class DiskCache {
     }
     String name = name(parts.slice());
     try (FileChannel file = Folders.openOrCreate(folder.resolve(name))) {
-      Folders.write(file, content, parts.from());
-      note(parts);
+      format.write(file, parts, content);
+      note(parts, format);
     } catch (IOException e) {
       LOG.debug("The slice {} cannot be cached", name, e);
       forget(name);
@@ -231,11 +232,21 @@ public final class DiskCache {
     }
   }
 
-  /** Caches a sealed slice without copying it. */
-  public void link(Slice slice, Path pendingFile) {
+  /** Caches a complete pending slice whose file has another format. */
+  void copy(Slice slice, CacheFormat format, SliceBytes pending) {
+    SliceParts all = SliceParts.all(slice);
+    try {
+      store(all, format, all.read(pending));
+    } catch (IOException e) {
+      LOG.debug("The slice {} cannot be cached", name(slice), e);
+    }
+  }
+
+  /** Caches a complete pending slice without copying it. */
+  void link(Slice slice, Path pendingFile) {
     try {
       Files.createLink(folder.resolve(name(slice)), pendingFile);
-      note(SliceParts.all(slice));
+      note(SliceParts.all(slice), CacheFormat.Plain.BYTES);
     } catch (IOException e) {
       LOG.debug("The slice {} cannot be cached", name(slice), e);
     }
@@ -261,12 +272,14 @@ public final class DiskCache {
     victims.forEach(this::delete);
   }
 
-  private void note(SliceParts parts) {
+  private void note(SliceParts parts, CacheFormat format) {
     String name = name(parts.slice());
     synchronized (this) {
       Cached old = files.getOrDefault(name, new Cached(0, 0));
       long mask = old.parts() | parts.mask();
-      long bytes = Math.min((long) Long.bitCount(mask) * CHECKSUM_BYTES, parts.slice().getLength());
+      long bytes =
+          format.storedBytes(
+              Math.min(Long.bitCount(mask) * CHECKSUM_BYTES, parts.slice().getLength()));
       files.putLast(name, new Cached(mask, onDisk(bytes)));
       cachedBytes += onDisk(bytes) - old.bytes();
       metrics.readCacheSize(cachedBytes);

@@ -48,6 +48,15 @@ public final class Folders {
         file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
   }
 
+  /** Fills the buffer from its start, or less at the file's end. */
+  public static void read(FileChannel file, ByteBuffer into, long offset) throws IOException {
+    while (into.hasRemaining()) {
+      if (file.read(into, offset + into.position()) < 0) {
+        return;
+      }
+    }
+  }
+
   /** The buffer's position does not move. */
   public static void write(FileChannel file, ByteBuffer content, long offset) throws IOException {
     ByteBuffer rest = content.slice();

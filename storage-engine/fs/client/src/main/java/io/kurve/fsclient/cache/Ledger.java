@@ -1,11 +1,13 @@
 package io.kurve.fsclient.cache;
 
 import io.kurve.core.failure.Errno;
+import io.kurve.core.security.DataKey;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.v1.LogEntry;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -19,13 +21,15 @@ public final class Ledger {
   private final MountState state;
   private final WriteLog log;
 
-  public Ledger(MountFolder folder, WriteLog.Content content, Lifetime lifetime)
+  public Ledger(
+      MountFolder folder, WriteLog.Content content, Optional<DataKey> key, Lifetime lifetime)
       throws IOException {
     this.folder = folder;
     this.lifetime = lifetime;
     this.state = new MountState(content.entries());
     this.log =
-        new WriteLog(folder.path(), content.generation(), state.snapshot(), new SystemRandom());
+        new WriteLog(
+            folder.path(), content.generation(), state.snapshot(), key, new SystemRandom());
     lifetime.whenEnded(this::close);
   }
 

@@ -21,6 +21,7 @@ public record LostFolder(Path path) {
   private static final int MAX_FILES = 10_000;
   private static final int MAX_HEADER_BYTES = 512;
   private static final Pattern HEADER = Pattern.compile("^# ([^\\s:]+): ");
+  private static final Pattern SLICE = Pattern.compile("\\d+");
   private static final String UNKNOWN = "(unknown)";
 
   /** By the file system's name. */
@@ -28,7 +29,10 @@ public record LostFolder(Path path) {
     Map<String, LostWrites> found = new TreeMap<>();
     for (Path folder : list(path).filter(Files::isDirectory).limit(MAX_FILES).toList()) {
       Path extents = folder.resolve(MountFolder.EXTENTS);
-      List<Path> slices = list(folder).filter(file -> !file.equals(extents)).toList();
+      List<Path> slices =
+          Stream.concat(list(folder), list(folder.resolve(MountFolder.SLICES)))
+              .filter(file -> SLICE.matcher(file.getFileName().toString()).matches())
+              .toList();
       if (!slices.isEmpty()) {
         long bytes = slices.stream().mapToLong(slice -> slice.toFile().length()).sum();
         found.merge(fileSystem(extents), new LostWrites(1, bytes), LostWrites::plus);

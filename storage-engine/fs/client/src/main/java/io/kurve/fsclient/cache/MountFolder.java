@@ -2,6 +2,7 @@ package io.kurve.fsclient.cache;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.fsclient.MountSettings;
 import io.kurve.fsprotocol.v1.Extent;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,10 +19,13 @@ import org.slf4j.LoggerFactory;
  * mounts/MOUNT/log.0, log.1          the write log
  * mounts/MOUNT/write/N               a pending slice
  * lost/MOUNT-inode-I/N, extents.txt  slices that could not be committed, and where they belong
+ * lost/MOUNT-inode-I/wrapped-key     if the file system is encrypted
+ * lost/MOUNT/                        the folder of a mount whose keys this host no longer gets
  * </pre>
  */
 public record MountFolder(Path cache, String mountId) {
   static final String EXTENTS = "extents.txt";
+  static final String SLICES = "write";
 
   private static final Logger LOG = LoggerFactory.getLogger(MountFolder.class);
 
@@ -47,7 +51,7 @@ public record MountFolder(Path cache, String mountId) {
   }
 
   public Path slices() {
-    return path().resolve("write");
+    return path().resolve(SLICES);
   }
 
   public Path slice(long number) {
@@ -55,25 +59,19 @@ public record MountFolder(Path cache, String mountId) {
   }
 
   /** Moves a slice to {@code lost/}, which needs next to no free space. */
-  public void keepAsLost(LoggedSlice slice, String fileSystem, String why) throws IOException {
+  public void keepAsLost(LoggedSlice slice, MountSettings settings, String why) throws IOException {
     if (!Files.exists(slice(slice.number()))) {
       return;
     }
-    long inode = slice.origin().getInode();
-    Path target = Folders.create(lost(cache).resolve(mountId + "-inode-" + inode));
+    Path target = Folders.create(lost(cache).resolve(lostName(slice)));
     // A predecessor has moved the slice, and ended before it could log that.
     if (Files.exists(target.resolve(Long.toString(slice.number())))) {
       return;
     }
-    StringBuilder lines = new StringBuilder("# " + fileSystem + ": " + why + "\n");
-    for (Extent extent : slice.extents()) {
-      lines.append(slice.number()).append(' ').append(extent.getSliceOffset()).append(' ');
-      lines
-          .append(extent.getLength())
-          .append(' ')
-          .append(slice.isAppend() ? "end" : Long.toString(extent.getFileOffset()))
-          .append('\n');
+    if (settings.wrappedKey().isPresent()) {
+      new LostKey(mountId, settings.wrappedKey().get()).writeTo(target);
     }
+    String lines = extents(slice, settings.fileSystem(), why);
     Files.writeString(
         target.resolve(EXTENTS), lines, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     // The write log, which also has the extents, is deleted next.
@@ -86,9 +84,48 @@ public record MountFolder(Path cache, String mountId) {
     LOG.error(
         "{} bytes written to inode {} of {} were not committed: {}. They are kept in {}",
         slice.length(),
-        inode,
+        slice.origin().getInode(),
+        settings.fileSystem(),
+        why,
+        target);
+  }
+
+  /** For an encrypted mount whose log this host cannot read, and will never get the key for. */
+  public void keepAllAsLost(String fileSystem, String why) throws IOException {
+    Path target = Folders.create(lost(cache)).resolve(mountId);
+    Files.writeString(path().resolve(EXTENTS), reason(fileSystem, why));
+    Files.move(path(), target, StandardCopyOption.ATOMIC_MOVE);
+    Folders.sync(lost(cache));
+    LOG.error(
+        "Writes to {} were not committed: {}. They are kept in {}, which `kurve fs salvage` decrypts",
         fileSystem,
         why,
         target);
+  }
+
+  public boolean hasSlices() throws IOException {
+    return Files.exists(slices()) && !Folders.list(slices()).isEmpty();
+  }
+
+  String lostName(LoggedSlice slice) {
+    return mountId + "-inode-" + slice.origin().getInode();
+  }
+
+  /** The slice's lines in {@link #EXTENTS}. */
+  static String extents(LoggedSlice slice, String fileSystem, String why) {
+    StringBuilder lines = new StringBuilder(reason(fileSystem, why));
+    for (Extent extent : slice.extents()) {
+      lines.append(slice.number()).append(' ').append(extent.getSliceOffset()).append(' ');
+      lines
+          .append(extent.getLength())
+          .append(' ')
+          .append(slice.isAppend() ? "end" : Long.toString(extent.getFileOffset()))
+          .append('\n');
+    }
+    return lines.toString();
+  }
+
+  private static String reason(String fileSystem, String why) {
+    return "# " + fileSystem + ": " + why + "\n";
   }
 }

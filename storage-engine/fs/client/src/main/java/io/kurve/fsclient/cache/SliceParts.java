@@ -5,7 +5,6 @@ import static io.kurve.fsprotocol.FileLimits.CHECKSUM_BYTES;
 import io.kurve.fsprotocol.v1.Slice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.util.zip.CRC32C;
 
 /**
@@ -57,7 +56,7 @@ public record SliceParts(Slice slice, int from, int to) {
   }
 
   /** Reads the parts from a local copy of the slice, and fails if they are damaged. */
-  public ByteBuffer read(FileChannel file) throws IOException {
+  public ByteBuffer read(SliceBytes file) throws IOException {
     ByteBuffer content = ByteBuffer.allocate(length());
     fill(file, content);
     return content;
@@ -67,7 +66,7 @@ public record SliceParts(Slice slice, int from, int to) {
    * The same for the slice's bytes from the offset on, up to the buffer's limit. Complete parts are
    * read and verified in the buffer itself, so its content is undefined after a failure.
    */
-  public void read(FileChannel file, int offset, ByteBuffer into) throws IOException {
+  public void read(SliceBytes file, int offset, ByteBuffer into) throws IOException {
     int end = offset + into.limit();
     int endOfComplete = end == to ? end : end - end % CHECKSUM_BYTES;
     for (int at = offset; at < end; ) {
@@ -84,12 +83,8 @@ public record SliceParts(Slice slice, int from, int to) {
     }
   }
 
-  private void fill(FileChannel file, ByteBuffer content) throws IOException {
-    while (content.hasRemaining()) {
-      if (file.read(content, (long) from + content.position()) < 0) {
-        break;
-      }
-    }
+  private void fill(SliceBytes file, ByteBuffer content) throws IOException {
+    file.read(from, content);
     if (!matches(content.flip())) {
       throw new IOException("bytes " + from + " to " + to + " do not match their checksums");
     }

@@ -22,12 +22,14 @@ import io.kurve.fsclient.write.SliceIds;
 import io.kurve.fsclient.write.Uploads;
 import io.kurve.fsclient.write.Writes;
 import io.kurve.fsprotocol.FileMetadata;
+import io.kurve.fsprotocol.MountKeys;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Renew;
 import io.kurve.fsprotocol.v1.Usage;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import org.slf4j.Logger;
@@ -110,6 +112,11 @@ final class CachedMount implements Mount {
   }
 
   @Override
+  public Optional<MountKeys> keys() {
+    return mount.sliceFiles().keys();
+  }
+
+  @Override
   public MountStatus status() {
     return new MountStatus(
         lifetime.state(),
@@ -186,7 +193,7 @@ final class CachedMount implements Mount {
       if (deleteFolder && lifetime.state() != MountStatus.State.SUSPENDED) {
         String why = lifetime.problem().orElse("the unmount was forced");
         for (LoggedSlice slice : mount.ledger().state().slices()) {
-          mount.folder().keepAsLost(slice, settings().fileSystem(), why);
+          mount.folder().keepAsLost(slice, settings(), why);
         }
         Folders.delete(mount.folder().path());
       }

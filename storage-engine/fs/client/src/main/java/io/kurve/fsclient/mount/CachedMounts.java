@@ -4,6 +4,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.HostReport;
+import io.kurve.core.security.DataKey;
 import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.EventLoop;
 import io.kurve.fsclient.CacheLimits;
@@ -23,6 +24,7 @@ import io.kurve.fsclient.cache.LoggedSlice;
 import io.kurve.fsclient.cache.MountFolder;
 import io.kurve.fsclient.cache.MountState;
 import io.kurve.fsclient.cache.ReadAheadMemory;
+import io.kurve.fsclient.cache.SliceFiles;
 import io.kurve.fsclient.cache.UploadMemory;
 import io.kurve.fsclient.cache.WriteLog;
 import io.kurve.fsclient.session.MountContext;
@@ -31,6 +33,8 @@ import io.kurve.fsclient.v1.LogEntry;
 import io.kurve.fsclient.v1.Started;
 import io.kurve.fsclient.write.Salvage;
 import io.kurve.fsprotocol.FileMetadata;
+import io.kurve.fsprotocol.MountKeys;
+import io.kurve.fsprotocol.SealedSlices;
 import io.kurve.fsprotocol.SliceStore;
 import io.kurve.fsprotocol.v1.Feature;
 import io.prometheus.client.CollectorRegistry;
@@ -129,7 +133,8 @@ public final class CachedMounts implements Mounts {
 
   @Override
   public Mount start(MountSettings settings, FileMetadata connection, SliceStore slices) {
-    FileMetadata metadata = declaringFor(settings, connection);
+    Optional<MountKeys> keys = fetchKeys(settings, connection);
+    FileMetadata metadata = declaringFor(settings, declaring(keys, connection));
     MountFolder folder = claim(settings.mountId());
     Lifetime lifetime = new Lifetime(settings.fileSystem(), timers);
     try {
@@ -143,14 +148,14 @@ public final class CachedMounts implements Mounts {
       Folders.create(folder.slices());
       Started started = MountState.started(settings);
       LogEntry first = LogEntry.newBuilder().setStarted(started).build();
-      Ledger ledger = newLedger(folder, first, lifetime);
+      Ledger ledger = newLedger(folder, first, keys, lifetime);
       long session = openSession(folder, settings, metadata);
       ledger.record(LogEntry.newBuilder().setStarted(started.toBuilder().setSession(session)));
       ledger.sync();
       for (Path made : List.of(folder.path(), MountFolder.mounts(root), root)) {
         Folders.sync(made);
       }
-      return serve(context(folder, lifetime, ledger, session, metadata, slices), metadata);
+      return serve(context(folder, lifetime, ledger, session, keys, metadata, slices), metadata);
     } catch (IOException | KurveException e) {
       throw giveUp(folder, lifetime, e);
     }
@@ -168,10 +173,23 @@ public final class CachedMounts implements Mounts {
     };
   }
 
-  private static Ledger newLedger(MountFolder folder, LogEntry first, Lifetime lifetime)
+  private static Optional<MountKeys> fetchKeys(MountSettings settings, FileMetadata metadata) {
+    return settings.wrappedKey().map(_ -> Stages.await(MountKeys.fetch(metadata, settings.host())));
+  }
+
+  /** An encrypted file system refuses a mount that would store its data in the clear (S13). */
+  private static FileMetadata declaring(Optional<MountKeys> keys, FileMetadata connection) {
+    return keys.isEmpty()
+        ? connection
+        : request -> connection.call(request.toBuilder().addFeatures(Feature.ENCRYPTION).build());
+  }
+
+  private static Ledger newLedger(
+      MountFolder folder, LogEntry first, Optional<MountKeys> keys, Lifetime lifetime)
       throws IOException {
     try {
-      return new Ledger(folder, new WriteLog.Content(0, List.of(first)), lifetime);
+      return new Ledger(
+          folder, new WriteLog.Content(0, List.of(first)), keys.map(MountKeys::pending), lifetime);
     } catch (IOException e) {
       // No salvage removes a folder without a log, and each attempt on a full disk would add one.
       Folders.delete(folder.path());
@@ -199,7 +217,7 @@ public final class CachedMounts implements Mounts {
       String mountId = folder.getFileName().toString();
       if (!inUse.contains(mountId)) {
         try {
-          found.add(new MountState(read(new MountFolder(root, mountId)).entries()).settings());
+          found.add(settings(new MountFolder(root, mountId)));
         } catch (IOException | KurveException e) {
           LOG.warn("The folder {} is left as it is: {}", folder, e.toString());
         }
@@ -214,14 +232,15 @@ public final class CachedMounts implements Mounts {
   }
 
   @Override
-  public Mount resume(String mountId, FileMetadata connection, SliceStore slices) {
+  public Mount resume(
+      String mountId, Optional<MountKeys> keys, FileMetadata connection, SliceStore slices) {
     MountFolder folder = claim(mountId);
     Lifetime lifetime = new Lifetime(mountId, timers);
     try {
-      Ledger ledger = new Ledger(folder, read(folder), lifetime);
+      Ledger ledger = inheritLedger(folder, keys, lifetime);
       long session = ledger.state().session();
-      FileMetadata metadata = declaringFor(ledger.state().settings(), connection);
-      return serve(context(folder, lifetime, ledger, session, metadata, slices), metadata);
+      FileMetadata metadata = declaringFor(ledger.state().settings(), declaring(keys, connection));
+      return serve(context(folder, lifetime, ledger, session, keys, metadata, slices), metadata);
     } catch (IOException | KurveException e) {
       throw giveUp(folder, lifetime, e);
     }
@@ -244,17 +263,31 @@ public final class CachedMounts implements Mounts {
   private void salvage(
       String mountId,
       String bootId,
-      FileMetadata metadata,
+      FileMetadata connection,
       SliceStore slices,
       Set<ErrorCode> hopeless) {
     MountFolder folder = claim(mountId);
     Lifetime lifetime = new Lifetime(mountId, timers);
     try {
-      Ledger ledger = new Ledger(folder, read(folder), lifetime);
-      MountSettings old = ledger.state().settings();
-      if (!ledger.state().slices().isEmpty()) {
+      MountSettings old = settings(folder);
+      if (folder.hasSlices()) {
         unsalvaged.computeIfAbsent(mountId, _ -> pendingFromNow(old.fileSystem()));
       }
+      Optional<MountKeys> keys;
+      try {
+        keys = fetchKeys(old, connection);
+      } catch (KurveException e) {
+        if (!hopeless.contains(e.code())) {
+          throw e;
+        }
+        if (folder.hasSlices()) {
+          folder.keepAllAsLost(old.fileSystem(), e.text());
+        }
+        endSalvage(folder, lifetime);
+        return;
+      }
+      FileMetadata metadata = declaring(keys, connection);
+      Ledger ledger = inheritLedger(folder, keys, lifetime);
       long oldSession = ledger.state().session();
       try {
         if (oldSession == 0 && old.bootId().equals(bootId)) {
@@ -264,23 +297,31 @@ public final class CachedMounts implements Mounts {
           Stages.await(Session.close(metadata, oldSession));
         }
         long session = Session.open(metadata, old.host(), bootId, mountId + "/salvage/" + bootId);
-        new Salvage(context(folder, lifetime, ledger, session, metadata, slices), oldSession).run();
+        new Salvage(context(folder, lifetime, ledger, session, keys, metadata, slices), oldSession)
+            .run();
         Stages.await(Session.close(metadata, session));
       } catch (KurveException e) {
         if (!hopeless.contains(e.code())) {
           throw e;
         }
         for (LoggedSlice slice : ledger.state().slices()) {
-          folder.keepAsLost(slice, old.fileSystem(), e.text());
+          folder.keepAsLost(slice, old, e.text());
         }
       }
-      lifetime.end(MountStatus.State.CLOSED);
-      Optional.ofNullable(unsalvaged.remove(mountId)).ifPresent(FileSystemMetrics.OfMount::end);
-      Folders.delete(folder.path());
-      inUse.remove(mountId);
+      endSalvage(folder, lifetime);
     } catch (IOException | RuntimeException e) {
       throw giveUp(folder, lifetime, e);
     }
+  }
+
+  private void endSalvage(MountFolder folder, Lifetime lifetime) throws IOException {
+    lifetime.end(MountStatus.State.CLOSED);
+    Optional.ofNullable(unsalvaged.remove(folder.mountId()))
+        .ifPresent(FileSystemMetrics.OfMount::end);
+    if (Files.exists(folder.path())) {
+      Folders.delete(folder.path());
+    }
+    inUse.remove(folder.mountId());
   }
 
   private FileSystemMetrics.OfMount pendingFromNow(String fileSystem) {
@@ -305,17 +346,25 @@ public final class CachedMounts implements Mounts {
       Lifetime lifetime,
       Ledger ledger,
       long sessionId,
+      Optional<MountKeys> keys,
       FileMetadata metadata,
       SliceStore slices) {
+    MountSettings settings = ledger.state().settings();
+    // A data volume is encrypted as a whole.
+    SliceStore store =
+        keys.isPresent() && settings.hasBucket()
+            ? new SealedSlices(slices, keys.get().slices())
+            : slices;
     Session session = new Session(sessionId, metadata, ledger, lifetime);
     return new MountContext(
-        ledger.state().settings(),
+        settings,
         folder,
         lifetime,
         ledger,
         session,
-        health.watch(ledger.state().settings().fileSystem(), slices, lifetime),
+        health.watch(settings.fileSystem(), store, lifetime),
         cache,
+        new SliceFiles(folder, cache, keys),
         new UploadMemory(uploadingBytes),
         metrics,
         tracer);
@@ -353,15 +402,25 @@ public final class CachedMounts implements Mounts {
     };
   }
 
-  private static WriteLog.Content read(MountFolder folder) throws IOException {
-    WriteLog.Content content = WriteLog.read(folder.path());
+  private static MountSettings settings(MountFolder folder) throws IOException {
+    return WriteLog.settings(folder.path()).orElseThrow(() -> withoutLog(folder));
+  }
+
+  private static Ledger inheritLedger(
+      MountFolder folder, Optional<MountKeys> keys, Lifetime lifetime) throws IOException {
+    Optional<DataKey> key = keys.map(MountKeys::pending);
+    WriteLog.Content content = WriteLog.read(folder.path(), key);
     if (content.entries().isEmpty()) {
-      throw new KurveException(
-          ErrorCode.BAD_STORE,
-          "the write log in " + folder.path() + " is missing or damaged",
-          "save the files in its folder `write`, delete the folder, and mount again");
+      throw withoutLog(folder);
     }
-    return content;
+    return new Ledger(folder, content, key, lifetime);
+  }
+
+  private static KurveException withoutLog(MountFolder folder) {
+    return new KurveException(
+        ErrorCode.BAD_STORE,
+        "the write log in " + folder.path() + " is missing or damaged",
+        "save the files in its folder `write`, delete the folder, and mount again");
   }
 
   private static List<Path> list(Path folder) {

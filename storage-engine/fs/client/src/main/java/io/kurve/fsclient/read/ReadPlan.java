@@ -5,11 +5,11 @@ import static io.kurve.fsprotocol.FileLimits.BLOCK_BYTES;
 import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.cache.LoggedSlice;
+import io.kurve.fsclient.cache.SliceBytes;
 import io.kurve.fsclient.session.PendingSlice;
 import io.kurve.fsprotocol.v1.ChunkMap;
 import io.kurve.fsprotocol.v1.Extent;
 import io.kurve.fsprotocol.v1.Slice;
-import java.nio.channels.FileChannel;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -23,7 +23,7 @@ final class ReadPlan {
   /**
    * @param pending the slice's file, unless the slice is committed
    */
-  record Source(Slice slice, Optional<FileChannel> pending) {}
+  record Source(Slice slice, Optional<SliceBytes> pending) {}
 
   record Piece(long fileOffset, int length, Source source, int sliceOffset) {}
 

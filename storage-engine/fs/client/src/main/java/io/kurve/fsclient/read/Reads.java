@@ -6,6 +6,7 @@ import static io.kurve.fsprotocol.FileLimits.PAGE_BYTES;
 
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.cache.Ledger;
+import io.kurve.fsclient.cache.SliceBytes;
 import io.kurve.fsclient.cache.SliceParts;
 import io.kurve.fsclient.read.ReadPlan.Piece;
 import io.kurve.fsclient.session.FileState;
@@ -19,7 +20,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
-import java.nio.channels.FileChannel;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +35,7 @@ public final class Reads {
   private static final int MAX_FETCHES_FOR_A_READ = 16;
 
   /** The parts that hold a piece. */
-  private record Origin(SliceParts parts, Optional<FileChannel> pending) {
+  private record Origin(SliceParts parts, Optional<SliceBytes> pending) {
     static Origin of(Piece piece) {
       return new Origin(
           SliceParts.covering(piece.source().slice(), piece.sliceOffset(), piece.length()),

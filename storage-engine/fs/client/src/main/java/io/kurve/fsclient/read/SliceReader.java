@@ -48,7 +48,7 @@ final class SliceReader {
       lifetime.await("read-ahead", prefetch);
     }
     Optional<ByteBuffer> held = mount.cache().memory().read(parts);
-    boolean onDisk = held.isEmpty() && mount.cache().read(parts, offset, into);
+    boolean onDisk = held.isEmpty() && mount.sliceFiles().readCached(parts, offset, into);
     mount.metrics().dataLookup(onDisk || held.isPresent());
     if (onDisk) {
       return true;
@@ -118,7 +118,7 @@ final class SliceReader {
         ByteBuffer content = get(parts);
         if (parts.matches(content)) {
           mount.metrics().transferred("get", parts.length());
-          lifetime.inCache(() -> mount.cache().store(parts, content));
+          lifetime.inCache(() -> mount.sliceFiles().cache(parts, content));
           return Optional.of(content.slice());
         }
         damaged++;

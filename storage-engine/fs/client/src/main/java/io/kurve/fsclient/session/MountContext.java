@@ -7,6 +7,7 @@ import io.kurve.fsclient.MountSettings;
 import io.kurve.fsclient.cache.DiskCache;
 import io.kurve.fsclient.cache.Ledger;
 import io.kurve.fsclient.cache.MountFolder;
+import io.kurve.fsclient.cache.SliceFiles;
 import io.kurve.fsclient.cache.UploadMemory;
 import io.kurve.fsprotocol.SliceStore;
 
@@ -19,6 +20,7 @@ public record MountContext(
     Session session,
     SliceStore store,
     DiskCache cache,
+    SliceFiles sliceFiles,
     UploadMemory uploadMemory,
     ClientMetrics metrics,
     Tracer tracer) {}

@@ -1,7 +1,7 @@
 package io.kurve.fsclient.session;
 
 import io.kurve.fsclient.cache.LoggedSlice;
-import java.nio.channels.FileChannel;
+import io.kurve.fsclient.cache.PendingFile;
 import java.util.zip.CRC32C;
 
 /**
@@ -27,7 +27,7 @@ public final class PendingSlice {
   }
 
   public final LoggedSlice logged;
-  public final FileChannel content;
+  public final PendingFile content;
   public final long begunNanos;
 
   /** Of the last part so far. Only the file's writer uses it. */
@@ -50,7 +50,7 @@ public final class PendingSlice {
 
   private boolean sealDeferred;
 
-  public PendingSlice(LoggedSlice logged, FileChannel content, CRC32C checksum, long begunNanos) {
+  public PendingSlice(LoggedSlice logged, PendingFile content, CRC32C checksum, long begunNanos) {
     this.logged = logged;
     this.content = content;
     this.checksum = checksum;

@@ -14,6 +14,7 @@ import io.kurve.fsclient.v1.LogEntry;
 import io.kurve.fsclient.v1.SlotTaken;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.FileMetadata;
+import io.kurve.fsprotocol.Publications;
 import io.kurve.fsprotocol.v1.Empty;
 import io.kurve.fsprotocol.v1.Feature;
 import io.kurve.fsprotocol.v1.FileReply;
@@ -65,10 +66,7 @@ public final class Session {
             metadata.call(
                 FileRequest.newBuilder().addAllFeatures(DECLARED).setOpenSession(open).build()));
     if (reply.getErrno() == Errno.EACCES.number()) {
-      throw new KurveException(
-          ErrorCode.FENCED,
-          "the file system is not published to host " + host,
-          "attach its claim to that node first");
+      throw Publications.notPublishedTo(host);
     }
     if (reply.getErrno() != 0) {
       throw new KurveException(

@@ -9,6 +9,7 @@ import io.kurve.fsclient.Retries;
 import io.kurve.fsclient.cache.Folders;
 import io.kurve.fsclient.cache.Ledger;
 import io.kurve.fsclient.cache.LoggedSlice;
+import io.kurve.fsclient.cache.SliceBytes;
 import io.kurve.fsclient.cache.SliceParts;
 import io.kurve.fsclient.session.FileState;
 import io.kurve.fsclient.session.Inodes;
@@ -119,7 +120,7 @@ final class Deliveries {
 
   private void decide(PendingSlice slice, Delivery delivery) {
     if (delivery == Delivery.INLINE) {
-      keepCached(slice, slice.logged.describe());
+      keepCached(slice, slice.logged.describe(), slice.content);
     }
     synchronized (ledger) {
       slice.delivery = delivery;
@@ -254,9 +255,9 @@ final class Deliveries {
     }
   }
 
-  private void keepCached(PendingSlice slice, Slice described) {
+  private void keepCached(PendingSlice slice, Slice described, SliceBytes content) {
     lifetime.inCache(
-        () -> mount.cache().link(described, mount.folder().slice(slice.logged.number())));
+        () -> mount.sliceFiles().cachePending(slice.logged.number(), described, content));
   }
 
   private void upload(PendingSlice slice, SliceId id) throws IOException {
@@ -264,7 +265,8 @@ final class Deliveries {
     ByteBuffer content = SliceParts.all(described).read(slice.content);
     lifetime.check();
     CompletionStage<Void> put = mount.store().put(described.getId(), content);
-    keepCached(slice, described);
+    keepCached(
+        slice, described, (offset, into) -> into.put(content.slice(offset, into.remaining())));
     for (Backoff backoff = Retries.afterFailure(); ; ) {
       try {
         lifetime.await(put);
@@ -288,7 +290,7 @@ final class Deliveries {
     for (Backoff backoff = Retries.afterFailure(); ; lifetime.pause(backoff.next())) {
       try {
         lifetime.inFolder(() -> {
-          mount.folder().keepAsLost(slice.logged, mount.settings().fileSystem(), why);
+          mount.folder().keepAsLost(slice.logged, mount.settings(), why);
           return true;
         });
         uploads.noteOutcome(slice, Optional.empty());

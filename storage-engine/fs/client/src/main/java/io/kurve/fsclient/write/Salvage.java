@@ -5,7 +5,6 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.time.Backoff;
 import io.kurve.fsclient.Retries;
 import io.kurve.fsclient.cache.LoggedSlice;
-import io.kurve.fsclient.cache.SliceParts;
 import io.kurve.fsclient.session.MountContext;
 import io.kurve.fsclient.v1.LogEntry;
 import io.kurve.fsclient.v1.Settled;
@@ -18,7 +17,6 @@ import io.kurve.fsprotocol.v1.SetAttributes;
 import io.kurve.fsprotocol.v1.SliceId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -53,7 +51,7 @@ public final class Salvage {
     for (LoggedSlice slice : List.copyOf(mount.ledger().state().slices())) {
       Optional<String> failure = slice.isTentative() ? Optional.empty() : commit(slice);
       if (failure.isPresent()) {
-        mount.folder().keepAsLost(slice, mount.settings().fileSystem(), failure.get());
+        mount.folder().keepAsLost(slice, mount.settings(), failure.get());
       }
       Settled.Builder settled =
           Settled.newBuilder()
@@ -86,8 +84,8 @@ public final class Salvage {
       return Optional.of("the file has been changed since");
     }
     ByteBuffer content;
-    try (FileChannel cached = FileChannel.open(mount.folder().slice(slice.number()))) {
-      content = SliceParts.all(slice.describe()).read(cached);
+    try {
+      content = mount.sliceFiles().readPending(slice);
     } catch (IOException e) {
       return Optional.of("the cache file was not synced, or is damaged: " + e);
     }

@@ -11,6 +11,7 @@ import io.kurve.fsclient.SuspendedException;
 import io.kurve.fsclient.cache.Folders;
 import io.kurve.fsclient.cache.Ledger;
 import io.kurve.fsclient.cache.LoggedSlice;
+import io.kurve.fsclient.cache.PendingFile;
 import io.kurve.fsclient.session.FileState;
 import io.kurve.fsclient.session.Inodes;
 import io.kurve.fsclient.session.MountContext;
@@ -28,7 +29,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -109,7 +109,11 @@ public final class Writes {
         Path path = mount.folder().slice(logged.number());
         strays.remove(path);
         PendingSlice slice =
-            new PendingSlice(logged, Folders.openOrCreate(path), new CRC32C(), lifetime.nanoTime());
+            new PendingSlice(
+                logged,
+                mount.sliceFiles().openPending(logged.number()),
+                new CRC32C(),
+                lifetime.nanoTime());
         slice.seal();
         uploads.add(slice);
       }
@@ -249,7 +253,7 @@ public final class Writes {
   private boolean sync(Set<PendingSlice> slices) throws IOException {
     for (PendingSlice slice : slices) {
       try {
-        slice.content.force(false);
+        slice.content.sync();
       } catch (ClosedChannelException e) {
         LOG.debug("Slice {} was settled meanwhile", slice.logged.number(), e);
       }
@@ -345,7 +349,7 @@ public final class Writes {
     PendingSlice slice = open.get();
     try {
       LoggedSlice logged = slice.logged;
-      Folders.write(slice.content, piece.data(), logged.length());
+      slice.content.append(logged.length(), piece.data());
       Written.Builder written =
           describe(piece, logged.number(), logged.length(), slice.checksum).setCredit(taken);
       synchronized (ledger) {
@@ -414,9 +418,9 @@ public final class Writes {
       throws IOException {
     long number = lastSlice.incrementAndGet();
     Path path = mount.folder().slice(number);
-    FileChannel content = Folders.openOrCreate(path);
+    PendingFile content = mount.sliceFiles().openPending(number);
     try {
-      Folders.write(content, piece.data(), 0);
+      content.append(0, piece.data());
       CRC32C checksum = new CRC32C();
       Written.Builder written = describe(piece, number, 0, checksum).setCredit(taken);
       synchronized (ledger) {

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.security.DataKey;
 import io.kurve.fsclient.CacheMode;
 import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.MountSettings;
@@ -35,6 +38,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -47,6 +51,8 @@ final class WriteLogTest {
   private static final int USED_BYTES = 384;
   private static final MountSettings SETTINGS =
       new MountSettings("m", "files", "host", "boot", CacheMode.BACK, Map.of("at", "/mnt"));
+
+  private static final DataKey KEY = new DataKey(new byte[DataKey.BYTES]);
 
   @TempDir private Path folder;
 
@@ -88,7 +94,7 @@ final class WriteLogTest {
   }
 
   private WriteLog log(List<LogEntry> snapshot) throws IOException {
-    return new WriteLog(folder, 0, snapshot, new SeededRandom(1));
+    return new WriteLog(folder, 0, snapshot, Optional.empty(), new SeededRandom(1));
   }
 
   @Test
@@ -96,7 +102,7 @@ final class WriteLogTest {
     log(everyKind()).close();
     GOLDEN.assertWrites(Arrays.copyOf(Files.readAllBytes(folder.resolve("log.1")), USED_BYTES));
     Files.write(folder.resolve("log.1"), GOLDEN.read());
-    assertThat(WriteLog.read(folder).entries()).isEqualTo(everyKind());
+    assertThat(WriteLog.read(folder, Optional.empty()).entries()).isEqualTo(everyKind());
   }
 
   @Test
@@ -166,7 +172,7 @@ final class WriteLogTest {
       byte[] damaged = intact.clone();
       damaged[at] ^= 0x40;
       Files.write(folder.resolve("log.0"), damaged);
-      List<LogEntry> read = WriteLog.read(folder).entries();
+      List<LogEntry> read = WriteLog.read(folder, Optional.empty()).entries();
       assertThat(read).hasSizeGreaterThanOrEqualTo(2).isEqualTo(all.subList(0, read.size()));
     }
   }
@@ -178,7 +184,7 @@ final class WriteLogTest {
       log.roll(start);
       log.roll(start);
     }
-    assertThat(WriteLog.read(folder).entries()).isEqualTo(start);
+    assertThat(WriteLog.read(folder, Optional.empty()).entries()).isEqualTo(start);
   }
 
   @Test
@@ -186,7 +192,7 @@ final class WriteLogTest {
     List<LogEntry> large =
         IntStream.range(0, 100_000).mapToObj(i -> entry().setReleased(i).build()).toList();
     log(large).close();
-    assertThat(WriteLog.read(folder).entries()).hasSameSizeAs(large);
+    assertThat(WriteLog.read(folder, Optional.empty()).entries()).hasSameSizeAs(large);
   }
 
   /** The caller has answered the kernel already, and could only halt the host. */
@@ -195,7 +201,7 @@ final class WriteLogTest {
     MountFolder mount = new MountFolder(folder, "m");
     Folders.create(mount.path());
     Lifetime lifetime = new Lifetime("files", new ManualEventLoop());
-    Ledger ledger = new Ledger(mount, WriteLog.Content.NONE, lifetime);
+    Ledger ledger = new Ledger(mount, WriteLog.Content.NONE, Optional.empty(), lifetime);
     Session session = new Session(1, _ -> new CompletableFuture<>(), ledger, lifetime);
     // At 20 bytes each, these nearly fill the first file.
     long[] requests = LongStream.range(0, 50_000).map(number -> (1L << 60) + number).toArray();
@@ -209,11 +215,55 @@ final class WriteLogTest {
   }
 
   @Test
+  void theSealedFormatIsStable() throws IOException {
+    Files.write(
+        folder.resolve("log.1"), new GoldenFile(WriteLogTest.class, "write-log-v2.hex").read());
+
+    assertThat(WriteLog.read(folder, Optional.of(KEY)).entries()).isEqualTo(everyKind());
+    assertThat(WriteLog.settings(folder)).contains(SETTINGS);
+  }
+
+  @Test
+  void s13AMissingOrWrongKeyIsAnErrorAndNotTheEndOfTheLog() throws IOException {
+    new WriteLog(folder, 0, everyKind(), Optional.of(KEY), new SeededRandom(1)).close();
+    byte[] other = new byte[DataKey.BYTES];
+    other[0] = 1;
+
+    for (Optional<DataKey> key :
+        List.of(Optional.<DataKey>empty(), Optional.of(new DataKey(other)))) {
+      assertThatThrownBy(() -> WriteLog.read(folder, key))
+          .isInstanceOfSatisfying(
+              KurveException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.KEY_UNAVAILABLE));
+    }
+  }
+
+  @Test
+  void f10ADamagedByteOfASealedLogLeavesAPrefix() throws IOException {
+    List<LogEntry> all = everyKind();
+    try (WriteLog log =
+        new WriteLog(folder, 0, all.subList(0, 1), Optional.of(KEY), new SeededRandom(1))) {
+      all.subList(1, all.size()).forEach(log::append);
+    }
+    Files.delete(folder.resolve("log.0"));
+    byte[] intact = Arrays.copyOf(Files.readAllBytes(folder.resolve("log.1")), 3 * USED_BYTES);
+
+    for (int at = 0; at < intact.length; at++) {
+      byte[] damaged = intact.clone();
+      damaged[at] ^= 0x40;
+      Files.write(folder.resolve("log.1"), damaged);
+
+      List<LogEntry> read = WriteLog.read(folder, Optional.of(KEY)).entries();
+      assertThat(read).isEqualTo(all.subList(0, read.size()));
+    }
+  }
+
+  @Test
   void aNewerVersionIsRefused() throws IOException {
-    ByteBuffer newer = ByteBuffer.wrap(GOLDEN.read()).putInt(4, 2);
+    ByteBuffer newer = ByteBuffer.wrap(GOLDEN.read()).putInt(4, 3);
     newer.putInt(28, SliceParts.checksum(newer.slice(0, 28)));
     Files.write(folder.resolve("log.1"), newer.array());
-    assertThatThrownBy(() -> WriteLog.read(folder)).hasMessageContaining("has version 2");
+    assertThatThrownBy(() -> WriteLog.read(folder, Optional.empty()))
+        .hasMessageContaining("has version 3");
   }
 
   private byte[] head(String name) throws IOException {

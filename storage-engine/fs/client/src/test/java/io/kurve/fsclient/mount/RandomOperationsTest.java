@@ -28,11 +28,20 @@ final class RandomOperationsTest {
   @TempDir private Path root;
 
   @ParameterizedTest
-  @CsvSource({"1, 0", "2, 0", "3, 0", "4, 1000000", "5, 1000000", "6, 20000"})
-  void f8f10f12f13FilesEqualTheModel(long seed, long maxInlineBytes) {
+  @CsvSource({
+    "1, 0, false",
+    "2, 0, false",
+    "3, 0, false",
+    "4, 1000000, false",
+    "5, 1000000, false",
+    "6, 20000, false",
+    "7, 0, true",
+    "8, 1000000, true"
+  })
+  void f8f10f12f13FilesEqualTheModel(long seed, long maxInlineBytes, boolean encrypted) {
     Random random = new Random(seed);
     Random faults = new Random(-seed);
-    try (TestFileSystem fs = new TestFileSystem(root)) {
+    try (TestFileSystem fs = new TestFileSystem(root).encrypted(encrypted)) {
       if (maxInlineBytes > 0) {
         fs.allowInlineSlices(maxInlineBytes);
       }

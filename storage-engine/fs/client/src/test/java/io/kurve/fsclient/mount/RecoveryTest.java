@@ -35,7 +35,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -44,16 +43,22 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
+@ParameterizedClass(name = "encrypted: {0}")
+@ValueSource(booleans = {false, true})
 final class RecoveryTest {
   private static final long CACHE_BYTES = 1L << 30;
 
   @TempDir private Path root;
+  @Parameter private boolean encrypted;
 
   @Test
   void f8f10ResentRequestsAndCommitsApplyOnce() {
-    try (TestFileSystem fs = new TestFileSystem(root)) {
+    try (TestFileSystem fs = new TestFileSystem(root).encrypted(encrypted)) {
       TestHost host = fs.mount("a");
       Set<Slot> seen = ConcurrentHashMap.newKeySet();
       host.killedDuring =
@@ -77,7 +82,7 @@ final class RecoveryTest {
 
   @Test
   void f10AnAppendThatIsResentToTwoSuccessorsAppliesOnce() {
-    try (TestFileSystem fs = new TestFileSystem(root)) {
+    try (TestFileSystem fs = new TestFileSystem(root).encrypted(encrypted)) {
       TestHost host = fs.mount("a");
       Open file = host.create(TestHost.file("f").build(), O_RDWR | O_APPEND);
       AtomicInteger answers = new AtomicInteger();
@@ -90,7 +95,7 @@ final class RecoveryTest {
 
   @Test
   void f10ARepeatedCommitDoesNotUndoAnotherMountsWrite() {
-    try (TestFileSystem fs = new TestFileSystem(root)) {
+    try (TestFileSystem fs = new TestFileSystem(root).encrypted(encrypted)) {
       TestHost host = fs.mount("a");
       Open file = host.create("f");
       host.killedDuring = FileRequest::hasCommit;
@@ -106,7 +111,7 @@ final class RecoveryTest {
 
   @Test
   void f10TheStateSurvivesManyTurnsOfTheLog() {
-    try (TestFileSystem fs = new TestFileSystem(root)) {
+    try (TestFileSystem fs = new TestFileSystem(root).encrypted(encrypted)) {
       TestHost host = fs.mount("a");
       Open file = host.create("f");
       byte[] content = bytes(1, 40_000);
@@ -121,7 +126,7 @@ final class RecoveryTest {
 
   @Test
   void f9InModeBackSyncedDataIsUploadedAfterAReboot() throws IOException {
-    try (TestFileSystem fs = new TestFileSystem(root)) {
+    try (TestFileSystem fs = new TestFileSystem(root).encrypted(encrypted)) {
       TestHost host = fs.mount("a", CacheMode.BACK, CACHE_BYTES);
       fs.slices.fails = () -> true;
       Open file = host.create("f");
@@ -142,7 +147,7 @@ final class RecoveryTest {
 
   @Test
   void f19ARebootSkipsWhatIsAppliedAndNeverWritesOverNewerData() {
-    try (TestFileSystem fs = new TestFileSystem(root)) {
+    try (TestFileSystem fs = new TestFileSystem(root).encrypted(encrypted)) {
       TestHost host = fs.mount("a", CacheMode.BACK, CACHE_BYTES);
       TestHost other = fs.mount("b");
       Open applied = host.create("applied");
@@ -177,7 +182,7 @@ final class RecoveryTest {
 
   @Test
   void aCloseCommitsAllAndLeavesNothing() {
-    try (TestFileSystem fs = new TestFileSystem(root)) {
+    try (TestFileSystem fs = new TestFileSystem(root).encrypted(encrypted)) {
       TestHost host = fs.mount("a", CacheMode.BACK, CACHE_BYTES);
       for (int i = 0; i < 100; i++) {
         host.write(host.create("f" + i), 0, bytes(i, 10));
@@ -195,7 +200,7 @@ final class RecoveryTest {
 
   @Test
   void anAbortEndsWaitingCallsAndKeepsTheirData() {
-    try (TestFileSystem fs = new TestFileSystem(root)) {
+    try (TestFileSystem fs = new TestFileSystem(root).encrypted(encrypted)) {
       TestHost host = fs.mount("a");
       Open file = host.create("f");
       fs.slices.delay = _ -> new CompletableFuture<>();
@@ -212,7 +217,7 @@ final class RecoveryTest {
 
   @Test
   void f9ASalvageThatIsCutShortLeavesTheDataToTheNext() {
-    try (TestFileSystem fs = new TestFileSystem(root)) {
+    try (TestFileSystem fs = new TestFileSystem(root).encrypted(encrypted)) {
       TestHost host = fs.mount("a", CacheMode.BACK, CACHE_BYTES);
       fs.slices.fails = () -> true;
       Open file = host.create("f");
@@ -242,29 +247,31 @@ final class RecoveryTest {
 
   @Test
   void aSessionWhoseOpeningWasNotAnsweredIsClosedByASalvage() {
-    try (TestFileSystem fs = new TestFileSystem(root)) {
+    try (TestFileSystem fs = new TestFileSystem(root).encrypted(encrypted)) {
       Mounts mounts = fs.mount("a").mounts();
       MountSettings settings =
-          new MountSettings("b", "files", "a", "boot", CacheMode.THROUGH, Map.of());
+          new MountSettings("b", "files", "a", "boot", CacheMode.THROUGH, fs.notes());
       FileMetadata unanswered =
           request ->
-              fs.namespace
+              fs.metaserver
                   .call(request)
-                  .thenCompose(_ ->
-                      CompletableFuture.failedStage(
-                          new KurveException(ErrorCode.UNAVAILABLE, "closed", "")));
+                  .thenCompose(reply ->
+                      request.hasGetKeys()
+                          ? CompletableFuture.completedStage(reply)
+                          : CompletableFuture.failedStage(
+                              new KurveException(ErrorCode.UNAVAILABLE, "closed", "")));
       assertThatThrownBy(() -> mounts.start(settings, unanswered, fs.slices))
           .isInstanceOf(KurveException.class);
       assertThat(mounts.leftBehind()).containsExactly(settings);
 
-      mounts.salvage("b", "boot", fs.namespace, fs.slices);
+      mounts.salvage("b", "boot", fs.metaserver, fs.slices);
       assertThat(sessions(fs)).hasSize(1);
     }
   }
 
   @Test
   void aMountThatHasFailedOnItsNodeClosesItsSession() {
-    try (TestFileSystem fs = new TestFileSystem(root)) {
+    try (TestFileSystem fs = new TestFileSystem(root).encrypted(encrypted)) {
       TestHost host = fs.mount("a");
       Open file = host.create("f");
       fs.slices.delay =
@@ -282,7 +289,7 @@ final class RecoveryTest {
 
   @Test
   void damagedMetadataFailsOnlyTheCallsThatNeedIt() {
-    try (TestFileSystem fs = new TestFileSystem(root)) {
+    try (TestFileSystem fs = new TestFileSystem(root).encrypted(encrypted)) {
       TestHost host = fs.mount("a");
       Open damaged = host.create("damaged");
       Open healthy = host.create("healthy");

@@ -4,9 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metastore.Bytes;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.fsclient.CacheMode;
 import io.kurve.fsclient.ErrnoException;
+import io.kurve.fsclient.MountSettings;
+import io.kurve.fsprotocol.FileMetadata;
+import io.kurve.fsprotocol.MountKeys;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.metaserver.maintenance.Maintenance;
@@ -14,6 +21,7 @@ import io.kurve.metaserver.maintenance.Ownership;
 import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.namespace.Leases;
 import io.kurve.metaserver.namespace.Namespace;
+import io.kurve.metaserver.records.SliceKey;
 import io.kurve.metaserver.store.MemoryStore;
 import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.kurve.testkit.log.Conditions;
@@ -23,8 +31,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -33,13 +44,19 @@ import java.util.function.Supplier;
 /** The real namespace on a store in memory, a faulty bucket, and hosts that mount them. */
 final class TestFileSystem implements AutoCloseable {
   static final int MIB = 1 << 20;
+  static final DataKey VOLUME_KEY = new DataKey(bytes(1, DataKey.BYTES));
+  static final DataKey SLICE_KEY = new DataKey(bytes(2, DataKey.BYTES));
+  static final WrappedKey WRAPPED_KEY =
+      new WrappedKey(new MasterKeyName("default"), 1, new UUID(1, 2), Bytes.copyOf(bytes(3, 60)));
   private static final Duration HANG = Duration.ofSeconds(60);
 
   final FaultySlices slices = new FaultySlices();
   final TestClock clock;
   final Namespace namespace;
   final Leases leases;
+  final FileMetadata metaserver;
   private final Path root;
+  private final Map<String, String> notes = new HashMap<>(Map.of(MountSettings.ACLS, "true"));
   private final HaltingFaultHandler faults = new HaltingFaultHandler();
   private final ThreadEventLoop loop = new ThreadEventLoop("test", faults).start();
   private final List<TestHost> hosts = new ArrayList<>();
@@ -60,6 +77,25 @@ final class TestFileSystem implements AutoCloseable {
             quotaBytes,
             SharedFileSystem.CacheMode.THROUGH);
     this.leases = new Leases(namespace, clock);
+    this.metaserver = MountKeys.serve(leases, VOLUME_KEY);
+  }
+
+  /** Before the first mount. The slices stay plain, as they reach an encrypted data volume. */
+  TestFileSystem encrypted(boolean encrypted) {
+    if (encrypted) {
+      onLoop(() -> namespace.transact(records -> new SliceKey(records).create(SLICE_KEY)));
+      notes.put(MountSettings.WRAPPED_KEY, WRAPPED_KEY.toText());
+    }
+    return this;
+  }
+
+  TestFileSystem encryptedInBucket() {
+    notes.put(MountSettings.BUCKET, "http://127.0.0.1/bucket");
+    return encrypted(true);
+  }
+
+  Map<String, String> notes() {
+    return Map.copyOf(notes);
   }
 
   TestHost mount(String name) {

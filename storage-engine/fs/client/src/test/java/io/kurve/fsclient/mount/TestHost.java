@@ -61,7 +61,6 @@ final class TestHost {
   static final int O_SYNC = 04010000;
   static final long OWNER = 7;
   static final long MARGIN_BYTES = 50L << 30;
-  private static final Map<String, String> NOTES = Map.of(MountSettings.ACLS, "true");
 
   /** A file descriptor. */
   record Open(long inode, long handle, int flags, boolean keepPages) {}
@@ -94,7 +93,7 @@ final class TestHost {
     this.fileSystem = fileSystem;
     this.cache = cache;
     this.cacheBytes = cacheBytes;
-    settings = new MountSettings(name, "files", name, "boot", mode, NOTES);
+    settings = new MountSettings(name, "files", name, "boot", mode, fileSystem.notes());
     mounts = process(cacheBytes, registry);
     mount = mounts.start(settings, metadata(), fileSystem.slices);
   }
@@ -116,7 +115,7 @@ final class TestHost {
     return request -> {
       own.add(request);
       CompletionStage<FileReply> reply =
-          intercept.apply(request).orElseGet(() -> fileSystem.leases.call(request));
+          intercept.apply(request).orElseGet(() -> fileSystem.metaserver.call(request));
       if (killedDuring.test(request)) {
         Stages.await(reply);
         kill();
@@ -155,7 +154,7 @@ final class TestHost {
 
   synchronized void resume() {
     restart();
-    mount = mounts.resume(settings.mountId(), metadata(), fileSystem.slices);
+    mount = mounts.resume(settings.mountId(), mount.keys(), metadata(), fileSystem.slices);
   }
 
   /** Salvages the old mount, and starts a new one. */
@@ -166,7 +165,12 @@ final class TestHost {
     assertThat(mounts.leftBehind()).isEmpty();
     settings =
         new MountSettings(
-            settings.mountId() + "x", "files", settings.host(), boot, settings.mode(), NOTES);
+            settings.mountId() + "x",
+            "files",
+            settings.host(),
+            boot,
+            settings.mode(),
+            fileSystem.notes());
     mount = mounts.start(settings, metadata(), fileSystem.slices);
   }
 

@@ -2,9 +2,12 @@ package io.kurve.metaserver.namespace;
 
 import com.google.protobuf.ByteString;
 import io.kurve.core.failure.Errno;
+import io.kurve.core.security.DataKey;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.Evict;
 import io.kurve.fsprotocol.v1.FileReply;
+import io.kurve.fsprotocol.v1.GetKeys;
+import io.kurve.fsprotocol.v1.Keys;
 import io.kurve.fsprotocol.v1.OpenSession;
 import io.kurve.fsprotocol.v1.Publication;
 import io.kurve.fsprotocol.v1.Publish;
@@ -15,6 +18,7 @@ import io.kurve.fsprotocol.v1.Unpublish;
 import io.kurve.metaserver.records.Key;
 import io.kurve.metaserver.records.Records;
 import io.kurve.metaserver.records.SliceIds;
+import io.kurve.metaserver.records.SliceKey;
 import io.kurve.metaserver.records.Table;
 import io.kurve.metaserver.records.v1.SessionRecord;
 import java.util.List;
@@ -42,7 +46,7 @@ record Admission(Records records, Liveness liveness, Runnable orphansMayGo) {
         return FileReply.newBuilder().setSession(session.getId());
       }
     }
-    Refusals.when(Errno.EACCES, publication.isEmpty() && records.header().getEverPublished());
+    requireAdmitted(publication);
     List<SessionRecord> earlierBoots =
         sessions.stream()
             .filter(session -> session.getMount().getHost().equals(mount.getHost()))
@@ -64,6 +68,19 @@ record Admission(Records records, Liveness liveness, Runnable orphansMayGo) {
             .build());
     records.transaction().whenApplied(() -> liveness.heardFrom(id));
     return FileReply.newBuilder().setSession(id);
+  }
+
+  /** Only a host that may mount gets keys (S8). */
+  FileReply.Builder keys(GetKeys request) {
+    requireName(request.getHostBytes());
+    requireAdmitted(publicationOf(request.getHostBytes()));
+    DataKey key = new SliceKey(records).find().orElseThrow(() -> Refusals.of(Errno.ENOENT));
+    return FileReply.newBuilder()
+        .setKeys(Keys.newBuilder().setSlices(ByteString.copyFrom(key.bytes())));
+  }
+
+  private void requireAdmitted(Optional<Publication> publication) {
+    Refusals.when(Errno.EACCES, publication.isEmpty() && records.header().getEverPublished());
   }
 
   void renew(SessionRecord session, Renew renew) {

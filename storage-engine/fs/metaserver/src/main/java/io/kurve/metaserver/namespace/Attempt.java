@@ -218,6 +218,7 @@ final class Attempt {
           UNPUBLISH,
           LIST_ANCESTORS,
           MAKE_RECOVERY_POINT,
+          GET_KEYS,
           OPERATION_NOT_SET ->
           Kind.ADMINISTRATION;
       case RENEW,
@@ -308,6 +309,7 @@ final class Attempt {
           Optional.of(quota.reserve(session, request.getReserveCredit().getBytes()));
       case LOCK -> Optional.of(locks.lock(request.getLock()));
       case UNLOCK -> Optional.of(locks.unlock(request.getUnlock()));
+      case GET_KEYS -> Optional.of(admission.keys(request.getGetKeys()));
       case LIST_SESSIONS -> Optional.of(admission.list());
       case EVICT -> Optional.of(admission.evict(request.getEvict()));
       case PUBLISH -> Optional.of(admission.publish(request.getPublish()));

@@ -206,6 +206,7 @@ public final class Leases implements FileMetadata {
           LIST_ANCESTORS,
           CHECK_DATA,
           MAKE_RECOVERY_POINT,
+          GET_KEYS,
           TEST_LOCK,
           GET_USAGE,
           ALLOCATE_SLICE_IDS,

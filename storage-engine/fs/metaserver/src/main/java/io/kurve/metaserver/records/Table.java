@@ -21,6 +21,8 @@ public enum Table {
   PINS(0x07),
   /** No numbers: LineageRecord, split. */
   LINEAGE(0x08),
+  /** No numbers: the key that seals the slices, split. */
+  SLICE_KEY(0x09),
   /** Inode: InodeRecord. */
   INODES(0x10),
   /** Directory, name: EntryRecord without the name. */

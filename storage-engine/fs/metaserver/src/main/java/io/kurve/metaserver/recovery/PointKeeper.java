@@ -59,6 +59,7 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
           FileRequest.OperationCase.NOTE_ACCESSES,
           FileRequest.OperationCase.LIST_SESSIONS,
           FileRequest.OperationCase.LIST_ANCESTORS,
+          FileRequest.OperationCase.GET_KEYS,
           FileRequest.OperationCase.CHECK,
           FileRequest.OperationCase.CHECK_DATA,
           FileRequest.OperationCase.PUBLISH,

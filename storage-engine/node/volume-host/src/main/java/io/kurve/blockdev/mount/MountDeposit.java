@@ -5,12 +5,14 @@ import io.kurve.blockdev.fuse.FuseLimits;
 import io.kurve.blockdev.keeper.KeptAttachment;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.fsprotocol.MountKeys;
 import io.kurve.linux.posix.DescriptorOwner;
 import io.kurve.linux.posix.OwnedDescriptor;
 import io.kurve.linux.posix.OwnedDescriptor.Role;
 import io.kurve.linux.posix.Posix;
-import io.kurve.linux.posix.PosixException;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
@@ -21,7 +23,8 @@ import java.util.random.RandomGenerator;
  *   attachment id   random, at least 2^62; in hexadecimal it names the mount's cache folder
  *   volume          the file system's id and name
  *   loop device     -1; its link is the mount's device number, such as 0:57
- *   descriptors     the FUSE connection, the cache folder, and the memory file of requests
+ *   descriptors     the FUSE connection, the cache folder, and the memory file of requests;
+ *                   an encrypted mount has its {@link KeyFile} in the place of the folder
  * </pre>
  */
 record MountDeposit(Store store, KeptAttachment kept) {
@@ -61,15 +64,25 @@ record MountDeposit(Store store, KeptAttachment kept) {
   }
 
   /** The store must own the FUSE connection and the memory file already. */
-  static MountDeposit make(Store store, KeptAttachment kept, Path folder) throws PosixException {
+  static MountDeposit make(Store store, KeptAttachment kept, Path folder, Optional<MountKeys> keys)
+      throws IOException {
     Posix posix = store.posix();
     AttachmentId id = kept.attachment();
-    var _ =
-        store
-            .descriptors()
-            .own(id, Role.LOOP_DEVICE, posix.open(folder.toString(), Posix.O_RDONLY));
+    int descriptor =
+        keys.isPresent()
+            ? posix.memoryFile("kurve-keys-" + id)
+            : posix.open(folder.toString(), Posix.O_RDONLY);
+    var _ = store.descriptors().own(id, Role.LOOP_DEVICE, descriptor);
+    if (keys.isPresent()) {
+      KeyFile.of(descriptor).write(keys.get());
+    }
     store.keeping().deposit(kept);
     return new MountDeposit(store, kept);
+  }
+
+  /** Only of an encrypted mount. */
+  MountKeys keys() throws IOException {
+    return KeyFile.of(store.descriptor(kept.attachment(), Role.LOOP_DEVICE).number()).read();
   }
 
   String device() {

@@ -11,6 +11,7 @@ import io.kurve.core.id.AttachmentId;
 import io.kurve.fsclient.Mount;
 import io.kurve.fsclient.MountSettings;
 import io.kurve.fsclient.Mounts;
+import io.kurve.fsprotocol.MountKeys;
 import io.kurve.linux.posix.DescriptorOwner;
 import io.kurve.linux.posix.MountPoints;
 import io.kurve.linux.posix.OwnedDescriptor;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -140,12 +142,13 @@ public final class Mounter {
         MountDeposit.make(
             store,
             MountDeposit.describe(id, fileSystemId, name, device, resends),
-            clients.folder(client.settings().mountId()));
+            clients.folder(client.settings().mountId()),
+            client.keys());
     return new HostedMount(deposit, connection, client, backend);
   }
 
   /** Aborts the connection if it cannot be served. */
-  HostedMount resume(KeptAttachment kept, List<MountSettings> leftBehind) throws PosixException {
+  HostedMount resume(KeptAttachment kept, List<MountSettings> leftBehind) throws IOException {
     try {
       String mountId = MountDeposit.mountId(kept.attachment());
       return resume(
@@ -158,16 +161,18 @@ public final class Mounter {
                       ErrorCode.NOT_FOUND,
                       clients.folder(mountId) + " is missing or damaged",
                       "keep the cache folder while file systems are mounted")));
-    } catch (PosixException | RuntimeException e) {
+    } catch (IOException | RuntimeException e) {
       store.release(kept.attachment());
       throw e;
     }
   }
 
-  private HostedMount resume(MountDeposit deposit, MountSettings settings) throws PosixException {
+  private HostedMount resume(MountDeposit deposit, MountSettings settings) throws IOException {
+    Optional<MountKeys> keys =
+        settings.wrappedKey().isPresent() ? Optional.of(deposit.keys()) : Optional.empty();
     Backend backend = backends.connect(settings.notes());
     try {
-      Mount client = clients.resume(settings.mountId(), backend.metadata(), backend.slices());
+      Mount client = clients.resume(settings.mountId(), keys, backend.metadata(), backend.slices());
       try {
         AttachmentId id = deposit.kept().attachment();
         FileConnection.Resources resources =
