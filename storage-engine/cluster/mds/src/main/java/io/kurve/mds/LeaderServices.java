@@ -20,6 +20,7 @@ import io.kurve.mds.filesystem.HostReports;
 import io.kurve.mds.filesystem.MetaserverService;
 import io.kurve.mds.filesystem.SnapshotSweep;
 import io.kurve.mds.health.Inspection;
+import io.kurve.mds.keys.DataKeys;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.Timings;
@@ -59,11 +60,14 @@ import io.kurve.mds.volume.Attachments;
 import io.kurve.mds.volume.BackingVolumes;
 import io.kurve.mds.volume.Fencing;
 import io.kurve.mds.volume.Grants;
+import io.kurve.mds.volume.KeyRotation;
+import io.kurve.mds.volume.MasterKeyWatch;
 import io.kurve.mds.volume.PoolSpaces;
 import io.kurve.mds.volume.Publications;
 import io.kurve.mds.volume.Purge;
 import io.kurve.mds.volume.RecycleBin;
 import io.kurve.mds.volume.SyncRounds;
+import io.kurve.mds.volume.VolumeKeyRecord;
 import io.kurve.mds.volume.VolumeTable;
 import io.kurve.mds.volume.Volumes;
 import io.kurve.protocol.control.MdsServices;
@@ -102,6 +106,7 @@ final class LeaderServices {
   private final SnapshotSweep fileSystemSweep;
   private final EmptySegments emptySegments;
   private final ScrubService scrub;
+  private final MasterKeyWatch masterKeys;
   private final MdsServices services;
   private final Census census;
   private boolean loaded;
@@ -153,7 +158,19 @@ final class LeaderServices {
             repair.grace(),
             image.table(RepairTable.class)::leaving);
     Drains drains = new Drains(context);
-    Volumes volumes = new Volumes(context, leases, fencing, purge, bin, behind, drains, spaces);
+    DataKeys dataKeys =
+        new DataKeys(
+            context,
+            () -> image.table(VolumeTable.class).keys().stream().map(VolumeKeyRecord::wrapped));
+    this.masterKeys =
+        new MasterKeyWatch(
+            context,
+            dataKeys,
+            new KeyRotation(
+                context, dataKeys, grants, () -> isNewestForMost() && recovering().isEmpty()));
+    Volumes volumes =
+        new Volumes(
+            context, leases, fencing, purge, bin, behind, drains, spaces, dataKeys, masterKeys);
     SpareSlots spareSlots = new SpareSlots(context, detector);
     Heartbeats heartbeats =
         new Heartbeats(
@@ -183,7 +200,7 @@ final class LeaderServices {
         new Attachments(
             context,
             volumes,
-            new AttachmentTakeover(context, volumes, leases, fencing, behind),
+            new AttachmentTakeover(context, volumes, leases, fencing, behind, dataKeys),
             leases,
             grants,
             behind,
@@ -232,6 +249,7 @@ final class LeaderServices {
                     recovery,
                     scrub,
                     erasePermits,
+                    masterKeys,
                     new FileSystemFaults(image.table(FileSystemTable.class), assignments, hosts))),
             new RecoveryService(recovery, lostMajorities),
             new MaintenanceService(permits, drains, new RebuildLimitsService(context)),
@@ -379,6 +397,7 @@ final class LeaderServices {
       fileSystemSweep.resume();
       emptySegments.resume();
       scrub.resume();
+      masterKeys.resume();
       listener.loaded();
     }
 

@@ -30,7 +30,8 @@ record MdsArguments(
     CredentialFiles credentials,
     Optional<Bootstrap> bootstrap,
     RepairPolicy repair,
-    Optional<Path> readyFile) {
+    Optional<Path> readyFile,
+    Optional<Path> masterKeys) {
   private static final String ETCD = "etcd:";
 
   private static final Option<ClusterId> CLUSTER_ID = Option.clusterId();
@@ -97,6 +98,12 @@ record MdsArguments(
           "--ready-file",
           "FILE",
           "receives the lines pid=, address= and metrics= once this MDS leads or stands by");
+  private static final Option<Path> MASTER_KEYS =
+      Option.path(
+              "--master-keys",
+              "DIR",
+              "the master keys of encrypted volumes; changes take effect without a restart")
+          .notBlank();
   private static final Option<String> BOOTSTRAP =
       Option.flag("--bootstrap", "create the cluster; omit it on later starts");
   private static final Option<Integer> REPLICAS =
@@ -171,6 +178,7 @@ record MdsArguments(
               METRICS_PORT,
               ADVERTISE,
               GRACE,
+              MASTER_KEYS,
               READY_FILE,
               BOOTSTRAP,
               REPLICAS,
@@ -260,7 +268,8 @@ record MdsArguments(
         CredentialFiles.of(line),
         line.has(BOOTSTRAP) ? Optional.of(bootstrap(line)) : Optional.empty(),
         RepairPolicy.standard().withGrace(line.get(GRACE)),
-        line.find(READY_FILE));
+        line.find(READY_FILE),
+        line.find(MASTER_KEYS));
   }
 
   private static Bootstrap bootstrap(CommandLine line) {

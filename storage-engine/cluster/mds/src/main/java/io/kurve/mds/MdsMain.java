@@ -6,9 +6,11 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.security.CertificateRole;
+import io.kurve.core.security.TlsMode;
 import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.core.time.ThreadEventLoop;
+import io.kurve.mds.keystore.FolderKeyStore;
 import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.Timings;
 import io.kurve.mds.metrics.ClusterMetrics;
@@ -28,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
@@ -83,7 +86,10 @@ public final class MdsMain {
                 new SystemRandom(),
                 InstantSource.system(),
                 faults,
-                addresses),
+                addresses,
+                new FolderKeyStore(
+                    arguments.masterKeys(), Executors.newVirtualThreadPerTaskExecutor()),
+                () -> self.tlsState().filter(tls -> tls.mode() == TlsMode.REQUIRED).isPresent()),
             timings,
             arguments.repair(),
             arguments.place().advertised().orElse(arguments.place().listen()),

@@ -20,6 +20,7 @@ import io.kurve.core.metadata.Lineage.Origin;
 import io.kurve.core.metadata.ScrubSteps;
 import io.kurve.core.metadata.SnapshotStep;
 import io.kurve.core.metadata.VolumeUsage;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.core.time.EventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -81,6 +82,7 @@ final class FakeChunkservers implements ChunkserverCommands {
     Optional<Map<VolumeId, Grant>> oldGrants = Optional.empty();
 
     final Map<VolumeId, Long> purged = new TreeMap<>();
+    final Map<VolumeId, WrappedKey> keys = new TreeMap<>();
 
     /** Of what clients wrote. */
     final Set<ChunkAddress> chunks = new LinkedHashSet<>();
@@ -175,6 +177,7 @@ final class FakeChunkservers implements ChunkserverCommands {
           }
           log.add("grant " + copyset.id() + " " + grant.volume() + " " + grant.admitted());
           found.grants.put(grant.volume(), grant);
+          grant.key().ifPresent(key -> found.keys.put(grant.volume(), key));
           grant.lineage().ifPresent(found.layers::tell);
           return null;
         });
@@ -195,6 +198,7 @@ final class FakeChunkservers implements ChunkserverCommands {
           FakeCopyset found = leading(target, copyset);
           found.purged.put(volume, deletingTransaction);
           found.grants.remove(volume);
+          found.keys.remove(volume);
           found.layers.purge(volume);
           found.chunks.removeIf(chunk -> chunk.volume().equals(volume));
           return null;
@@ -318,7 +322,10 @@ final class FakeChunkservers implements ChunkserverCommands {
                 found.grants.values().stream()
                     .map(grant ->
                         new CopysetContents.Admission(
-                            grant.volume(), grant.shared(), grant.admitted()))
+                            grant.volume(),
+                            grant.shared(),
+                            grant.admitted(),
+                            Optional.ofNullable(found.keys.get(grant.volume()))))
                     .toList(),
                 List.copyOf(found.chunks),
                 found.purged.keySet(),

@@ -17,6 +17,7 @@ import io.kurve.mds.record.Keys;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
 import io.kurve.testkit.metastore.InMemoryMetaStore.CommitFault;
+import io.kurve.testkit.security.FakeMasterKeys;
 import io.kurve.testkit.time.SeededRandom;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +39,9 @@ class StandbyTest {
               new SeededRandom(8),
               () -> TestCluster.BIRTH.plusNanos(cluster.loop.nanoTime()),
               cluster.faults,
-              new ChunkserverAddresses()),
+              new ChunkserverAddresses(),
+              new FakeMasterKeys(),
+              () -> false),
           Timings.standard(),
           RepairPolicy.standard(),
           SECOND,

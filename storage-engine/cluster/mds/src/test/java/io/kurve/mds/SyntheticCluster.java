@@ -56,6 +56,7 @@ import io.kurve.mds.volume.SegmentRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
+import io.kurve.testkit.security.FakeMasterKeys;
 import io.kurve.testkit.time.ManualEventLoop;
 import io.kurve.testkit.time.SeededRandom;
 import io.kurve.testkit.volume.VolumeFixture;
@@ -132,7 +133,9 @@ final class SyntheticCluster {
                 new SeededRandom(7),
                 () -> BIRTH.plusNanos(time.nanoTime()),
                 faults,
-                new ChunkserverAddresses()),
+                new ChunkserverAddresses(),
+                new FakeMasterKeys(),
+                () -> false),
             Timings.standard(),
             RepairPolicy.standard().withGrace(Duration.ofSeconds(10)),
             new HostAndPort("mds-1", 7400),

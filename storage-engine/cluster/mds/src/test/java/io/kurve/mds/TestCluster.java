@@ -37,6 +37,7 @@ import io.kurve.mds.leadership.Timings;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
+import io.kurve.testkit.security.FakeMasterKeys;
 import io.kurve.testkit.time.ManualEventLoop;
 import io.kurve.testkit.time.SeededRandom;
 import io.kurve.testkit.volume.VolumeFixture;
@@ -70,6 +71,8 @@ final class TestCluster {
   final HaltingFaultHandler faults = new HaltingFaultHandler();
   CutCommands commands = new CutCommands(chunkservers);
   RepairPolicy repair = RepairPolicy.standard();
+  final FakeMasterKeys masterKeys = new FakeMasterKeys();
+  boolean requiresTls = true;
   Mds mds = newMds();
   Runnable afterBirth = () -> {};
   int requests;
@@ -199,7 +202,9 @@ final class TestCluster {
             new SeededRandom(7),
             () -> BIRTH.plusNanos(loop.nanoTime()).plus(wallOffset),
             faults,
-            new ChunkserverAddresses()),
+            new ChunkserverAddresses(),
+            masterKeys,
+            () -> requiresTls),
         Timings.standard(),
         repair,
         new HostAndPort("mds-1", 7400),

@@ -8,6 +8,7 @@ import io.kurve.mds.leadership.Timings;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
+import io.kurve.testkit.security.FakeMasterKeys;
 import io.kurve.testkit.world.SimProcess;
 import java.time.Duration;
 import java.util.Optional;
@@ -57,7 +58,9 @@ final class SimMds {
                 cluster.world().fork(),
                 () -> SimCluster.BIRTH.plusNanos(loop.nanoTime()),
                 new HaltingFaultHandler(),
-                addresses -> {}),
+                addresses -> {},
+                new FakeMasterKeys(),
+                () -> false),
             timings(),
             new RepairPolicy(Duration.ofSeconds(6), Duration.ofDays(1), 1),
             new HostAndPort(process.name(), 7400),

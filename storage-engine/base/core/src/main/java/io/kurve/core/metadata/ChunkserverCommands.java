@@ -52,6 +52,12 @@ public interface ChunkserverCommands {
       boolean shared,
       Optional<Lineage> lineage,
       Optional<WrappedKey> key) {
+    public Grant {
+      if (key.isPresent() && lineage.isEmpty()) {
+        throw new IllegalArgumentException("the grant of " + volume + " has a key but no lineage");
+      }
+    }
+
     public Grant(
         VolumeId volume,
         long revision,

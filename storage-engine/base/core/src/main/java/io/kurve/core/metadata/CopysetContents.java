@@ -51,7 +51,7 @@ public record CopysetContents(
   /**
    * Who may use a volume there; maybe nobody.
    *
-   * @param key from the last grant that had one
+   * @param key the newest that a grant has had
    */
   public record Admission(
       VolumeId volume, boolean shared, Set<AttachmentId> admitted, Optional<WrappedKey> key) {

@@ -80,6 +80,12 @@ public interface VolumeAdmin {
    */
   CompletionStage<Void> drain(ChunkserverId disk, boolean drains);
 
+  /** Tries each master key that the MDS has or needs. By name. */
+  default CompletionStage<List<MasterKeyUse>> masterKeys() {
+    return CompletableFuture.failedStage(
+        new KurveException(ErrorCode.UNSUPPORTED, "this MDS has no encryption", "upgrade the MDS"));
+  }
+
   /** What is empty stays as it is. */
   record PolicyChange(Optional<Integer> overcommitPercent, Optional<Duration> retention) {
     public VolumePolicy of(VolumePolicy before) {

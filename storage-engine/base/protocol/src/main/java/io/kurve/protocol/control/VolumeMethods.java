@@ -3,11 +3,13 @@ package io.kurve.protocol.control;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.MasterKeyUse;
 import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.protocol.convert.Ids;
+import io.kurve.protocol.convert.KeyMessages;
 import io.kurve.protocol.convert.PolicyMessages;
 import io.kurve.protocol.convert.RateLimitMessages;
 import io.kurve.protocol.convert.VolumeMessages;
@@ -157,6 +159,18 @@ record VolumeMethods(Caller mds) implements VolumeAdmin {
     return CHANGE_POLICY.call(mds, PolicyMessages.change(change));
   }
 
+  private static final Rpc<VolumeAdmin, Nothing, List<MasterKeyUse>> MASTER_KEYS =
+      Rpc.of(
+          VolumeAdminGrpc.getMasterKeysMethod(),
+          (service, _) -> service.masterKeys(),
+          KeyMessages::uses,
+          KeyMessages::uses);
+
+  @Override
+  public CompletionStage<List<MasterKeyUse>> masterKeys() {
+    return MASTER_KEYS.call(mds, Nothing.getDefaultInstance());
+  }
+
   private static final Rpc<VolumeAdmin, Nothing, Void> CONFIRM_CLOCK =
       Rpc.withoutResult(
           VolumeAdminGrpc.getConfirmClockMethod(), (service, _) -> service.confirmClock());
@@ -206,5 +220,6 @@ record VolumeMethods(Caller mds) implements VolumeAdmin {
               CHANGE_POLICY.requires(Precondition.READY),
               CONFIRM_CLOCK.requires(Precondition.READY),
               DRAIN.requires(Precondition.READY),
+              MASTER_KEYS.requires(Precondition.READY),
               FENCE.requires(Precondition.READY)));
 }

@@ -17,6 +17,7 @@ import io.kurve.core.id.RequestId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
 import io.kurve.core.metadata.Lineage;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.core.unit.Geometry;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -36,7 +37,8 @@ import java.util.zip.CRC32C;
  *       Write only: CRC32C of each block i32
  *     SetGrant (version 2):
  *       MDS term i64, sent at revision i64, volume i64, revision i64, shared u8, count i32,
- *       attachment i64 ...; version 1 is without the second; version 3 ends with a lineage
+ *       attachment i64 ...; version 1 is without the second; version 3 ends with a lineage;
+ *       version 4 adds the {@link WrappedKey} after the lineage
  *     PurgeVolume: MDS term i64, volume i64, deleting transaction i64
  *     Barrier, UseDenseExtents: nothing
  *     Compare: id i64
@@ -50,6 +52,7 @@ public final class CommandCodec {
   private static final byte VERSION = 1;
   private static final byte GRANT_VERSION = 2;
   private static final byte LINEAGE_VERSION = 3;
+  private static final byte KEY_VERSION = 4;
   private static final int VERSION_OFFSET = 4;
   private static final int PREFIX_BYTES = 16;
   private static final int CHECKSUM_BYTES = 4;
@@ -100,14 +103,16 @@ public final class CommandCodec {
         yield seal(out).flip();
       }
       case SetGrant(MdsTerm term, long sentAtRevision, Grant grant) -> {
+        byte[] key = grant.key().map(WrappedKey::toBytes).orElse(new byte[0]);
         ByteBuffer out =
             begin(
                     SET_GRANT,
                     GRANT_BYTES
                         + grant.admitted().size() * Long.BYTES
-                        + grant.lineage().map(LayerCodec::bytes).orElse(0),
+                        + grant.lineage().map(LayerCodec::bytes).orElse(0)
+                        + key.length,
                     0)
-                .put(VERSION_OFFSET, grant.lineage().isPresent() ? LINEAGE_VERSION : GRANT_VERSION)
+                .put(VERSION_OFFSET, versionOf(grant))
                 .putLong(term.value())
                 .putLong(sentAtRevision)
                 .putLong(grant.volume().value())
@@ -118,7 +123,7 @@ public final class CommandCodec {
           out.putLong(id.value());
         }
         grant.lineage().ifPresent(lineage -> LayerCodec.write(out, lineage));
-        yield seal(out).flip();
+        yield seal(out.put(key)).flip();
       }
       case PurgeVolume(MdsTerm term, VolumeId volume, long transaction) ->
           seal(begin(PURGE_VOLUME, PURGE_BYTES, 0)
@@ -205,8 +210,15 @@ public final class CommandCodec {
     }
   }
 
+  private static byte versionOf(Grant grant) {
+    if (grant.key().isPresent()) {
+      return KEY_VERSION;
+    }
+    return grant.lineage().isPresent() ? LINEAGE_VERSION : GRANT_VERSION;
+  }
+
   private static byte newestVersion(byte type) {
-    return type == SET_GRANT ? LINEAGE_VERSION : VERSION;
+    return type == SET_GRANT ? KEY_VERSION : VERSION;
   }
 
   private static ByteBuffer begin(byte type, int bodyBytes, int payloadBytes) {
@@ -304,11 +316,13 @@ public final class CommandCodec {
         in.get(VERSION_OFFSET) < LINEAGE_VERSION
             ? Optional.empty()
             : Optional.of(LayerCodec.readLineage(in));
+    Optional<WrappedKey> key =
+        in.get(VERSION_OFFSET) < KEY_VERSION ? Optional.empty() : Optional.of(WrappedKey.read(in));
     // The MDS had reached the grant's revision at least.
     return new SetGrant(
         term,
         Math.max(sentAtRevision, revision),
-        new Grant(volume, revision, admitted, shared, lineage));
+        new Grant(volume, revision, admitted, shared, lineage, key));
   }
 
   private static int checksum(ByteBuffer bytes, int length) {

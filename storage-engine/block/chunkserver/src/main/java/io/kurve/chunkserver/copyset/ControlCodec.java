@@ -11,6 +11,7 @@ import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.MdsTerm;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metastore.Bytes;
+import io.kurve.core.security.WrappedKey;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -35,17 +36,20 @@ import java.util.function.UnaryOperator;
  *    forgotten up to i64
  *    from version 3: the layers, see {@link LayerCodec}
  *      last changes: count i32 (0 or that of the chunks), a log index i64 in order of chunk id
+ *    version 5: keys: count i32, each: volume i64, {@link WrappedKey}
  *    CRC32C of all before it
  * </pre>
  *
- * Version 4 says that the copyset uses dense extents. Version 3 is written only once the store has
- * format 2 or the copyset has layers, so that older software can read the state of a cluster of
- * format 1. Version 1 had a list of fenced attachments before the admitted ones (count i32,
- * attachment i64 ...), and did not have the last number.
+ * Version 5 is written only while a volume has a key; its byte 5 is 1 with dense extents. Version 4
+ * says that the copyset uses dense extents. Version 3 is written only once the store has format 2
+ * or the copyset has layers, so that older software can read the state of a cluster of format 1.
+ * Version 1 had a list of fenced attachments before the admitted ones (count i32, attachment i64
+ * ...), and did not have the last number.
  */
 final class ControlCodec {
   private static final int MAGIC = 0x4b43544c;
-  private static final byte VERSION = 4;
+  private static final byte VERSION = 5;
+  private static final byte WITH_DENSE_EXTENTS = 4;
   private static final byte WITH_SPARSE_EXTENTS = 3;
   private static final byte WITHOUT_LAYERS = 2;
   private static final byte WITH_FENCED_LISTS = 1;
@@ -85,17 +89,27 @@ final class ControlCodec {
    */
   static Bytes encode(ControlState control, ChunkListSeal chunks, long[] lastChanges) {
     Layers layers = control.layers();
-    boolean inFormat1 = layers.isUnused() && lastChanges.length == 0;
-    byte withLayers = layers.isDense() ? VERSION : WITH_SPARSE_EXTENTS;
+    Map<VolumeId, byte[]> keys = new TreeMap<>();
+    control
+        .volumes()
+        .forEach((id, volume) -> volume.key().ifPresent(key -> keys.put(id, key.toBytes())));
+    boolean inFormat1 = layers.isUnused() && lastChanges.length == 0 && keys.isEmpty();
+    byte withLayers = layers.isDense() ? WITH_DENSE_EXTENTS : WITH_SPARSE_EXTENTS;
+    int versionAndFlags =
+        keys.isEmpty()
+            ? (inFormat1 ? WITHOUT_LAYERS : withLayers) << 24
+            : (VERSION << 24) | (layers.isDense() ? 1 << 16 : 0);
     long mostBytes =
         sizeOf(control)
             + LayerCodec.mostBytes(layers)
             + Integer.BYTES
-            + (long) lastChanges.length * Long.BYTES;
+            + (long) lastChanges.length * Long.BYTES
+            + Integer.BYTES
+            + keys.values().stream().mapToLong(key -> Long.BYTES + key.length).sum();
     ByteBuffer out =
         ByteBuffer.allocate(Math.toIntExact(mostBytes))
             .putInt(MAGIC)
-            .putInt((inFormat1 ? WITHOUT_LAYERS : withLayers) << 24)
+            .putInt(versionAndFlags)
             .putLong(control.term().value())
             .putInt(chunks.count())
             .putLong(chunks.digest().high())
@@ -109,6 +123,10 @@ final class ControlCodec {
       LayerCodec.write(out, layers);
       out.putInt(lastChanges.length);
       Arrays.stream(lastChanges).forEach(out::putLong);
+    }
+    if (!keys.isEmpty()) {
+      out.putInt(keys.size());
+      keys.forEach((id, key) -> out.putLong(id.value()).put(key));
     }
     out.putInt(BlockChecksum.of(out.slice(0, out.position())));
     return Bytes.copyOf(out.flip());
@@ -134,6 +152,7 @@ final class ControlCodec {
     if (in.getInt(body) != BlockChecksum.of(in.slice(0, body))) {
       throw bad("it does not match its checksum", KurveException.GO_ON_WITHOUT_IT);
     }
+    boolean dense = version == VERSION ? in.get() != 0 : version == WITH_DENSE_EXTENTS;
     in.position(8).limit(body);
     try {
       MdsTerm term = new MdsTerm(in.getLong());
@@ -151,11 +170,14 @@ final class ControlCodec {
       Layers layers =
           version <= WITHOUT_LAYERS
               ? new Layers()
-              : LayerCodec.readLayers(in, version == VERSION, stored, shared);
+              : LayerCodec.readLayers(in, dense, stored, shared);
       long[] lastChanges = version <= WITHOUT_LAYERS ? new long[0] : getLongs(in);
       if (lastChanges.length != 0 && lastChanges.length != chunks.count()) {
         throw new IllegalArgumentException(
             lastChanges.length + " last changes for " + chunks.count() + " chunks");
+      }
+      if (version == VERSION) {
+        getKeys(in, volumes);
       }
       return new Decoded(
           new ControlState(term, volumes, deleted, forgottenUpTo, layers), chunks, lastChanges);
@@ -200,6 +222,17 @@ final class ControlCodec {
     }
     return VolumeControl.restore(
         new VolumeControl.Parts(revision, shared, sequence, highest), admitted);
+  }
+
+  private static void getKeys(ByteBuffer in, Map<VolumeId, VolumeControl> volumes) {
+    for (int left = in.getInt(); left > 0; left--) {
+      VolumeId id = new VolumeId(in.getLong());
+      VolumeControl volume = volumes.get(id);
+      if (volume == null) {
+        throw new IllegalArgumentException(id + " has a key but no grant");
+      }
+      volume.keep(WrappedKey.read(in));
+    }
   }
 
   private static long[] getLongs(ByteBuffer in) {

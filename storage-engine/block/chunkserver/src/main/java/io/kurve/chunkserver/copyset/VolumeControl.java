@@ -4,6 +4,7 @@ import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.security.WrappedKey;
 import java.util.Collections;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -25,6 +26,9 @@ final class VolumeControl {
   private boolean shared;
   private long highestAdmitted;
   private long sequence = 1;
+
+  /** Only kept for a recovery of the metadata. A grant without a key does not remove it. */
+  private Optional<WrappedKey> key = Optional.empty();
 
   /** What speaks against a grant, if anything does. */
   Optional<CommandReply> objection(Grant grant) {
@@ -52,11 +56,23 @@ final class VolumeControl {
   void grant(Grant grant) {
     revision = grant.revision();
     shared = grant.shared();
+    grant.key().ifPresent(this::keep);
     admitted.keySet().retainAll(grant.admitted());
     for (AttachmentId id : grant.admitted()) {
       admitted.computeIfAbsent(id, absent -> new RequestWindow());
       highestAdmitted = Math.max(highestAdmitted, id.value());
     }
+  }
+
+  /** A delayed grant of the same revision must not undo a rotation. */
+  void keep(WrappedKey wrapped) {
+    if (key.filter(kept -> kept.version() > wrapped.version()).isEmpty()) {
+      key = Optional.of(wrapped);
+    }
+  }
+
+  Optional<WrappedKey> key() {
+    return key;
   }
 
   /** Null when the attachment is not admitted. */
@@ -84,7 +100,7 @@ final class VolumeControl {
   }
 
   CopysetContents.Admission describe(VolumeId volume) {
-    return new CopysetContents.Admission(volume, shared, admitted.keySet());
+    return new CopysetContents.Admission(volume, shared, admitted.keySet(), key);
   }
 
   NavigableMap<AttachmentId, RequestWindow> admitted() {

@@ -111,8 +111,8 @@ class CommandCodecTest {
 
   @Test
   void aNewerVersionIsNamed() {
-    ByteBuffer bytes = CommandCodec.encode(SAMPLES.get(3)).put(4, (byte) 4);
-    assertThatThrownBy(() -> CommandCodec.decode(bytes)).hasMessageContaining("version 4");
+    ByteBuffer bytes = CommandCodec.encode(SAMPLES.get(3)).put(4, (byte) 5);
+    assertThatThrownBy(() -> CommandCodec.decode(bytes)).hasMessageContaining("version 5");
   }
 
   @Test

@@ -51,10 +51,10 @@ class ControlCodecTest {
   @Test
   void aNewerVersionIsRefusedByName() {
     byte[] newer = ControlCodec.encode(sample(), CHUNKS, ControlImages.NO_LAST_CHANGES).toArray();
-    newer[4] = 5;
+    newer[4] = 6;
     assertThatThrownBy(
             () -> ControlCodec.decode(Bytes.copyOf(newer), List.of(), address -> address))
-        .hasMessageContaining("its version is 5, not 4")
+        .hasMessageContaining("its version is 6, not 5")
         .extracting(failure -> ((KurveException) failure).cure())
         .asString()
         .contains("newer version of Kurve");

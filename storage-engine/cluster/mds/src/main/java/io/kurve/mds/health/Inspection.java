@@ -29,6 +29,7 @@ import io.kurve.mds.topology.PoolGrowth;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentLeases;
 import io.kurve.mds.volume.Fencing;
+import io.kurve.mds.volume.MasterKeyWatch;
 import io.kurve.mds.volume.PoolSpaces;
 import io.kurve.mds.volume.Purge;
 import io.kurve.mds.volume.RecycleBin;
@@ -94,6 +95,7 @@ public final class Inspection implements ClusterInspection {
       Recovery recovery,
       ScrubService scrub,
       ErasePermits erasePermits,
+      MasterKeyWatch masterKeys,
       FileSystemFaults fileSystems) {}
 
   @Override
@@ -173,7 +175,12 @@ public final class Inspection implements ClusterInspection {
                             work.purge().holdUps(),
                             work.bin().held(),
                             work.fileSystems().find(),
-                            Stream.concat(damage().stream(), waitingWrites(pools, usage)).toList(),
+                            Stream.of(
+                                    damage().stream(),
+                                    waitingWrites(pools, usage),
+                                    unavailableKeys())
+                                .flatMap(some -> some)
+                                .toList(),
                             context.ports().store().warnings())
                         .stream()
                         .sorted(Comparator.comparing(Inspection::health).reversed())
@@ -204,6 +211,16 @@ public final class Inspection implements ClusterInspection {
                 Names.ofPools(List.of(shortage.pool())),
                 shortage.text(),
                 shortage.remedy()));
+  }
+
+  private Stream<Reason> unavailableKeys() {
+    return work.masterKeys().problems().entrySet().stream()
+        .map(problem ->
+            new Reason(
+                ReasonCode.KEY_UNAVAILABLE.name(),
+                "master key " + problem.getKey(),
+                problem.getValue().text(),
+                problem.getValue().cure()));
   }
 
   private List<Reason> damage() {

@@ -74,6 +74,8 @@ public enum ReasonCode {
   PURGE_HELD_UP(Health.DEGRADED),
   /** Deleted volumes are kept although their time is over: a clock has jumped. */
   CLOCK_JUMPED(Health.DEGRADED),
+  /** Encrypted volumes can't be opened. Not STALLED: those that are attached work. */
+  KEY_UNAVAILABLE(Health.DEGRADED),
   /** A file system without a responsive metaserver. Not STALLED: no block volume waits. */
   FILE_SYSTEM_UNSERVED(Health.DEGRADED),
   /** A file system whose metaserver reports a problem. */

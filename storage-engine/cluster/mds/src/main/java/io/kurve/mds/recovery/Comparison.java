@@ -22,6 +22,7 @@ import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.SegmentRecord;
 import io.kurve.mds.volume.SnapshotRecord;
+import io.kurve.mds.volume.VolumeKeyRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeTable;
 import java.time.Instant;
@@ -43,7 +44,7 @@ import java.util.function.IntToLongFunction;
  *   yes              chunks that are not mapped  mapped there
  *   yes              chunks behind its end       as large as it needs to be
  *   yes              known, but no segment       remembered as a former copyset (format 2)
- *   no               chunks                      a volume "recovered-ID"
+ *   no               chunks                      a volume "recovered-ID", with the key of its grants
  *   no               destroyed, chunks left      deleting
  *   a file system    its volumes are destroyed   removed
  *   one in creation  chunks of its metadata      ready: it must not be formatted again
@@ -310,17 +311,25 @@ final class Comparison {
             held.found.shared,
             poolOf(held));
     VolumeRecord made = VolumeRecord.create(id, name, found, now);
+    List<Change> changes = new ArrayList<>();
+    // First, because a step may span transactions, and the volume must never seem to be plain.
+    held.found
+        .key
+        .or(() -> origin.flatMap(snapshot -> volumeTable.keyOf(snapshot.volume())))
+        .ifPresent(key -> changes.add(new Change.Put(new VolumeKeyRecord(id, key))));
+    changes.add(new Change.Put(held.destroyed ? made.deleting() : made));
     return held.destroyed
-        ? Step.of(new Change.Put(made.deleting()))
-        : Step.of(
-            made,
-            new Finding(
-                "volume " + made.name(),
-                "was created after the backup"
-                    + origin.map(this::asCloneOf).orElse("")
-                    + ", and its name is lost: its size is at least "
-                    + new ByteSize(made.sizeBytes()).toHuman()
-                    + "; resize it to its former size before you use it"));
+        ? new Step(changes, Optional.empty())
+        : new Step(
+            changes,
+            Optional.of(
+                new Finding(
+                    "volume " + made.name(),
+                    "was created after the backup"
+                        + origin.map(this::asCloneOf).orElse("")
+                        + ", and its name is lost: its size is at least "
+                        + new ByteSize(made.sizeBytes()).toHuman()
+                        + "; resize it to its former size before you use it")));
   }
 
   private String poolOf(Held held) {

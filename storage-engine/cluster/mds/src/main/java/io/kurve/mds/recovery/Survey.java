@@ -9,6 +9,7 @@ import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.CopysetContents;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.SegmentMap;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.volume.SegmentRecord;
@@ -16,15 +17,18 @@ import io.kurve.mds.volume.VolumeTable;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * What all copysets hold, by volume. A chunk is kept only if the image does not map it, so the heap
@@ -76,6 +80,9 @@ final class Survey {
     /** The index after the last chunk that the image maps. */
     long mappedEnd;
 
+    /** The newest that a copyset has. Empty for a plain volume. */
+    Optional<WrappedKey> key = Optional.empty();
+
     boolean shared;
     boolean destroyed;
 
@@ -104,6 +111,12 @@ final class Survey {
       Held held = enter(admission.volume());
       held.knownBy.set(number);
       held.shared |= admission.shared();
+      if (admission.key().isPresent()) {
+        format = Math.max(format, ClusterFormat.WITH_ENCRYPTION);
+        held.key =
+            Stream.concat(held.key.stream(), admission.key().stream())
+                .max(Comparator.comparingInt(WrappedKey::version));
+      }
       if (!admission.admitted().isEmpty()) {
         held.admittedBy.set(number);
       }

@@ -195,6 +195,7 @@ final class Catalog {
         snapshot.content().formatted(),
         snapshot.request().time(),
         snapshot.request().group().map(first -> new Snapshot.Group(first, snapshot.name())),
-        snapshot.sync());
+        snapshot.sync(),
+        volumeTable.masterKeyOf(snapshot.volume()));
   }
 }

@@ -19,6 +19,7 @@ import io.kurve.mds.volume.PoolSpaces;
 import io.kurve.mds.volume.SegmentRecord;
 import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.SnapshotTable;
+import io.kurve.mds.volume.VolumeKeyRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeTable;
 import java.util.ArrayList;
@@ -132,6 +133,10 @@ final class CloneBuilder {
     List<Change> changes = new ArrayList<>(id.changes());
     changes.add(new Change.Put(volume));
     changes.add(new Change.Put(clone));
+    // The clone reads its origin's blocks, so it needs the same key.
+    volumeTable
+        .keyOf(origin.volume())
+        .ifPresent(key -> changes.add(new Change.Put(new VolumeKeyRecord(volume.id(), key))));
     // The first grant takes its revision from this record.
     changes.add(new Change.Put(new AttachmentsRecord(volume.id(), List.of())));
     return new Decision<>(changes, () -> clone);

@@ -6,9 +6,13 @@ import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
+import io.kurve.core.metadata.OpenRequest;
 import io.kurve.core.metadata.TakeOver;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.cluster.Ids;
+import io.kurve.mds.keys.DataKeys;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.Timeouts;
@@ -17,6 +21,7 @@ import io.kurve.mds.topology.MetastoreBehind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
@@ -49,13 +54,15 @@ public final class AttachmentTakeover {
   private final AttachmentLeases leases;
   private final Fencing fencing;
   private final MetastoreBehind behind;
+  private final DataKeys dataKeys;
 
   public AttachmentTakeover(
       LeaderContext context,
       Volumes volumes,
       AttachmentLeases leases,
       Fencing fencing,
-      MetastoreBehind behind) {
+      MetastoreBehind behind,
+      DataKeys dataKeys) {
     this.context = context;
     this.attachmentTable = context.table(AttachmentTable.class);
     this.snapshotTable = context.table(SnapshotTable.class);
@@ -64,26 +71,66 @@ public final class AttachmentTakeover {
     this.leases = leases;
     this.fencing = fencing;
     this.behind = behind;
+    this.dataKeys = dataKeys;
   }
 
-  /** Who asks, under which id, for what. */
-  record Asked(String host, String requestId, AccessMode mode, TakeOver takeOver) {}
+  private record Unwrapped(UUID id, DataKey key) {}
 
-  CompletionStage<Opened> open(String volumeName, Asked asked) {
+  CompletionStage<Opened> open(OpenRequest asked) {
     VolumeRules.label("a host name", asked.host());
     VolumeRules.label("a request id", asked.requestId());
-    return context
-        .gate()
-        .write(() -> decide(volumeName, asked))
+    return unwrap(asked)
+        .thenCompose(key -> context.gate().write(() -> decide(asked, key)))
         .thenCompose(opened -> {
           leases.renew(opened.attachment());
           return alone(opened);
         });
   }
 
-  private Decision<Opened> decide(String volumeName, Asked asked) {
+  /** Comes first, so that an open without a key neither attaches nor fences anything (rule S13). */
+  private CompletionStage<Optional<Unwrapped>> unwrap(OpenRequest asked) {
+    return context
+        .gate()
+        .read(() ->
+            volumeTable
+                .activeVolume(asked.volumeName())
+                .filter(_ -> asked.supportsEncryption())
+                .flatMap(volume -> volumeTable.keyOf(volume.id())))
+        .thenCompose(wrapped ->
+            wrapped.isEmpty()
+                ? CompletableFuture.completedStage(Optional.empty())
+                : dataKeys
+                    .unwrap("volume " + asked.volumeName(), wrapped.get())
+                    .thenApply(key -> Optional.of(new Unwrapped(wrapped.get().id(), key))));
+  }
+
+  private Optional<DataKey> keyFor(
+      VolumeRecord volume, OpenRequest asked, Optional<Unwrapped> unwrapped) {
+    Optional<UUID> needed = volumeTable.keyOf(volume.id()).map(WrappedKey::id);
+    if (needed.isPresent() && !asked.supportsEncryption()) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "volume "
+              + volume.name()
+              + " is encrypted, and the client on host "
+              + asked.host()
+              + " does not support encryption",
+          "upgrade that client to Kurve 0.5.0 or later, and connect with TLS");
+    }
+    if (!needed.equals(unwrapped.map(Unwrapped::id))) {
+      throw new KurveException(
+          ErrorCode.UNAVAILABLE,
+          "another volume got the name " + volume.name() + " while it was being opened",
+          "try again");
+    }
+    return unwrapped.map(Unwrapped::key);
+  }
+
+  private Decision<Opened> decide(OpenRequest asked, Optional<Unwrapped> unwrapped) {
+    String volumeName = asked.volumeName();
     asked.takeOver().named().forEach(behind::check);
     VolumeRecord volume = volumes.active(volumeName);
+    Optional<DataKey> key = keyFor(volume, asked, unwrapped);
     if (volume.isReader()) {
       SnapshotRecord shown =
           snapshotTable.originOf(snapshotTable.asClone(volume.id()).orElseThrow());
@@ -105,7 +152,7 @@ public final class AttachmentTakeover {
       if (own.get().fencing()) {
         throw Attachments.fenced(own.get().id());
       }
-      return Decision.reply(opened(volume, own.get().id()));
+      return Decision.reply(opened(volume, own.get().id(), key));
     }
     refuseUnpublished(volume, asked.host());
     List<Holding> holdings = new ArrayList<>();
@@ -129,7 +176,7 @@ public final class AttachmentTakeover {
           record.holdings().stream()
               .filter(holding -> isInTheWay(holding, asked.mode()))
               .forEach(holding -> logTakeOver(volume, holding, attachment, asked.host()));
-          return opened(volume, attachment);
+          return opened(volume, attachment, key);
         });
   }
 
@@ -186,9 +233,9 @@ public final class AttachmentTakeover {
         Volumes.holder(leases.describe(volume, from)));
   }
 
-  private Opened opened(VolumeRecord volume, AttachmentId attachment) {
+  private Opened opened(VolumeRecord volume, AttachmentId attachment, Optional<DataKey> key) {
     return new Opened(
-        volumeTable.describe(volume), attachment, context.timings().attachmentLease());
+        volumeTable.describe(volume), attachment, context.timings().attachmentLease(), key);
   }
 
   /** Ends when all that it was taken over from are fenced. */

@@ -11,6 +11,7 @@ import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
+import io.kurve.core.metadata.OpenRequest;
 import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Renewal;
 import io.kurve.core.metadata.SegmentMap;
@@ -97,8 +98,12 @@ public final class Attachments implements MetadataService {
   @Override
   public CompletionStage<Opened> open(
       String volumeName, String host, String requestId, AccessMode mode, TakeOver takeOver) {
-    return takeovers.open(
-        volumeName, new AttachmentTakeover.Asked(host, requestId, mode, takeOver));
+    return open(new OpenRequest(volumeName, host, requestId, mode, takeOver, false));
+  }
+
+  @Override
+  public CompletionStage<Opened> open(OpenRequest request) {
+    return takeovers.open(request);
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.kurve.core.metadata.ChunkserverCommands.Grant;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.Volume;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.Timeouts;
@@ -87,7 +88,7 @@ public final class Grants {
     }
   }
 
-  private record Told(CopysetKey copyset, long revision) {}
+  private record Told(CopysetKey copyset, long revision, Optional<WrappedKey> key) {}
 
   /**
    * @param pending those of the copysets that have yet to commit the revision
@@ -124,6 +125,12 @@ public final class Grants {
               "this continues automatically when the copyset has a quorum; see `kurve cluster"
                   + " status`");
         });
+  }
+
+  /** As {@link #ensureSoon} for all copysets of the volume, whatever they have committed before. */
+  CompletionStage<Void> resend(VolumeId volume) {
+    committed.forget(volume);
+    return ensureSoon(volume, volumeTable.everGranted(volume));
   }
 
   private boolean mayAnswer(CopysetId id) {
@@ -223,7 +230,7 @@ public final class Grants {
                     copyset,
                     () -> {
                       Grant grant = grant(place.volume(), copyset);
-                      sent[0] = new Told(copyset, grant.revision());
+                      sent[0] = new Told(copyset, grant.revision(), grant.key());
                       return commands.grant(target, authority, copyset, grant);
                     }));
     running.put(place, call);
@@ -231,7 +238,10 @@ public final class Grants {
         call.done()
             .thenRun(() -> {
               running.remove(place);
-              committed.put(place.volume(), sent[0].copyset(), sent[0].revision());
+              // A rotation changes the grant without changing its revision.
+              if (sent[0].key().equals(volumeTable.keyOf(place.volume()))) {
+                committed.put(place.volume(), sent[0].copyset(), sent[0].revision());
+              }
               settle(place);
             }));
   }
@@ -294,7 +304,8 @@ public final class Grants {
         now.revision(),
         now.record().admitted(),
         shared,
-        lineage(volume).map(lineage -> withoutDroppedOrigin(lineage, copyset)));
+        lineage(volume).map(lineage -> withoutDroppedOrigin(lineage, copyset)),
+        volumeTable.keyOf(volume));
   }
 
   /**

@@ -229,6 +229,7 @@ public final class Purge {
     if (last) {
       changes.add(new Change.Remove(attachmentTable.attachments(volume).record()));
       changes.add(new Change.Remove(record.get()));
+      volumeTable.keyRecord(volume).ifPresent(key -> changes.add(new Change.Remove(key)));
       volumeTable
           .formerCopysets(volume)
           .ifPresent(former -> changes.add(new Change.Remove(former)));

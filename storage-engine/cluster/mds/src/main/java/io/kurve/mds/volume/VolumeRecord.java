@@ -5,6 +5,7 @@ import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.mds.record.Keys;
 import io.kurve.mds.record.RecordKind;
 import io.kurve.mds.record.RecordReader;
@@ -126,7 +127,7 @@ public record VolumeRecord(
   }
 
   /** The volume as clients see it. */
-  Volume describe(long mappedBytes) {
+  Volume describe(long mappedBytes, Optional<MasterKeyName> masterKey) {
     return new Volume(
         id,
         name,
@@ -139,7 +140,8 @@ public record VolumeRecord(
         formatted,
         mappedBytes,
         pool,
-        limits);
+        limits,
+        masterKey);
   }
 
   public VolumeRecord withSize(long newSizeBytes) {

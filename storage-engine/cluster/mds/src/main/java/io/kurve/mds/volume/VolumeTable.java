@@ -8,6 +8,8 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.cluster.ClusterLimits;
 import io.kurve.mds.state.Change;
@@ -39,6 +41,8 @@ public final class VolumeTable implements Table {
   private final CopysetTally tally = new CopysetTally();
   private final Map<VolumeId, VolumeSegments> segments = new HashMap<>();
 
+  private final NavigableMap<VolumeId, VolumeKeyRecord> keys = new TreeMap<>();
+
   /** By their numbers in the tally. */
   private final Map<VolumeId, BitSet> formerCopysets = new HashMap<>();
 
@@ -54,6 +58,10 @@ public final class VolumeTable implements Table {
             (record, _) -> retentionClock = record,
             _ -> retentionClock = RetentionClockRecord.START),
         new Handler<>(VolumeRecord.KIND, this::putVolume, this::removeVolume),
+        new Handler<>(
+            VolumeKeyRecord.KIND,
+            (record, _) -> keys.put(record.volume(), record),
+            record -> keys.remove(record.volume())),
         new Handler<>(SegmentRecord.KIND, (record, _) -> putSegment(record), this::removeSegment),
         new Handler<>(
             FormerCopysetsRecord.KIND,
@@ -67,6 +75,7 @@ public final class VolumeTable implements Table {
     retentionClock = RetentionClockRecord.START;
     volumes.clear();
     activeNames.clear();
+    keys.clear();
     segments.clear();
     formerCopysets.clear();
     tally.clear();
@@ -129,6 +138,24 @@ public final class VolumeTable implements Table {
 
   public Optional<VolumeRecord> volume(VolumeId id) {
     return Optional.ofNullable(volumes.get(id)).map(Versioned::record);
+  }
+
+  /** Empty for a plain volume. */
+  public Optional<WrappedKey> keyOf(VolumeId volume) {
+    return keyRecord(volume).map(VolumeKeyRecord::wrapped);
+  }
+
+  public Optional<MasterKeyName> masterKeyOf(VolumeId volume) {
+    return keyOf(volume).map(WrappedKey::masterKey);
+  }
+
+  Optional<VolumeKeyRecord> keyRecord(VolumeId volume) {
+    return Optional.ofNullable(keys.get(volume));
+  }
+
+  /** Of all encrypted volumes, by id. */
+  public Collection<VolumeKeyRecord> keys() {
+    return Collections.unmodifiableCollection(keys.values());
   }
 
   /** The volume's record stays for as long as it has a snapshot. */
@@ -285,7 +312,7 @@ public final class VolumeTable implements Table {
   }
 
   public Volume describe(VolumeRecord record) {
-    return record.describe(mappedBytes(record.id()));
+    return record.describe(mappedBytes(record.id()), masterKeyOf(record.id()));
   }
 
   /** The bytes in mapped segments, up to the volume's end. */

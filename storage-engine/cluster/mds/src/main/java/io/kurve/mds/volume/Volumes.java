@@ -8,6 +8,7 @@ import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.ClusterFormat;
+import io.kurve.core.metadata.MasterKeyUse;
 import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Volume;
@@ -16,12 +17,14 @@ import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import io.kurve.core.unit.Moment;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.cluster.Ids;
+import io.kurve.mds.keys.DataKeys;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.leadership.Timeouts;
@@ -49,6 +52,8 @@ public final class Volumes implements VolumeAdmin {
   private final MetastoreBehind behind;
   private final Drains drains;
   private final PoolSpaces spaces;
+  private final DataKeys dataKeys;
+  private final MasterKeyWatch masterKeys;
 
   public Volumes(
       LeaderContext context,
@@ -58,7 +63,9 @@ public final class Volumes implements VolumeAdmin {
       RecycleBin bin,
       MetastoreBehind behind,
       Drains drains,
-      PoolSpaces spaces) {
+      PoolSpaces spaces,
+      DataKeys dataKeys,
+      MasterKeyWatch masterKeys) {
     this.context = context;
     this.attachmentTable = context.table(AttachmentTable.class);
     this.clusterTable = context.table(ClusterTable.class);
@@ -71,6 +78,8 @@ public final class Volumes implements VolumeAdmin {
     this.behind = behind;
     this.drains = drains;
     this.spaces = spaces;
+    this.dataKeys = dataKeys;
+    this.masterKeys = masterKeys;
   }
 
   @Override
@@ -80,7 +89,22 @@ public final class Volumes implements VolumeAdmin {
 
   CompletionStage<Volume> create(String requestId, NewVolume volume, Optional<Duration> retention) {
     VolumeRules.check(requestId, volume);
-    return context.gate().write(() -> decideCreate(requestId, volume, retention));
+    if (volume.masterKey().isEmpty()) {
+      return context
+          .gate()
+          .write(() -> decideCreate(requestId, volume, retention, Optional.empty()));
+    }
+    return dataKeys
+        .create("volume " + volume.name(), volume.masterKey().get())
+        .thenCompose(key ->
+            context
+                .gate()
+                .write(() -> decideCreate(requestId, volume, retention, Optional.of(key))));
+  }
+
+  @Override
+  public CompletionStage<List<MasterKeyUse>> masterKeys() {
+    return masterKeys.list();
   }
 
   @Override
@@ -258,7 +282,7 @@ public final class Volumes implements VolumeAdmin {
   }
 
   private Decision<Volume> decideCreate(
-      String requestId, NewVolume wanted, Optional<Duration> retention) {
+      String requestId, NewVolume wanted, Optional<Duration> retention, Optional<WrappedKey> key) {
     Optional<VolumeRecord> same = volumeTable.createdBy(requestId);
     if (same.isPresent()) {
       return Decision.reply(volumeTable.describe(sameOrRefuse(same.get(), wanted)));
@@ -271,14 +295,16 @@ public final class Volumes implements VolumeAdmin {
         VolumeRecord.create(new VolumeId(id.first()), requestId, wanted, context.now());
     List<Change> changes = new ArrayList<>(id.changes());
     changes.add(new Change.Put(record));
+    key.ifPresent(
+        wrapped -> changes.add(new Change.Put(new VolumeKeyRecord(record.id(), wrapped))));
     if (retention.isPresent()) {
       changes.add(new Change.Put(ProvisionRecord.first(record.id(), retention)));
     }
     return new Decision<>(changes, () -> volumeTable.describe(record));
   }
 
-  private static VolumeRecord sameOrRefuse(VolumeRecord made, NewVolume wanted) {
-    if (!made.matches(wanted)) {
+  private VolumeRecord sameOrRefuse(VolumeRecord made, NewVolume wanted) {
+    if (!made.matches(wanted) || !volumeTable.masterKeyOf(made.id()).equals(wanted.masterKey())) {
       throw VolumeRules.requestIdReused(made);
     }
     return made;

@@ -41,6 +41,8 @@ import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.metadata.VolumeSync;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.mds.Tables;
 import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.cluster.FormatRecord;
@@ -79,6 +81,7 @@ import io.kurve.mds.volume.RollbacksRecord;
 import io.kurve.mds.volume.SegmentRecord;
 import io.kurve.mds.volume.SnapshotAuditRecord;
 import io.kurve.mds.volume.SnapshotRecord;
+import io.kurve.mds.volume.VolumeKeyRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.testkit.golden.GoldenFile;
 import java.io.IOException;
@@ -93,6 +96,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -146,6 +150,16 @@ public class RecordCodecTest {
                 Arguments.of(
                     "rebuild-limits-v1.hex",
                     new RebuildLimitsRecord(new RebuildLimits(100L << 20, 8))),
+                Arguments.of(
+                    "volume-key-v1.hex",
+                    new VolumeKeyRecord(
+                        new VolumeId(20),
+                        new WrappedKey(
+                            new MasterKeyName("default"),
+                            2,
+                            new UUID(3, 4),
+                            Bytes.ofText("sealed")),
+                        true)),
                 Arguments.of(
                     "former-copysets-v1.hex",
                     new FormerCopysetsRecord(

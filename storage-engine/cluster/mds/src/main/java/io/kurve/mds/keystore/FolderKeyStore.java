@@ -1,0 +1,130 @@
+package io.kurve.mds.keystore;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.MasterKeyFolder;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.MasterKeyStore;
+import io.kurve.core.security.WrappedKey;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+
+/** The keys of a {@link MasterKeyFolder}, which is read again for every call. */
+public final class FolderKeyStore implements MasterKeyStore {
+  private static final int MAX_CALLS = 256;
+
+  private final Optional<MasterKeyFolder> folder;
+  private final Executor executor;
+  private final Semaphore calls = new Semaphore(MAX_CALLS);
+  private final SecureRandom random = new SecureRandom();
+
+  /**
+   * @param folder empty for an MDS without master keys
+   * @param executor runs the calls, which wait for files and for Vault
+   */
+  public FolderKeyStore(Optional<Path> folder, Executor executor) {
+    this.folder = folder.map(MasterKeyFolder::new);
+    this.executor = executor;
+  }
+
+  private interface Call<T> {
+    T run() throws IOException;
+  }
+
+  @Override
+  public CompletionStage<List<MasterKeyName>> names() {
+    return start(() -> folder.isEmpty() ? List.of() : List.copyOf(folder.get().list().keySet()));
+  }
+
+  @Override
+  public CompletionStage<Integer> newestVersion(MasterKeyName name) {
+    return start(() -> wrapper(name).newestVersion());
+  }
+
+  @Override
+  public CompletionStage<WrappedKey> generate(MasterKeyName name) {
+    return start(() -> {
+      byte[] secret = new byte[DataKey.BYTES];
+      random.nextBytes(secret);
+      return wrap(wrapper(name), UUID.randomUUID(), new DataKey(secret));
+    });
+  }
+
+  @Override
+  public CompletionStage<WrappedKey> rewrap(WrappedKey key) {
+    return start(() -> {
+      Wrapper wrapper = wrapper(key.masterKey());
+      return wrap(wrapper, key.id(), wrapper.unwrap(key));
+    });
+  }
+
+  @Override
+  public CompletionStage<DataKey> unwrap(WrappedKey key) {
+    return start(() -> wrapper(key.masterKey()).unwrap(key));
+  }
+
+  /** The result may become the only copy of the data key, so it is tried before it is stored. */
+  private static WrappedKey wrap(Wrapper wrapper, UUID id, DataKey key) throws IOException {
+    WrappedKey wrapped = wrapper.wrap(id, key);
+    if (!wrapper.unwrap(wrapped).equals(key)) {
+      throw unavailable(
+          "master key " + wrapped.masterKey() + " does not return the key that it has wrapped",
+          "check the address in its Vault settings");
+    }
+    return wrapped;
+  }
+
+  private Wrapper wrapper(MasterKeyName name) throws IOException {
+    MasterKeyFolder keys =
+        folder.orElseThrow(() ->
+            unavailable(
+                "master key " + name + " is missing: the MDS has no master keys",
+                "start the MDS with --master-keys; on Kubernetes, add the key to `spec.masterKeys`"));
+    MasterKeyFolder.Entry entry = keys.entry(name);
+    if (entry.versions().isEmpty()) {
+      throw unavailable(
+          "master key %s is missing in %s".formatted(name, keys.path()),
+          "compare the name with `kurve master-key list`, or restore the key from your copy");
+    }
+    return new FileWrapper(keys, name, entry.versions());
+  }
+
+  private <T> CompletionStage<T> start(Call<T> call) {
+    if (!calls.tryAcquire()) {
+      return CompletableFuture.failedStage(
+          new KurveException(
+              ErrorCode.OVERLOAD,
+              MAX_CALLS + " requests are waiting for master keys",
+              "try again later"));
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            return call.run();
+          } catch (IOException | UncheckedIOException unreadable) {
+            throw new KurveException(
+                ErrorCode.KEY_UNAVAILABLE,
+                "a file of the master keys can't be read: " + unreadable,
+                "restore the file, and let the MDS's user read it",
+                unreadable);
+          } finally {
+            calls.release();
+          }
+        },
+        executor);
+  }
+
+  static KurveException unavailable(String text, String remedy) {
+    return new KurveException(ErrorCode.KEY_UNAVAILABLE, text, remedy);
+  }
+}
