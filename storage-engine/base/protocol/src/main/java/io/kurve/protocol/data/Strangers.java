@@ -9,17 +9,27 @@ import java.util.Set;
  * Connections that have not proven yet who they are. There is room for so many, and whoever comes
  * then takes the place of the oldest: silent ones can't keep those out that have the key.
  */
-final class Strangers {
+public final class Strangers {
   private static final int MOST = 128;
+
+  private final int limit;
 
   /** In the order in which they came; guarded by this. */
   private final Set<Channel> waiting = new LinkedHashSet<>();
 
-  void enters(Channel channel) {
+  Strangers() {
+    this(MOST);
+  }
+
+  public Strangers(int limit) {
+    this.limit = limit;
+  }
+
+  public void enters(Channel channel) {
     Channel displaced = null;
     synchronized (this) {
       waiting.add(channel);
-      if (waiting.size() > MOST) {
+      if (waiting.size() > limit) {
         Iterator<Channel> oldest = waiting.iterator();
         displaced = oldest.next();
         oldest.remove();
@@ -31,7 +41,7 @@ final class Strangers {
   }
 
   /** It has proven who it is, or is closed. */
-  synchronized void leaves(Channel channel) {
+  public synchronized void leaves(Channel channel) {
     waiting.remove(channel);
   }
 }

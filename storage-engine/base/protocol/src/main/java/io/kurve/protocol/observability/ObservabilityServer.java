@@ -1,22 +1,44 @@
 package io.kurve.protocol.observability;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.protocol.data.BindFailure;
+import io.kurve.protocol.data.Strangers;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.prometheus.client.CollectorRegistry;
 import io.prometheus.client.exporter.common.TextFormat;
 import java.io.IOException;
 import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Serves /metrics, /healthz, /readyz and /caught-up to GET; anything else is 404 or 405. */
+/**
+ * Serves /metrics, /healthz, /readyz and /caught-up to GET; anything else is 404 or 405.
+ *
+ * <p>Anybody may connect, so a new connection displaces the oldest once the limit is reached (rule
+ * S10). The JDK's HTTP server would refuse the new one, which may be the kubelet's probe.
+ */
 public final class ObservabilityServer implements AutoCloseable {
+  private static final int BACKLOG = 256;
+  private static final int MAX_CONNECTIONS = 64;
+
   /**
    * What a server says about itself; empty is good, else the one line that says why not.
    *
@@ -32,13 +54,20 @@ public final class ObservabilityServer implements AutoCloseable {
     }
   }
 
-  private final HttpServer server;
+  // No daemon: the thread keeps a server alive after its main method has returned.
+  private final EventLoopGroup loop =
+      new MultiThreadIoEventLoopGroup(
+          1, new DefaultThreadFactory("observability", false), NioIoHandler.newFactory());
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
-  private final String host;
+  private final Strangers connections = new Strangers(MAX_CONNECTIONS);
+  private final Scrapes scrapes;
+  private final Probes probes;
+  private final HostAndPort address;
 
-  private ObservabilityServer(HttpServer server, String host) {
-    this.server = server;
-    this.host = host;
+  private ObservabilityServer(HostAndPort bind, CollectorRegistry registry, Probes probes) {
+    this.scrapes = new Scrapes(() -> metrics(registry), executor);
+    this.probes = probes;
+    this.address = listen(bind);
   }
 
   /**
@@ -46,60 +75,84 @@ public final class ObservabilityServer implements AutoCloseable {
    */
   public static ObservabilityServer start(
       HostAndPort bind, CollectorRegistry registry, Probes probes) {
-    HttpServer http;
+    return new ObservabilityServer(bind, registry, probes);
+  }
+
+  private HostAndPort listen(HostAndPort bind) {
+    ChannelFuture bound =
+        new ServerBootstrap()
+            .group(loop)
+            .channel(NioServerSocketChannel.class)
+            .option(ChannelOption.SO_BACKLOG, BACKLOG)
+            .option(ChannelOption.SO_REUSEADDR, true)
+            .childHandler(
+                new ChannelInitializer<Channel>() {
+                  @Override
+                  protected void initChannel(Channel channel) {
+                    accept(channel);
+                  }
+                })
+            .bind(bind.host(), bind.port())
+            .awaitUninterruptibly();
+    Throwable cause = bound.cause();
+    if (cause != null) {
+      close();
+      throw BindFailure.of(bind, cause);
+    }
+    return new HostAndPort(
+        bind.host(), ((InetSocketAddress) bound.channel().localAddress()).getPort());
+  }
+
+  private void accept(Channel channel) {
+    connections.enters(channel);
+    channel.closeFuture().addListener(_ -> connections.leaves(channel));
+    HttpConnection.install(channel, this::get);
+  }
+
+  private CompletionStage<HttpConnection.Response> get(String path) {
+    return switch (path) {
+      case "/metrics" -> scrapes.next();
+      case "/healthz" -> probe(probes.health());
+      case "/readyz" -> probe(probes.readiness());
+      case "/caught-up" -> probe(probes.caughtUp());
+      default ->
+          CompletableFuture.completedStage(
+              HttpConnection.Response.line(
+                  HttpResponseStatus.NOT_FOUND,
+                  "the endpoints are /metrics, /healthz, /readyz and /caught-up"));
+    };
+  }
+
+  private CompletionStage<HttpConnection.Response> probe(Supplier<Optional<String>> problem) {
+    return CompletableFuture.supplyAsync(problem, executor)
+        .thenApply(reason ->
+            HttpConnection.Response.line(
+                reason.isEmpty() ? HttpResponseStatus.OK : HttpResponseStatus.SERVICE_UNAVAILABLE,
+                reason.orElse("ok")));
+  }
+
+  private static HttpConnection.Response metrics(CollectorRegistry registry) {
+    StringWriter text = new StringWriter();
     try {
-      http = HttpServer.create(new InetSocketAddress(bind.host(), bind.port()), 16);
-    } catch (IOException failed) {
-      throw BindFailure.of(bind, failed);
+      TextFormat.write004(text, registry.metricFamilySamples());
+    } catch (IOException impossible) {
+      throw new UncheckedIOException(impossible);
     }
-    ObservabilityServer server = new ObservabilityServer(http, bind.host());
-    http.createContext("/", exchange -> server.serve(exchange, registry, probes));
-    http.setExecutor(server.executor);
-    http.start();
-    return server;
-  }
-
-  private void serve(HttpExchange exchange, CollectorRegistry registry, Probes probes)
-      throws IOException {
-    try (exchange) {
-      if (!exchange.getRequestMethod().equals("GET")) {
-        answer(exchange, 405, "only GET is served\n");
-        return;
-      }
-      switch (exchange.getRequestURI().getPath()) {
-        case "/metrics" -> {
-          StringWriter text = new StringWriter();
-          TextFormat.write004(text, registry.metricFamilySamples());
-          exchange.getResponseHeaders().set("Content-Type", TextFormat.CONTENT_TYPE_004);
-          answer(exchange, 200, text.toString());
-        }
-        case "/healthz" -> probe(exchange, probes.health().get());
-        case "/readyz" -> probe(exchange, probes.readiness().get());
-        case "/caught-up" -> probe(exchange, probes.caughtUp().get());
-        default ->
-            answer(exchange, 404, "the endpoints are /metrics, /healthz, /readyz and /caught-up\n");
-      }
-    }
-  }
-
-  private static void probe(HttpExchange exchange, Optional<String> reason) throws IOException {
-    answer(exchange, reason.isEmpty() ? 200 : 503, reason.orElse("ok") + "\n");
-  }
-
-  private static void answer(HttpExchange exchange, int status, String text) throws IOException {
-    byte[] body = text.getBytes(StandardCharsets.UTF_8);
-    exchange.sendResponseHeaders(status, body.length);
-    exchange.getResponseBody().write(body);
+    return new HttpConnection.Response(
+        HttpResponseStatus.OK,
+        TextFormat.CONTENT_TYPE_004,
+        StandardCharsets.UTF_8.encode(text.toString()));
   }
 
   /** With the port that it got. */
   public HostAndPort address() {
-    return new HostAndPort(host, server.getAddress().getPort());
+    return address;
   }
 
   @Override
   public void close() {
-    server.stop(0);
+    var _ =
+        loop.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(5, TimeUnit.SECONDS);
     executor.shutdown();
   }
 }

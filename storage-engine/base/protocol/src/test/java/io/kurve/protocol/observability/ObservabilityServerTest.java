@@ -14,9 +14,13 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ObservabilityServerTest {
   private static HttpResponse<String> get(HostAndPort address, String path) throws Exception {
@@ -29,15 +33,59 @@ class ObservabilityServerTest {
     }
   }
 
-  /** The limits are among the flags that every JVM of Kurve has. */
+  @Test
+  void s10ProbesAndScrapesSucceedDuring256StalledRequests() throws Exception {
+    CollectorRegistry registry = new CollectorRegistry();
+    Counter counter =
+        Counter.build("kurve_sample_total", "A sample.").labelNames("id").register(registry);
+    for (int id = 0; id < 10_000; id++) {
+      counter.labels("series-" + id).inc();
+    }
+    List<Socket> stalled = new ArrayList<>();
+    try (ObservabilityServer server = healthy(registry)) {
+      for (int i = 0; i < 256; i++) {
+        stalled.add(new Socket("127.0.0.1", server.address().port()));
+        stalled
+            .getLast()
+            .getOutputStream()
+            .write("GET /metrics HTTP/1.1\r\nX: ".getBytes(US_ASCII));
+      }
+
+      assertThat(get(server.address(), "/healthz").body()).isEqualTo("ok\n");
+      assertThat(get(server.address(), "/metrics?a=b").body().lines())
+          .filteredOn(line -> line.startsWith("kurve_sample_total{"))
+          .hasSize(10_000);
+    } finally {
+      for (Socket socket : stalled) {
+        socket.close();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"POST /metrics HTTP/1.1, 405", "no request, 400", "GET /healthz HTTP/1.0, 200"})
+  void eachConnectionGetsOneAnswer(String request, int status) throws Exception {
+    try (ObservabilityServer server = healthy(new CollectorRegistry());
+        Socket peer = new Socket("127.0.0.1", server.address().port())) {
+      peer.setSoTimeout(30_000);
+      peer.getOutputStream().write((request + "\r\n\r\n").getBytes(US_ASCII));
+
+      assertThat(new String(peer.getInputStream().readAllBytes(), US_ASCII))
+          .startsWith("HTTP/1.1 " + status);
+    }
+  }
+
+  private static ObservabilityServer healthy(CollectorRegistry registry) {
+    return ObservabilityServer.start(
+        new HostAndPort("127.0.0.1", 0),
+        registry,
+        new ObservabilityServer.Probes(Optional::empty, Optional::empty));
+  }
+
   @Test
   @Tag("slow")
   void halfARequestIsNotKept() throws Exception {
-    ObservabilityServer.Probes good =
-        new ObservabilityServer.Probes(Optional::empty, Optional::empty);
-    try (ObservabilityServer server =
-            ObservabilityServer.start(
-                new HostAndPort("127.0.0.1", 0), new CollectorRegistry(), good);
+    try (ObservabilityServer server = healthy(new CollectorRegistry());
         Socket peer = new Socket("127.0.0.1", server.address().port())) {
       peer.setSoTimeout(30_000);
       peer.getOutputStream().write("GET /metrics HTTP/1.1\r\nX: ".getBytes(US_ASCII));
