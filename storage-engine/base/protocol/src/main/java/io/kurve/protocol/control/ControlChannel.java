@@ -21,6 +21,7 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.security.CertificateRole;
 import io.kurve.core.telemetry.Span;
 import io.kurve.protocol.convert.BadMessage;
+import io.kurve.protocol.convert.TlsMessages;
 import io.kurve.protocol.handshake.ClientHandshake;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.observability.CallObserver;
@@ -191,7 +192,8 @@ final class ControlChannel implements AutoCloseable {
       Span span,
       int number) {
     CompletableFuture<Channel> open = session(dialled, deadline);
-    return open.thenCompose(with -> unary(continuing(span, with), method, request, deadline))
+    return open.thenCompose(
+            with -> unary(continuing(span, withTlsReport(with)), method, request, deadline))
         .exceptionallyCompose(thrown -> {
           if (number < HANDSHAKES_PER_CALL && isSessionLost(thrown)) {
             forget(dialled, open);
@@ -203,6 +205,14 @@ final class ControlChannel implements AutoCloseable {
           Optional<KurveException> tls = unsent ? dialled.transport.failure() : Optional.empty();
           return CompletableFuture.failedFuture(tls.orElse(failure));
         });
+  }
+
+  /** With each call, because the files may change while the connection stays. */
+  private Channel withTlsReport(Channel channel) {
+    return self.tlsState()
+        .map(state ->
+            withHeader(channel, TlsReports.HEADER, TlsMessages.report(state).toByteArray()))
+        .orElse(channel);
   }
 
   private static Channel continuing(Span span, Channel channel) {

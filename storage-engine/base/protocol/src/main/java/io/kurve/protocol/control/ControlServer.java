@@ -166,17 +166,21 @@ public final class ControlServer implements AutoCloseable {
           case DiskAgentServices agent -> List.of(agent.bind());
         };
     bound.forEach(builder::addService);
-    self.credentials().tls().ifPresent(tls -> GrpcTransports.accept(builder, tls));
+    GrpcTransports.accept(builder, self.credentials().tls());
+    TlsReports tlsReports = new TlsReports(self);
     VersionService versions = new VersionService();
     return builder
         .addService(new ServerSession.Service())
         .addService(new HealthService(bound, ready))
         .addService(versions.bind())
+        .addService(tlsReports.bind())
         .addTransportFilter(versions)
+        .addTransportFilter(tlsReports)
         .addTransportFilter(new ServerSession.PerConnection(self, MAX_CONNECTIONS))
         // The last interceptor runs first, so calls that the guard refuses are not observed.
         .intercept(new CallObserver(tracer, CHANGES.asMatchPredicate(), _ -> Optional.empty()))
         .intercept(versions)
+        .intercept(tlsReports)
         .intercept(new ServerSession.Guard())
         .maxInboundMessageSize(
             services instanceof MdsServices ? MAX_MESSAGE_BYTES : MAX_COMMAND_BYTES)

@@ -9,14 +9,17 @@ import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.ProtocolNegotiationEvent;
+import io.kurve.protocol.data.Strangers;
 import io.kurve.protocol.tls.ClientTransport;
 import io.kurve.protocol.tls.ServerTransport;
 import io.kurve.protocol.tls.TlsCredentials;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.AsciiString;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
@@ -27,19 +30,30 @@ final class GrpcTransports {
   private static final Attributes.Key<ServerTransport> TRANSPORT =
       Attributes.Key.create("kurve-transport");
 
+  private static final Attributes.Key<Runnable> ON_PROOF = Attributes.Key.create("kurve-on-proof");
+
+  /** Enough for the clients that all connect at once to a new leader. */
+  private static final int MAX_UNPROVEN_CONNECTIONS = 1024;
+
   private GrpcTransports() {}
 
   /** The transport of the connection that has these attributes. */
   static ServerTransport of(Attributes connection) {
-    return Objects.requireNonNullElse(connection.get(TRANSPORT), ServerTransport.PLAIN);
+    return Objects.requireNonNull(connection.get(TRANSPORT));
   }
 
-  static void accept(NettyServerBuilder builder, TlsCredentials credentials) {
+  /** Run the result when the caller has passed the handshake: its connection then stays. */
+  static Runnable onProof(Attributes connection) {
+    return Objects.requireNonNull(connection.get(ON_PROOF));
+  }
+
+  static void accept(NettyServerBuilder builder, Optional<TlsCredentials> credentials) {
+    Strangers strangers = new Strangers(MAX_UNPROVEN_CONNECTIONS);
     var _ =
         builder.protocolNegotiator(
             new Negotiator(
                 InternalProtocolNegotiators.serverPlaintext(),
-                http2 -> new Accepting(credentials, http2)));
+                http2 -> new Accepting(credentials, strangers, http2)));
   }
 
   static void dial(NettyChannelBuilder builder, ClientTransport transport) {
@@ -87,30 +101,45 @@ final class GrpcTransports {
 
   /** Holds back gRPC's negotiation until the transport is known. */
   private static final class Accepting extends ChannelInboundHandlerAdapter {
-    private final TlsCredentials credentials;
+    private final Optional<TlsCredentials> credentials;
+    private final Strangers strangers;
     private final ChannelHandler http2;
 
-    Accepting(TlsCredentials credentials, ChannelHandler http2) {
+    Accepting(Optional<TlsCredentials> credentials, Strangers strangers, ChannelHandler http2) {
       this.credentials = credentials;
+      this.strangers = strangers;
       this.http2 = http2;
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-      context.pipeline().addFirst(ServerTransport.detector(credentials));
+      Channel channel = context.channel();
+      strangers.enters(channel);
+      channel.closeFuture().addListener(_ -> strangers.leaves(channel));
+      credentials.ifPresent(tls -> context.pipeline().addFirst(ServerTransport.detector(tls)));
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
       if (event instanceof ServerTransport transport) {
-        context.pipeline().replace(this, null, http2);
-        context.fireUserEventTriggered(
-            InternalProtocolNegotiationEvent.withAttributes(
-                InternalProtocolNegotiationEvent.getDefault(),
-                Attributes.newBuilder().set(TRANSPORT, transport).build()));
+        negotiate(context, transport);
       } else if (!(event instanceof ProtocolNegotiationEvent)) {
         context.fireUserEventTriggered(event);
+      } else if (credentials.isEmpty()) {
+        negotiate(context, ServerTransport.PLAIN);
       }
+    }
+
+    private void negotiate(ChannelHandlerContext context, ServerTransport transport) {
+      Channel channel = context.channel();
+      context.pipeline().replace(this, null, http2);
+      context.fireUserEventTriggered(
+          InternalProtocolNegotiationEvent.withAttributes(
+              InternalProtocolNegotiationEvent.getDefault(),
+              Attributes.newBuilder()
+                  .set(TRANSPORT, transport)
+                  .set(ON_PROOF, () -> strangers.leaves(channel))
+                  .build()));
     }
   }
 }

@@ -20,18 +20,21 @@ import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.security.CertificateRole;
+import io.kurve.core.security.TlsStatus;
 import io.kurve.core.telemetry.Span;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.tls.ClientTransport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -120,6 +123,15 @@ public final class MdsClient implements AutoCloseable {
 
   public SpaceUsage spaceUsage() {
     return new SpaceUsageMethods(this::call);
+  }
+
+  /** Asks every MDS, standbys too. Fails if none leads. */
+  public CompletionStage<TlsStatus> tlsStatus() {
+    Map<HostAndPort, ControlChannel> byAddress = new HashMap<>();
+    for (int i = 0; i < servers.size(); i++) {
+      byAddress.put(addresses.get(i), servers.get(i));
+    }
+    return TlsSurvey.collect(byAddress, inspection(), volumes());
   }
 
   private <A, B> CompletableFuture<B> call(MethodDescriptor<A, B> method, A request) {

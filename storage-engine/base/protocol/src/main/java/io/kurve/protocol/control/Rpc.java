@@ -95,8 +95,8 @@ final class Rpc<S, Q, T> {
       MethodDescriptor<Q, W> descriptor, Function<Q, CompletionStage<W>> handler) {
     return ServerMethodDefinition.create(
         descriptor,
-        ServerCalls.asyncUnaryCall(
-            (request, observer) -> answer(observer, () -> handler.apply(request))));
+        ServerCalls.asyncUnaryCall((request, observer) ->
+            answer(observer, () -> NodeCalls.during(request, () -> handler.apply(request)))));
   }
 
   private static <W> void answer(StreamObserver<W> observer, Supplier<CompletionStage<W>> call) {

@@ -4,9 +4,9 @@ import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Deadline;
-import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -16,46 +16,27 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.protocol.convert.BadMessage;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Peer;
-import io.kurve.protocol.handshake.Purpose;
+import io.kurve.protocol.handshake.Rights;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.handshake.ServerHandshake;
 import io.kurve.protocol.tls.ServerTransport;
 import io.kurve.protocol.v1.Challenge;
-import io.kurve.protocol.v1.ChunkserverCommandsGrpc;
-import io.kurve.protocol.v1.ChunkserverRegistryGrpc;
-import io.kurve.protocol.v1.ClusterInspectionGrpc;
-import io.kurve.protocol.v1.ClusterRecoveryGrpc;
-import io.kurve.protocol.v1.DiskAgentGrpc;
-import io.kurve.protocol.v1.FileSystemsGrpc;
-import io.kurve.protocol.v1.FormatUpgradeGrpc;
 import io.kurve.protocol.v1.Hello;
-import io.kurve.protocol.v1.MaintenanceGrpc;
-import io.kurve.protocol.v1.MetadataGrpc;
 import io.kurve.protocol.v1.MetaserverRegistryGrpc;
-import io.kurve.protocol.v1.MountsGrpc;
-import io.kurve.protocol.v1.PoolsGrpc;
 import io.kurve.protocol.v1.Proof;
-import io.kurve.protocol.v1.ProvisioningGrpc;
-import io.kurve.protocol.v1.ScrubbingGrpc;
 import io.kurve.protocol.v1.SessionGrpc;
-import io.kurve.protocol.v1.SnapshotsGrpc;
-import io.kurve.protocol.v1.SpaceUsageGrpc;
-import io.kurve.protocol.v1.VersionsGrpc;
-import io.kurve.protocol.v1.VolumeAdminGrpc;
-import io.kurve.protocol.v1.VolumeHostGrpc;
 import io.kurve.protocol.v1.Welcome;
 import io.kurve.protocol.v1.health.HealthGrpc;
 import java.security.MessageDigest;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,43 +57,27 @@ final class ServerSession {
   private static final Attributes.Key<ServerSession> OF_CONNECTION =
       Attributes.Key.create("kurve-session");
 
-  /** By the full name of the service; what is not named here is for nobody. */
-  private static final Map<String, Purpose> PURPOSES =
-      Map.ofEntries(
-          Map.entry(MetadataGrpc.SERVICE_NAME, Purpose.METADATA),
-          Map.entry(VolumeAdminGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION),
-          Map.entry(ChunkserverRegistryGrpc.SERVICE_NAME, Purpose.CHUNKSERVER_REGISTRY),
-          Map.entry(ClusterInspectionGrpc.SERVICE_NAME, Purpose.CLUSTER_INSPECTION),
-          Map.entry(VersionsGrpc.SERVICE_NAME, Purpose.CLUSTER_INSPECTION),
-          Map.entry(ClusterRecoveryGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION),
-          Map.entry(MaintenanceGrpc.SERVICE_NAME, Purpose.MAINTENANCE),
-          Map.entry(ProvisioningGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION),
-          Map.entry(DiskAgentGrpc.SERVICE_NAME, Purpose.MAINTENANCE),
-          Map.entry(ChunkserverCommandsGrpc.SERVICE_NAME, Purpose.CHUNKSERVER_COMMANDS),
-          Map.entry(VolumeHostGrpc.SERVICE_NAME, Purpose.VOLUME_HOST),
-          Map.entry(MountsGrpc.SERVICE_NAME, Purpose.VOLUME_HOST),
-          Map.entry(FileSystemsGrpc.SERVICE_NAME, Purpose.FILE_SYSTEMS),
-          Map.entry(MetaserverRegistryGrpc.SERVICE_NAME, Purpose.METASERVER_REGISTRY),
-          Map.entry(PoolsGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION),
-          Map.entry(SnapshotsGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION),
-          Map.entry(ScrubbingGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION),
-          Map.entry(SpaceUsageGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION),
-          Map.entry(FormatUpgradeGrpc.SERVICE_NAME, Purpose.VOLUME_ADMINISTRATION));
-
   private static final Context.Key<ServerSession> OF_CALL = Context.key("kurve-session");
 
   private final Identity self;
   private final String remote;
-  private final boolean welcome;
   private final ServerTransport transport;
+  private final Runnable onProof;
+
+  /** One permit for each connection that has passed the handshake. */
+  private final Semaphore places;
+
   private @Nullable ServerHandshake handshake;
   private @Nullable Peer peer;
+  private boolean hasPlace;
+  private boolean ended;
 
-  private ServerSession(Identity self, String remote, boolean welcome, ServerTransport transport) {
-    this.transport = transport;
+  private ServerSession(Identity self, Attributes connection, Semaphore places) {
     this.self = self;
-    this.remote = remote;
-    this.welcome = welcome;
+    this.remote = String.valueOf(connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    this.transport = GrpcTransports.of(connection);
+    this.onProof = GrpcTransports.onProof(connection);
+    this.places = places;
   }
 
   private synchronized Challenge open(Hello hello) {
@@ -131,46 +96,67 @@ final class ServerSession {
     if (handshake == null) {
       throw new IllegalStateException("a Proof without a Hello from " + remote);
     }
-    peer = handshake.proof(proof);
+    Peer proven = handshake.proof(proof);
+    takePlace();
+    onProof.run();
+    peer = proven;
     return Welcome.getDefaultInstance();
   }
 
-  private synchronized boolean shown(byte @Nullable [] proof) {
-    return proof != null
-        && peer != null
-        && handshake != null
-        && MessageDigest.isEqual(proof, handshake.sessionProof());
+  private void takePlace() {
+    if (hasPlace || ended) {
+      return;
+    }
+    if (!places.tryAcquire()) {
+      throw new KurveException(
+          ErrorCode.OVERLOAD,
+          "too many connections are open to this server",
+          "try again later; check which clients hold the connections open");
+    }
+    hasPlace = true;
+  }
+
+  private synchronized void end() {
+    ended = true;
+    if (hasPlace) {
+      hasPlace = false;
+      places.release();
+    }
+  }
+
+  private synchronized Optional<Peer> provenBy(byte @Nullable [] proof) {
+    boolean shown =
+        proof != null
+            && handshake != null
+            && MessageDigest.isEqual(proof, handshake.sessionProof());
+    return shown ? Optional.ofNullable(peer) : Optional.empty();
   }
 
   /** Gives each connection a session of its own. */
   static final class PerConnection extends ServerTransportFilter {
     private final Identity self;
-    private final int limit;
-    private final AtomicInteger connected = new AtomicInteger();
+    private final Semaphore places;
 
     /**
-     * @param limit of connections at one time; those above it are told so at every call
+     * @param limit of connections that have passed the handshake; further handshakes are refused
      */
     PerConnection(Identity self, int limit) {
       this.self = self;
-      this.limit = limit;
+      this.places = new Semaphore(limit);
     }
 
     @Override
     public Attributes transportReady(Attributes attributes) {
-      String remote = String.valueOf(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-      boolean welcome = connected.incrementAndGet() <= limit;
       return attributes.toBuilder()
-          .set(
-              OF_CONNECTION,
-              new ServerSession(self, remote, welcome, GrpcTransports.of(attributes)))
+          .set(OF_CONNECTION, new ServerSession(self, attributes, places))
           .build();
     }
 
     @Override
     public void transportTerminated(@Nullable Attributes attributes) {
-      if (attributes != null && attributes.get(OF_CONNECTION) != null) {
-        connected.decrementAndGet();
+      ServerSession session = attributes == null ? null : attributes.get(OF_CONNECTION);
+      if (session != null) {
+        session.end();
       }
     }
   }
@@ -180,8 +166,30 @@ final class ServerSession {
     return OF_CALL.get().role().equals(Optional.of(role));
   }
 
+  /** Only within a call that has passed the {@link Guard}. Empty without TLS. */
+  static Optional<CertificateRole> certificateOfCaller() {
+    return OF_CALL.get().transport.certificate();
+  }
+
   private synchronized Optional<Role> role() {
     return Optional.ofNullable(peer).map(Peer::role);
+  }
+
+  private Optional<KurveException> refusal(Peer caller, MethodDescriptor<?, ?> method) {
+    if (!Rights.allows(caller, method.getFullMethodName())) {
+      return Optional.of(Rights.refusal(caller, method.getFullMethodName()));
+    }
+    // The handshake refuses the other plain servers, but takes a metaserver for a client.
+    if (MetaserverRegistryGrpc.SERVICE_NAME.equals(method.getServiceName())
+        && !caller.isTls()
+        && self.credentials().tls().filter(tls -> !tls.admitsPlain(true)).isPresent()) {
+      return Optional.of(
+          new KurveException(
+              ErrorCode.REFUSED,
+              "the metaserver at " + remote + " does not use TLS, which the MDS requires of it",
+              "start it with --tls-dir"));
+    }
+    return Optional.empty();
   }
 
   /**
@@ -190,20 +198,13 @@ final class ServerSession {
    */
   static final class Guard implements ServerInterceptor {
     /** Of strangers: each may hold as much memory as a message has, for as long as it may take. */
-    private static final int HANDSHAKES_AT_ONCE = 64;
+    static final int HANDSHAKES_AT_ONCE = 64;
 
     /** Counted apart, so that health checks cannot keep clients out. */
     static final int HEALTH_CHECKS_AT_ONCE = 16;
 
-    private final Semaphore handshakes = new Semaphore(HANDSHAKES_AT_ONCE);
-    private final Semaphore healthChecks = new Semaphore(HEALTH_CHECKS_AT_ONCE);
-
-    private static KurveException tooMany() {
-      return new KurveException(
-          ErrorCode.OVERLOAD,
-          "too many connections are open to this server",
-          "try again later; check which clients hold the connections open");
-    }
+    private final UnprovenCalls handshakes = new UnprovenCalls(HANDSHAKES_AT_ONCE);
+    private final UnprovenCalls healthChecks = new UnprovenCalls(HEALTH_CHECKS_AT_ONCE);
 
     @Override
     public <A, B> ServerCall.Listener<A> interceptCall(
@@ -212,21 +213,25 @@ final class ServerSession {
       if (session == null) {
         throw new IllegalStateException("a connection without a session");
       }
-      if (!session.welcome) {
-        return refuse(call, Failures.toStatus(tooMany()));
-      }
       Context context = Context.current().withValue(OF_CALL, session);
       if (HealthGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
         return limited(healthChecks, context, call, headers, next);
       }
       boolean opening =
           SessionGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName());
-      if (!opening && !session.shown(headers.get(PROOF))) {
-        return refuse(
-            call, Status.UNAUTHENTICATED.withDescription("the call was made before the handshake"));
-      }
-      if (!opening && !mayAsk(call, session)) {
-        return refuse(call, notMeant(call, session));
+      if (!opening) {
+        Optional<Peer> caller = session.provenBy(headers.get(PROOF));
+        if (caller.isEmpty()) {
+          return refuse(
+              call,
+              Status.UNAUTHENTICATED.withDescription("the call was made before the handshake"));
+        }
+        Optional<KurveException> refusal =
+            session.refusal(caller.get(), call.getMethodDescriptor());
+        if (refusal.isPresent()) {
+          log.warn("{}", refusal.get().oneLine());
+          return refuse(call, Failures.toStatus(refusal.get()));
+        }
       }
       if (context.getDeadline() == null) {
         return refuse(
@@ -249,50 +254,13 @@ final class ServerSession {
     }
 
     private static <A, B> ServerCall.Listener<A> limited(
-        Semaphore permits,
+        UnprovenCalls calls,
         Context context,
         ServerCall<A, B> call,
         Metadata headers,
         ServerCallHandler<A, B> next) {
-      if (!permits.tryAcquire()) {
-        return refuse(call, Failures.toStatus(tooMany()));
-      }
-      return new SimpleForwardingServerCallListener<>(
-          Contexts.interceptCall(context, call, headers, next)) {
-        @Override
-        public void onComplete() {
-          permits.release();
-          super.onComplete();
-        }
-
-        @Override
-        public void onCancel() {
-          permits.release();
-          super.onCancel();
-        }
-      };
-    }
-
-    private static boolean mayAsk(ServerCall<?, ?> call, ServerSession session) {
-      return Optional.ofNullable(call.getMethodDescriptor().getServiceName())
-          .map(PURPOSES::get)
-          .filter(purpose -> session.role().filter(purpose::isFor).isPresent())
-          .isPresent();
-    }
-
-    private static StatusRuntimeException notMeant(ServerCall<?, ?> call, ServerSession session) {
-      KurveException refusal =
-          new KurveException(
-              ErrorCode.REFUSED,
-              "a "
-                  + session.role().map(Role::toString).orElse("peer without a role")
-                  + " (at "
-                  + session.remote
-                  + ") may not call "
-                  + call.getMethodDescriptor().getFullMethodName(),
-              "correct the address in its configuration");
-      log.warn("{}", refusal.oneLine());
-      return Failures.toStatus(refusal);
+      return calls.start(
+          call, admitted -> Contexts.interceptCall(context, admitted, headers, next));
     }
 
     private static <A, B> ServerCall.Listener<A> refuse(ServerCall<A, B> call, Status status) {

@@ -9,13 +9,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerTransportFilter;
 import io.kurve.core.Release;
-import io.kurve.protocol.handshake.Role;
-import io.kurve.protocol.v1.Address;
-import io.kurve.protocol.v1.HeartbeatRequest;
-import io.kurve.protocol.v1.MetaserverHeartbeatRequest;
 import io.kurve.protocol.v1.Nothing;
-import io.kurve.protocol.v1.RenewRequest;
-import io.kurve.protocol.v1.ReportHostRequest;
 import io.kurve.protocol.v1.VersionList;
 import io.kurve.protocol.v1.VersionsGrpc;
 import java.util.List;
@@ -37,9 +31,6 @@ final class VersionService extends ServerTransportFilter implements ServerInterc
 
   /** The version of all releases that lack the header and this service. */
   static final String UNREPORTED = "0.1.0";
-
-  static final String CHUNKSERVER = "chunkserver";
-  private static final String VOLUME_HOST = "volume-host";
 
   private static final Attributes.Key<Connection> CONNECTION =
       Attributes.Key.create("kurve-caller");
@@ -97,20 +88,9 @@ final class VersionService extends ServerTransportFilter implements ServerInterc
     private volatile Optional<VersionList.Server> caller = Optional.empty();
 
     void observe(Object request, String version) {
-      switch (request) {
-        case HeartbeatRequest heartbeat ->
-            identify(
-                CHUNKSERVER, Long.toString(heartbeat.getReplica().getChunkserverId()), version);
-        case MetaserverHeartbeatRequest heartbeat -> {
-          Address address = heartbeat.getMetaserver().getAddress();
-          identify("metaserver", address.getHost() + ":" + address.getPort(), version);
-        }
-        case ReportHostRequest report -> identify(VOLUME_HOST, report.getHost(), version);
-        // Embedded clients and metaservers renew attachments too.
-        case RenewRequest renewal when ServerSession.isCalledBy(Role.VOLUME_HOST) ->
-            identify(VOLUME_HOST, renewal.getHost(), version);
-        default -> {}
-      }
+      Reporter.of(request)
+          .filter(Reporter::isServer)
+          .ifPresent(server -> identify(server.role(), server.name(), version));
     }
 
     private void identify(String role, String name, String version) {

@@ -48,7 +48,7 @@ public final class VersionSurvey {
     List<ServerVersion> known = new ArrayList<>();
     Map<String, String> versionsById = new HashMap<>();
     for (ServerVersion server : reported) {
-      if (server.role().equals(VersionService.CHUNKSERVER)) {
+      if (server.role().equals(Reporter.CHUNKSERVER)) {
         versionsById.put(server.name(), server.version());
       } else {
         known.add(server);
@@ -59,9 +59,9 @@ public final class VersionSurvey {
       String version = versionsById.get(Long.toString(disk.replica().chunkserver().value()));
       String name = disk.server() + "/" + disk.diskName();
       if (version != null) {
-        known.add(new ServerVersion(VersionService.CHUNKSERVER, name, version));
+        known.add(new ServerVersion(Reporter.CHUNKSERVER, name, version));
       } else if (disk.state() == DiskState.ONLINE) {
-        parts.add(ask(VersionService.CHUNKSERVER, name, disk.addresses().control()));
+        parts.add(ask(Reporter.CHUNKSERVER, name, disk.addresses().control()));
       }
     }
     parts.add(CompletableFuture.completedFuture(known));

@@ -14,6 +14,7 @@ import io.netty.channel.EventLoop;
 final class CallConnection extends AcceptedConnection {
   private final FrameConnection connection;
   private final Outbox outbox;
+  private final Peer peer;
   private final CallHandler handler;
 
   CallConnection(
@@ -25,11 +26,12 @@ final class CallConnection extends AcceptedConnection {
     super(connection, peer, config.silenceTime());
     this.connection = connection;
     this.outbox = new Outbox(loop, connection::flush);
+    this.peer = peer;
     this.handler = handler;
   }
 
   @Override
-  protected void channelRead0(ChannelHandlerContext context, Frame frame) {
+  void receive(ChannelHandlerContext context, Frame frame) {
     long correlation = frame.correlation();
     if (frame.type() == FrameType.PING) {
       connection.send(Frame.of(FrameType.PONG, correlation, new byte[0]));
@@ -40,7 +42,7 @@ final class CallConnection extends AcceptedConnection {
     }
     var _ =
         handler
-            .handle(CallFrames.message(frame))
+            .handle(peer, CallFrames.message(frame))
             .thenAccept(reply ->
                 send(new Frame(FrameType.CALL_REPLY, correlation, CallFrames.header(reply), reply)))
             .exceptionally(failure -> {

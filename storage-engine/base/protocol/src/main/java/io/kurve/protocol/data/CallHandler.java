@@ -1,5 +1,6 @@
 package io.kurve.protocol.data;
 
+import io.kurve.protocol.handshake.Peer;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;
 
@@ -11,5 +12,5 @@ public interface CallHandler {
    *
    * @param request a heap buffer that belongs to the handler
    */
-  CompletionStage<ByteBuffer> handle(ByteBuffer request);
+  CompletionStage<ByteBuffer> handle(Peer caller, ByteBuffer request);
 }

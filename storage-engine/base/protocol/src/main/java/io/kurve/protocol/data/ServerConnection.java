@@ -18,7 +18,7 @@ import io.kurve.protocol.frame.FrameType;
 import io.kurve.protocol.frame.Outbox;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Peer;
-import io.kurve.protocol.handshake.Purpose;
+import io.kurve.protocol.handshake.Rights;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoop;
@@ -76,14 +76,14 @@ final class ServerConnection extends AcceptedConnection {
 
   /** Empty for all but registered chunkservers. */
   static Optional<PeerHandler.Sender> sender(Peer peer) {
-    return Purpose.PEER_MESSAGES.isFor(peer.role())
+    return Rights.allows(peer, Rights.frame(FrameType.PEER_REQUEST))
         ? peer.replica()
             .flatMap(r -> peer.generation().map(start -> new PeerHandler.Sender(r, start)))
         : Optional.empty();
   }
 
   @Override
-  protected void channelRead0(ChannelHandlerContext context, Frame frame) {
+  void receive(ChannelHandlerContext context, Frame frame) {
     switch (frame.type()) {
       case PING -> connection.send(Frame.of(FrameType.PONG, frame.correlation(), new byte[0]));
       case DATA_REQUEST -> data(frame);

@@ -71,6 +71,7 @@ import java.util.concurrent.CompletionStage;
 
 /** Writes down what it was asked and answers with the samples. */
 final class FakeControl {
+  volatile List<VolumeUse> volumeList = List.of(Samples.USE);
   final RecordedCalls fileSystems = new RecordedCalls();
   final RecordedCalls snapshots = new RecordedCalls();
 
@@ -137,7 +138,7 @@ final class FakeControl {
 
     @Override
     public CompletionStage<List<VolumeUse>> list() {
-      return answer(List.of(Samples.USE));
+      return answer(volumeList);
     }
 
     @Override

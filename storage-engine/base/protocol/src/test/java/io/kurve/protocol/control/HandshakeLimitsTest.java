@@ -9,8 +9,6 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
-import io.kurve.core.failure.ErrorCode;
-import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
@@ -22,9 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -94,7 +90,7 @@ class HandshakeLimitsTest {
   }
 
   @Test
-  void handshakesThatNobodyEndsAreBoundedAndMakeRoomWhenTheyAreGone() throws Exception {
+  void handshakesThatNobodyEndsAreBoundedAndKeepNoMemberOut() throws Exception {
     List<Begun> begun = new ArrayList<>();
     for (int i = 0; i <= AT_ONCE; i++) {
       begun.add(begin(within(ServerSession.LONGEST_HANDSHAKE)));
@@ -109,27 +105,9 @@ class HandshakeLimitsTest {
             Identity.of(Samples.CLUSTER, key, Role.CLI),
             MdsClientConfig.defaults());
     open.add(member);
-    assertThat(refusal(member)).contains(ErrorCode.OVERLOAD);
     assertThat(begun.stream().filter(each -> each.end().isDone())).hasSize(1);
-
-    begun.forEach(each -> each.call().cancel("the test has seen enough", null));
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    while (refusal(member).isPresent()) {
-      assertThat(System.nanoTime()).as("handshakes are possible again").isLessThan(deadline);
-    }
-  }
-
-  /** Empty when it was served. */
-  private static Optional<ErrorCode> refusal(MdsClient member) throws Exception {
-    try {
-      var _ = member.inspection().status().toCompletableFuture().get(10, TimeUnit.SECONDS);
-      return Optional.empty();
-    } catch (ExecutionException failed) {
-      if (failed.getCause() instanceof KurveException refused) {
-        return Optional.of(refused.code());
-      }
-      throw failed;
-    }
+    assertThat(member.inspection().status().toCompletableFuture().get(10, TimeUnit.SECONDS))
+        .isEqualTo(Samples.STATUS);
   }
 
   @Test

@@ -91,7 +91,7 @@ final class HealthServiceTest extends ControlFixture {
 
     Object refusal = get(CompletableFuture.anyOf(ends.toArray(CompletableFuture<?>[]::new)));
 
-    assertThat(refusal).asString().contains("too many connections");
+    assertThat(refusal).asString().contains("the request did not arrive");
     assertThat(get(client(identity(Role.CLI), address).inspection().status())).isNotNull();
     assertThat(ends).filteredOn(CompletableFuture::isDone).hasSize(1);
   }

@@ -243,7 +243,7 @@ final class TlsFramesTest {
           DataServer.forCalls(
               DataServerConfig.on(DataPlane.ANY_PORT),
               Identity.of(DataPlane.CLUSTER, required(role), Role.CLIENT),
-              CompletableFuture::completedFuture,
+              (_, request) -> CompletableFuture.completedFuture(request),
               plane.metrics)) {
         CompletableFuture<ByteBuffer> reply =
             client(required(CertificateRole.NODE))

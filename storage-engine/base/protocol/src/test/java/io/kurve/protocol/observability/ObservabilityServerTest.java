@@ -34,7 +34,7 @@ class ObservabilityServerTest {
   }
 
   @Test
-  void s10ProbesAndScrapesSucceedDuring256StalledRequests() throws Exception {
+  void ruleS10ProbesAndScrapesSucceedDuring256StalledRequests() throws Exception {
     CollectorRegistry registry = new CollectorRegistry();
     Counter counter =
         Counter.build("kurve_sample_total", "A sample.").labelNames("id").register(registry);
