@@ -11,6 +11,7 @@ import io.kurve.cli.command.DashboardCommand;
 import io.kurve.cli.command.DiskCommand;
 import io.kurve.cli.command.FsCommand;
 import io.kurve.cli.command.MakeCertificatesCommand;
+import io.kurve.cli.command.MasterKeyCommand;
 import io.kurve.cli.command.MetadataCommand;
 import io.kurve.cli.command.PathConverter;
 import io.kurve.cli.command.PlaygroundCommand;
@@ -119,6 +120,7 @@ public final class KurveCli {
             new FsCommand(session),
             new DiskCommand(session),
             new PoolCommand(session),
+            new MasterKeyCommand(session),
             new ClusterCommand(session),
             new DashboardCommand(session),
             new ScrubCommand(session),

@@ -19,6 +19,7 @@ import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
+import io.kurve.core.metadata.MasterKeyUse;
 import io.kurve.core.metadata.MountService;
 import io.kurve.core.metadata.Pools;
 import io.kurve.core.metadata.Provisioning;
@@ -64,6 +65,7 @@ final class FakeConnections implements Connections, Connections.Cluster {
   VolumePolicy policy = VolumePolicy.STANDARD;
   RebuildLimits rebuildLimits = RebuildLimits.NONE;
   final List<Attachment> attachments = new ArrayList<>();
+  final List<MasterKeyUse> masterKeys = new ArrayList<>();
   final List<String> changes = new ArrayList<>();
   final FakeSnapshots snapshots = new FakeSnapshots(this);
   final FakeScrub scrub = new FakeScrub();
@@ -292,6 +294,11 @@ final class FakeConnections implements Connections, Connections.Cluster {
   public void close() {}
 
   private final class Volumes implements VolumeAdmin {
+    @Override
+    public CompletionStage<List<MasterKeyUse>> masterKeys() {
+      return CompletableFuture.completedFuture(masterKeys);
+    }
+
     @Override
     public CompletionStage<Volume> create(String requestId, NewVolume wanted) {
       if (full) {

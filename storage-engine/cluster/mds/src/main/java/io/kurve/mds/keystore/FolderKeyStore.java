@@ -12,10 +12,12 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 
@@ -27,6 +29,7 @@ public final class FolderKeyStore implements MasterKeyStore {
   private final Executor executor;
   private final Semaphore calls = new Semaphore(MAX_CALLS);
   private final SecureRandom random = new SecureRandom();
+  private final Map<MasterKeyName, VaultClient> vaults = new ConcurrentHashMap<>();
 
   /**
    * @param folder empty for an MDS without master keys
@@ -91,6 +94,22 @@ public final class FolderKeyStore implements MasterKeyStore {
                 "master key " + name + " is missing: the MDS has no master keys",
                 "start the MDS with --master-keys; on Kubernetes, add the key to `spec.masterKeys`"));
     MasterKeyFolder.Entry entry = keys.entry(name);
+    if (entry.inVault() && !entry.versions().isEmpty()) {
+      throw unavailable(
+          "master key %s has both version files and Vault settings in %s"
+              .formatted(name, keys.path()),
+          "give the newer of the two keys another name");
+    }
+    if (entry.inVault()) {
+      VaultSettings settings = VaultSettings.read(keys.vaultFile(name), name);
+      return new TransitWrapper(
+          name,
+          settings,
+          vaults.compute(
+              name,
+              (_, known) ->
+                  known != null && known.uses(settings) ? known : new VaultClient(name, settings)));
+    }
     if (entry.versions().isEmpty()) {
       throw unavailable(
           "master key %s is missing in %s".formatted(name, keys.path()),

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 /** One master key. The methods block, and throw KEY_UNAVAILABLE. */
-sealed interface Wrapper permits FileWrapper {
+sealed interface Wrapper permits FileWrapper, TransitWrapper {
   int newestVersion() throws IOException;
 
   /** Wraps with the newest version. */

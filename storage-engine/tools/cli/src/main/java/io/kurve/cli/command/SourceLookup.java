@@ -7,14 +7,19 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metadata.Volume;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the volume or snapshot that a snapshot or clone command names. */
 record SourceLookup(Connections.Cluster servers) {
   VolumeId volume(String name) {
+    return info(name).id();
+  }
+
+  Volume info(String name) {
     try {
-      return call(servers.volumes().info(name)).volume().id();
+      return call(servers.volumes().info(name)).volume();
     } catch (KurveException failure) {
       if (failure.code() == ErrorCode.NOT_FOUND && isFileSystem(name)) {
         throw new KurveException(

@@ -146,8 +146,15 @@ public final class VolumeCommand {
           view.originText(),
           VolumeView.hosts(all.get(i)));
     }
-    return (hasPools ? table.column("POOL", views.stream().map(VolumeView::pool).toList()) : table)
-        .toString();
+    if (hasPools) {
+      table = table.column("POOL", views.stream().map(VolumeView::pool).toList());
+    }
+    if (views.stream().anyMatch(view -> view.masterKey().isPresent())) {
+      table =
+          table.column(
+              "MASTER KEY", views.stream().map(view -> view.masterKey().orElse("-")).toList());
+    }
+    return table.toString();
   }
 
   @Command(

@@ -5,6 +5,7 @@ import io.kurve.cli.output.Console;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Attachment;
+import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Snapshots.CloneOrigin;
 import io.kurve.core.metadata.Snapshots.NewClone;
 import io.kurve.core.metadata.Snapshots.Source;
@@ -12,6 +13,7 @@ import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.text.Table;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Moment;
@@ -45,7 +47,8 @@ record VolumeView(
     Optional<Long> allocatedBytes,
     String pool,
     long iopsLimit,
-    long bandwidthLimitBytes) {
+    long bandwidthLimitBytes,
+    Optional<String> masterKey) {
 
   /** The arguments of {@code kurve volume create}. */
   static final class CreateOptions {
@@ -87,6 +90,12 @@ record VolumeView(
 
     @Mixin private PoolOption pool = new PoolOption();
 
+    @Option(
+        names = "--master-key",
+        paramLabel = "NAME",
+        description = "encrypt the volume under this master key; a clone always has its source's")
+    private @Nullable String masterKey;
+
     /** Empty unless the options ask for a clone. */
     Optional<NewClone> toClone(Supplier<SourceLookup> lookup, Console console) {
       if (snapshotId != null && (from == null || !from.contains("@"))) {
@@ -100,11 +109,7 @@ record VolumeView(
       }
       Optional<Long> bytes =
           Optional.ofNullable(size).map(wanted -> VolumeSizes.rounded(name, wanted, console));
-      Source source =
-          from.contains("@")
-              ? new Source.OfSnapshot(
-                  lookup.get().snapshot(SnapshotName.parse(from), snapshotId).id())
-              : new Source.OfVolume(lookup.get().volume(from));
+      Source source = source(from, lookup.get());
       return Optional.of(
           new NewClone(
               name,
@@ -113,6 +118,31 @@ record VolumeView(
               shared ? Optional.of(true) : Optional.empty(),
               Optional.empty(),
               pool.given()));
+    }
+
+    private Source source(String text, SourceLookup lookup) {
+      if (text.contains("@")) {
+        Snapshot snapshot = lookup.snapshot(SnapshotName.parse(text), snapshotId);
+        requireSameKey(text, snapshot.masterKey());
+        return new Source.OfSnapshot(snapshot.id());
+      }
+      Volume volume = lookup.info(text);
+      requireSameKey(text, volume.masterKey());
+      return new Source.OfVolume(volume.id());
+    }
+
+    private void requireSameKey(String source, Optional<MasterKeyName> ofSource) {
+      if (masterKey().isPresent() && !masterKey().equals(ofSource)) {
+        throw invalid(
+            "a clone has the encryption of its source, and "
+                + source
+                + ofSource.map(key -> " has master key " + key).orElse(" is not encrypted"),
+            "omit --master-key, or back the source up and restore the backup with this master key");
+      }
+    }
+
+    private Optional<MasterKeyName> masterKey() {
+      return Optional.ofNullable(masterKey).map(MasterKeyName::parse);
     }
 
     NewVolume toRequest(Console console, Supplier<Connections.Cluster> cluster) {
@@ -127,7 +157,12 @@ record VolumeView(
                 .formatted(name, SHARED_BLOCK_BYTES, wanted));
       }
       return new NewVolume(
-          name, bytes, shared ? SHARED_BLOCK_BYTES : wanted, shared, pool.existing(cluster));
+          name,
+          bytes,
+          shared ? SHARED_BLOCK_BYTES : wanted,
+          shared,
+          pool.existing(cluster),
+          masterKey());
     }
 
     private static KurveException invalid(String text, String cure) {
@@ -166,7 +201,8 @@ record VolumeView(
         usage.map(SpaceUsage.OfVolume::allocatedBytes),
         volume.pool(),
         volume.limits().iops(),
-        volume.limits().bytesPerSecond());
+        volume.limits().bytesPerSecond(),
+        volume.masterKey().map(MasterKeyName::value));
   }
 
   /** A deleted snapshot has only its volume's name, which after a rollback is this volume's. */
@@ -187,6 +223,7 @@ record VolumeView(
         .row("allocated", Details.sizeText(allocatedBytes))
         .row("origin", originText())
         .row("pool", pool)
+        .row("master key", masterKey.orElse("none (not encrypted)"))
         .row("limits", volume.limits().toHuman() + (use.throttled() ? " (throttled now)" : ""))
         .row("block size", volume.logicalBlockBytes())
         .row("shared", volume.shared() ? "yes" : "no")

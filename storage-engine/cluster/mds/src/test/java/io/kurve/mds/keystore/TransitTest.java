@@ -1,0 +1,138 @@
+package io.kurve.mds.keystore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kurve.core.security.WrappedKey;
+import io.kurve.mds.keystore.FakeVault.Answer;
+import java.io.IOException;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The settings, logins and failures of a transit key. {@link RealVaultTest} has the protocol. */
+class TransitTest extends KeyStoreFixture {
+  private final FakeVault vault = new FakeVault();
+
+  TransitTest() throws IOException {}
+
+  @AfterEach
+  void stopVault() {
+    vault.close();
+  }
+
+  private void configure(String lines) throws IOException {
+    write("prod.token", "token-1\n");
+    write("prod.vault", "# The production key.\naddress = " + vault.address() + "/\n" + lines);
+  }
+
+  @Test
+  void aRotationInVaultIsFollowed() throws IOException {
+    configure("token-file=prod.token\nmount=keys/transit\nkey=kurve\nnamespace=team/");
+    WrappedKey first = await(store.generate(NAME));
+
+    vault.version = 2;
+
+    assertThat(await(store.newestVersion(NAME))).isEqualTo(2);
+    WrappedKey second = await(store.rewrap(first));
+    assertThat(second.version()).isEqualTo(2);
+    assertThat(await(store.unwrap(second))).isEqualTo(await(store.unwrap(first)));
+    assertThat(vault.requests).allMatch(path -> path.matches("team/v1/keys/transit/\\w+/kurve"));
+  }
+
+  @Test
+  void theTokenFileIsReadAgain() throws IOException {
+    configure("token-file=prod.token");
+    vault.token = "token-2";
+    assertThat(refusal(store.generate(NAME)))
+        .contains("permission denied", "renew")
+        .doesNotContain("token-1");
+
+    write("prod.token", "token-2");
+
+    assertThat(await(store.generate(NAME)).version()).isOne();
+  }
+
+  @Test
+  void aKubernetesLoginIsRepeatedOnlyWhenItsTokenHasExpired() throws IOException {
+    configure("kubernetes-role=kurve\nkubernetes-token-file=account");
+    write("account", "account");
+    WrappedKey key = await(store.generate(NAME));
+
+    vault.token = "token-2";
+    await(store.unwrap(key));
+
+    assertThat(vault.requests).filteredOn("/v1/auth/kubernetes/login"::equals).hasSize(2);
+    vault.token = "token-3";
+    write("account", "stranger");
+    assertThat(refusal(store.unwrap(key))).contains("service account").doesNotContain("stranger");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "503|{\"errors\":[\"Vault is sealed\"]}|Vault is sealed",
+        "404|{\"errors\":[]}|restore the transit key",
+        "307|moved|HTTP 307",
+        "200|<html>secret|without a valid /data/plaintext",
+        "200|{\"data\":{\"plaintext\":\"secret\"}}|without a valid /data/plaintext"
+      })
+  void ruleS13EveryOtherAnswerIsOneClearError(int status, String body, String expected)
+      throws IOException {
+    configure("token-file=prod.token");
+    WrappedKey key = await(store.generate(NAME));
+
+    vault.fixedAnswer = Optional.of(new Answer(status, body));
+
+    assertThat(refusal(store.unwrap(key)))
+        .contains("master key prod", vault.address(), expected)
+        .doesNotContain("secret");
+  }
+
+  @Test
+  void aStalledAnswerTimesOut() throws IOException {
+    configure("token-file=prod.token");
+    vault.stalls = true;
+
+    assertThat(refusal(store.generate(NAME))).contains("did not answer");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "token=secret|line 3 is not a setting",
+        "secret|line 3 is not a setting",
+        "address=secret|address is set twice",
+        "key=prod|either token-file or kubernetes-role",
+        "key=../secret|key is not a name",
+        "token-file=absent|can't be read",
+        "token-file=prod.vault|does not hold a token",
+        "token-file=prod.token;ca-file=prod.token|holds no certificate"
+      })
+  void badSettingsAreExplainedWithoutACall(String lines, String expected) throws IOException {
+    configure(lines.replace(';', '\n'));
+
+    assertThat(refusal(store.generate(NAME))).contains(expected).doesNotContain("secret");
+    assertThat(vault.requests).isEmpty();
+  }
+
+  @Test
+  void aNameWithBothFilesAndSettingsIsRefused() throws IOException {
+    configure("token-file=prod.token");
+    write("prod.1", "11".repeat(32));
+
+    assertThat(refusal(store.generate(NAME))).contains("both version files and Vault settings");
+  }
+
+  @Test
+  void plainHttpIsOnlyForLoopback() throws IOException {
+    write("prod.vault", "address=http://vault.invalid:8200\ntoken-file=prod.token");
+
+    assertThatThrownBy(() -> VaultSettings.read(folder.resolve("prod.vault"), NAME))
+        .hasMessageContaining("without TLS");
+  }
+}
