@@ -279,6 +279,9 @@ final class ArchitectureTest {
               "io.kurve.diagnosis..",
               "io.kurve.playground..",
               "io.kurve.operator..")
+          // ADR 186
+          .and()
+          .doNotHaveFullyQualifiedName("io.kurve.mds.keystore.VaultJson")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("picocli..", "com.fasterxml..")

@@ -1057,6 +1057,15 @@ enum RuleBug {
       "ruleS14ABackupWithoutAKeyIsRefusedBeforeItWritesAnything",
       "Expecting code to raise a throwable"),
 
+  KEYS_OF_GRANTS_NOT_RECOVERED(
+      "mds",
+      "recovery/Survey",
+      "admission.key().isPresent()",
+      "admission.key().isEmpty()",
+      "EncryptedVolumesTest",
+      "ruleS13OlderMetadataLosesTheKeyOfNoNewerVolume",
+      "the key of recovered-"),
+
   SERVER_OF_ANY_ROLE_ACCEPTED(
       "protocol",
       "tls/PeerTrust",

@@ -23,13 +23,15 @@ final class MasterKeyIT {
       String export = folder.resolve("export").toString();
       playground.json("metadata", "export", export);
       Path first = Path.of(playground.json("master-key", "create", "prod").get("file").asText());
-      JsonNode volume = playground.json("volume", "create", "db", "--size", "16MiB", "--master-key", "prod");
+      JsonNode volume =
+          playground.json("volume", "create", "db", "--size", "16MiB", "--master-key", "prod");
       playground.json("volume", "attach", "db");
       DeviceImage image = new DeviceImage(16 * MIB);
       image.write(Path.of("/dev/kurve/db"), 0, MIB);
 
       Path second = Path.of(playground.json("master-key", "rotate", "prod").get("file").asText());
-      Deadline.await("the end of the rotation", () -> prod(playground).get("rewrapping").asInt() == 0);
+      Deadline.await(
+          "the end of the rotation", () -> prod(playground).get("rewrapping").asInt() == 0);
       assertThat(prod(playground).at("/in_use/0/version").asInt()).isEqualTo(2);
       Files.delete(first);
 

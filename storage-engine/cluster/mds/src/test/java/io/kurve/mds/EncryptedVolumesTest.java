@@ -291,6 +291,7 @@ class EncryptedVolumesTest {
   private DataKey keyOf(String name) {
     Opened opened = open(name);
     close(opened);
+    assertThat(opened.key()).as("the key of " + name).isPresent();
     return opened.key().orElseThrow();
   }
 
