@@ -260,6 +260,14 @@ groups:
           summary: A recovery point is overdue.
           description: In cluster {{ $labels.kurve_cluster }}, {{ $value }} of the file systems in S3 lack a recent recovery point.
           runbook_url: docs/RUNBOOK.md#kurverecoverypointoverdue
+      - alert: KurveCertificateOverdue
+        expr: sum by (kurve_cluster) (kurve_tls_certificate_overdue) > 0
+        for: 1h
+        labels: {severity: critical}
+        annotations:
+          summary: TLS certificates have not been renewed.
+          description: In cluster {{ $labels.kurve_cluster }}, the certificates of {{ $value }} of the servers expire within 21 days.
+          runbook_url: docs/RUNBOOK.md#kurvecertificateoverdue
       - alert: KurveScheduleSelectsNothing
         expr: min by (kurve_cluster, schedule) (last_over_time(kurve_schedule_selects_nothing[5m])) > 0
         for: 15m

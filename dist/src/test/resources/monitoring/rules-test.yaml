@@ -549,6 +549,23 @@ tests:
               runbook_url: docs/RUNBOOK.md#kurverecoverypointoverdue
       - {alertname: KurveRecoveryPointOverdue, eval_time: 4m, exp_alerts: []}
 
+  - name: an overdue certificate fires until it is renewed
+    interval: 1m
+    input_series:
+      - {series: 'kurve_tls_certificate_overdue{kurve_cluster="a", pod="one"}', values: 1+0x70 0}
+      - {series: 'kurve_tls_certificate_overdue{kurve_cluster="a", pod="two"}', values: 0+0x71}
+    alert_rule_test:
+      - {alertname: KurveCertificateOverdue, eval_time: 59m, exp_alerts: []}
+      - alertname: KurveCertificateOverdue
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: {severity: critical, kurve_cluster: a}
+            exp_annotations:
+              summary: TLS certificates have not been renewed.
+              description: In cluster a, the certificates of 1 of the servers expire within 21 days.
+              runbook_url: docs/RUNBOOK.md#kurvecertificateoverdue
+      - {alertname: KurveCertificateOverdue, eval_time: 71m, exp_alerts: []}
+
   - name: stuck uploads fire, and a busy mount does not
     interval: 1m
     input_series:

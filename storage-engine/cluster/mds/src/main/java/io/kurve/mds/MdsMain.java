@@ -19,6 +19,7 @@ import io.kurve.protocol.control.ControlServer;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.observability.ObservabilityServer;
+import io.kurve.protocol.observability.TlsMetrics;
 import io.prometheus.client.CollectorRegistry;
 import io.prometheus.client.hotspot.DefaultExports;
 import java.io.IOException;
@@ -68,6 +69,7 @@ public final class MdsMain {
             Role.MDS);
     CollectorRegistry registry = new CollectorRegistry();
     DefaultExports.register(registry);
+    registry.register(new TlsMetrics(self::tlsState));
     MetastoreOpening opening = new MetastoreOpening(arguments.metastore(), arguments.cluster());
     MetaStore store = opening.open(faults);
     opening.check(store, arguments.bootstrap());

@@ -33,6 +33,7 @@ import io.kurve.protocol.data.WireMetrics;
 import io.kurve.protocol.handshake.Credentials;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.observability.ObservabilityServer;
+import io.kurve.protocol.observability.TlsMetrics;
 import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
 import java.time.Duration;
@@ -105,6 +106,7 @@ public final class Chunkserver implements AutoCloseable {
     StoreId storeId = store.chunks().identity().store();
     this.identity =
         Identity.ofStore(config.cluster(), credentials, storeId, store.chunks().generation());
+    registry.register(new TlsMetrics(identity::tlsState));
     this.pools = new Pools(faults);
     ChunkserverConfig.Ports ports = config.ports();
     this.dataServer =

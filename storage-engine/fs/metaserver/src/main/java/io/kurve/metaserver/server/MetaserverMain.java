@@ -25,6 +25,7 @@ import io.kurve.protocol.handshake.CredentialFiles;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.observability.ObservabilityServer;
+import io.kurve.protocol.observability.TlsMetrics;
 import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,6 +51,10 @@ public final class MetaserverMain {
       Option.port("--port", "the port for volume hosts").required();
   private static final Option<Integer> METRICS_PORT =
       Option.port("--metrics-port", "the port of /metrics, /healthz and /readyz").required();
+  private static final Option<String> PUBLISHED_ONLY =
+      Option.flag(
+          "--published-only",
+          "let node certificates use only the file systems that Kubernetes has published");
   private static final Option<Path> READY_FILE =
       Option.path("--ready-file", "FILE", "receives the address once the metaserver listens");
 
@@ -81,6 +86,7 @@ public final class MetaserverMain {
               BIND,
               PORT,
               METRICS_PORT,
+              PUBLISHED_ONLY,
               READY_FILE,
               RECOVERY_POINTS,
               RECOVERY_POINT_KEY_FILE));
@@ -102,6 +108,7 @@ public final class MetaserverMain {
             Role.CLIENT);
     FaultHandler faults = MetaserverMain::halt;
     CollectorRegistry registry = new CollectorRegistry();
+    registry.register(new TlsMetrics(identity::tlsState));
     String name = "metaserver-" + UUID.randomUUID();
     MdsClient mds = new MdsClient(line.get(MDS), identity, MdsClientConfig.defaults());
     Loops loops =
@@ -132,7 +139,9 @@ public final class MetaserverMain {
         DataServer.forCalls(
             DataServerConfig.on(new HostAndPort(line.get(BIND), line.get(PORT))),
             identity,
-            new MetaserverEndpoint(assignments),
+            line.has(PUBLISHED_ONLY)
+                ? MetaserverEndpoint.publishedOnly(assignments, System::nanoTime)
+                : new MetaserverEndpoint(assignments),
             // The client of the volumes has registered the same names.
             new WireMetrics(new CollectorRegistry()));
     Heartbeats heartbeats =

@@ -33,6 +33,7 @@ import io.kurve.protocol.handshake.Credentials;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.observability.ObservabilityServer;
+import io.kurve.protocol.observability.TlsMetrics;
 import io.prometheus.client.CollectorRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -106,6 +107,7 @@ final class VolumeHostProcess implements AutoCloseable {
     Credentials credentials =
         arguments.credentials().loadForServer(arguments.clusterId(), CertificateRole.NODE);
     Identity identity = Identity.of(arguments.clusterId(), credentials, Role.VOLUME_HOST);
+    registry.register(new TlsMetrics(identity::tlsState));
     MdsClient mds = part(new MdsClient(arguments.mds(), identity, MdsClientConfig.defaults()));
     KurveClient client =
         part(
