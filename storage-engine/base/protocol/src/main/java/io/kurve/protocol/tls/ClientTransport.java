@@ -124,7 +124,7 @@ public final class ClientTransport {
           cause);
     }
     return unavailable(
-        "the server does not speak TLS, or does not accept this process's certificate",
+        "the server is stopping, does not speak TLS, or does not accept this process's certificate",
         "check that the server runs with --tls-dir and trusts this certificate's CA; its log has"
             + " the reason",
         cause);

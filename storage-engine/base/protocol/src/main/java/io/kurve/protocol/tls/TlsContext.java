@@ -116,7 +116,7 @@ final class TlsContext {
   }
 
   SslHandler serverHandler(ByteBufAllocator allocator) {
-    SslHandler handler = server.newHandler(allocator);
+    SslHandler handler = handler(server, allocator);
     if (handler.engine() instanceof ReferenceCountedOpenSslEngine engine) {
       SSL.setOptions(engine.sslPointer(), SSL.SSL_OP_NO_TICKET);
     }
@@ -125,7 +125,14 @@ final class TlsContext {
 
   /** The engine is not told the server's address, so it never finds a session to resume. */
   SslHandler clientHandler(ByteBufAllocator allocator, CertificateRole expected) {
-    return clients.computeIfAbsent(expected, this::client).newHandler(allocator);
+    return handler(clients.computeIfAbsent(expected, this::client), allocator);
+  }
+
+  private static SslHandler handler(SslContext context, ByteBufAllocator allocator) {
+    SslHandler handler = context.newHandler(allocator);
+    // By default, closing a connection to a dead peer would keep its requests waiting for 3 s.
+    handler.setCloseNotifyFlushTimeoutMillis(100);
+    return handler;
   }
 
   private SslContext client(CertificateRole expected) {

@@ -3,6 +3,8 @@ package io.kurve.protocol.control;
 import static io.kurve.protocol.tls.TestAuthority.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.HostAndPort;
@@ -12,11 +14,16 @@ import io.kurve.protocol.handshake.Credentials;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.tls.TestAuthority;
+import io.kurve.protocol.v1.health.HealthCheckRequest;
+import io.kurve.protocol.v1.health.HealthCheckResponse;
+import io.kurve.protocol.v1.health.HealthGrpc;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class TlsControlTest extends ControlFixture {
@@ -92,6 +99,37 @@ final class TlsControlTest extends ControlFixture {
     Identity admin = Identity.of(Samples.CLUSTER, required(CertificateRole.ADMIN), Role.CLI);
 
     assertThat(works(client(admin, expired, mds(required(CertificateRole.MDS))))).isTrue();
+  }
+
+  @Test
+  void healthChecksStayPlainWhenTlsIsRequired() throws Exception {
+    HostAndPort mds = mds(required(CertificateRole.MDS));
+    ManagedChannel plain =
+        NettyChannelBuilder.forAddress(mds.host(), mds.port())
+            .proxyDetector(_ -> null)
+            .usePlaintext()
+            .build();
+    var _ = opened(plain::shutdownNow);
+
+    assertThat(
+            HealthGrpc.newBlockingStub(plain)
+                .check(HealthCheckRequest.getDefaultInstance())
+                .getStatus())
+        .isEqualTo(HealthCheckResponse.ServingStatus.SERVING);
+  }
+
+  @Test
+  @Tag("long")
+  void aCallerThatStallsBeforeOrInTheTlsHandshakeIsClosed() throws Exception {
+    HostAndPort mds = mds(required(CertificateRole.MDS));
+    try (Socket silent = new Socket(mds.host(), mds.port());
+        Socket stalled = new Socket(mds.host(), mds.port())) {
+      stalled.getOutputStream().write(0x16);
+      for (Socket socket : List.of(silent, stalled)) {
+        socket.setSoTimeout(60_000);
+        assertThat(socket.getInputStream().readAllBytes()).hasSizeLessThan(100);
+      }
+    }
   }
 
   @Test
