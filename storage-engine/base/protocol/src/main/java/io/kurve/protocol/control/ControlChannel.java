@@ -131,7 +131,9 @@ final class ControlChannel implements AutoCloseable {
   }
 
   private Dialled dial() {
-    ClientTransport transport = self.credentials().transportTo(serverRole, server);
+    ClientTransport transport =
+        new ClientTransport(
+            self.credentials().tls(), self.credentials().key().isPresent(), serverRole, server);
     NettyChannelBuilder configured = configured(builder.get());
     if (transport.canBecomeOutdated()) {
       GrpcTransports.dial(configured, transport);

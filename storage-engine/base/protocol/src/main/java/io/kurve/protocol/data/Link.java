@@ -251,7 +251,11 @@ final class Link {
     CertificateRole expected =
         target.store().isPresent() ? CertificateRole.CHUNKSERVER : CertificateRole.METASERVER;
     ClientTransport transport =
-        self.credentials().transportTo(expected, target.address().toString());
+        new ClientTransport(
+            self.credentials().tls(),
+            self.credentials().key().isPresent(),
+            expected,
+            target.address().toString());
     new Bootstrap()
         .group(loop)
         .channel(loops.channel())

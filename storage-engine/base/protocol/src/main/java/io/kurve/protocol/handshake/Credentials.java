@@ -1,7 +1,5 @@
 package io.kurve.protocol.handshake;
 
-import io.kurve.core.security.CertificateRole;
-import io.kurve.protocol.tls.ClientTransport;
 import io.kurve.protocol.tls.TlsCredentials;
 import java.util.Optional;
 
@@ -19,10 +17,5 @@ public record Credentials(Optional<ClusterKey> key, Optional<TlsCredentials> tls
 
   public static Credentials of(TlsCredentials tls) {
     return new Credentials(Optional.empty(), Optional.of(tls));
-  }
-
-  /** Chooses the transport for a new connection to a server that must have the given role. */
-  public ClientTransport transportTo(CertificateRole expected, String server) {
-    return new ClientTransport(tls, key.isPresent(), expected, server);
   }
 }

@@ -1,7 +1,5 @@
 package io.kurve.protocol.tls;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.security.CertificateRole;
 import io.kurve.core.security.TlsMode;
@@ -10,6 +8,7 @@ import io.kurve.pki.Issued;
 import io.kurve.pki.RoleFolder;
 import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Credentials;
+import io.kurve.testkit.log.Conditions;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +19,6 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -134,11 +132,16 @@ public final class TestAuthority {
   }
 
   /** Polls until the condition holds. The limit only detects a hang. */
-  public static void await(String what, Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(40);
-    while (!condition.call()) {
-      assertThat(System.nanoTime() - deadline).as("waiting for " + what).isNegative();
-      Thread.sleep(10);
-    }
+  public static void await(String what, Callable<Boolean> condition) {
+    Conditions.await(
+        what,
+        Duration.ofSeconds(40),
+        () -> {
+          try {
+            return condition.call();
+          } catch (Exception failed) {
+            throw new AssertionError(what, failed);
+          }
+        });
   }
 }
