@@ -28,6 +28,10 @@
     </dependency>
     <dependency>
       <groupId>io.kurve</groupId>
+      <artifactId>kurve-fsclient</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
       <artifactId>kurve-objectstore</artifactId>
     </dependency>
     <dependency>

@@ -254,7 +254,7 @@ final class LeaderServices {
             new RecoveryService(recovery, lostMajorities),
             new MaintenanceService(permits, drains, new RebuildLimitsService(context)),
             new Publications(context, volumes),
-            new FileSystemService(context, fileSystems, snapshots.backing()),
+            new FileSystemService(context, fileSystems, snapshots.backing(), dataKeys),
             new MetaserverService(context, fileSystems),
             snapshots,
             scrub,

@@ -12,6 +12,7 @@ import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.MetaserverRegistry.Heartbeat;
 import io.kurve.core.metadata.MetaserverRegistry.PinOrder;
 import io.kurve.core.metadata.MetaserverRegistry.PinOrder.Step;
+import io.kurve.core.metadata.OpenRequest;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.BackingVolume;
@@ -19,6 +20,7 @@ import io.kurve.core.metadata.SharedFileSystem.Metaserver;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.metadata.SharedFileSystem.Session;
 import io.kurve.core.metadata.SharedFileSystem.State;
+import io.kurve.core.metadata.TakeOver;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -140,7 +142,9 @@ final class FakeMetaserver {
   CompletionStage<AttachmentId> attach(BackingVolume volume, String requestId) {
     MetadataService metadata = cluster.mds.services().metadata();
     return metadata
-        .open(volume.name(), name, requestId, AccessMode.EXCLUSIVE)
+        .open(
+            new OpenRequest(
+                volume.name(), name, requestId, AccessMode.EXCLUSIVE, TakeOver.FROM_NOBODY, true))
         .thenCompose(opened ->
             metadata
                 .segment(volume.id(), opened.attachment(), 0, true)

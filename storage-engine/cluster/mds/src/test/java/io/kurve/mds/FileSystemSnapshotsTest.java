@@ -22,6 +22,7 @@ import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.FileSystems.NewFileSystem;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.MetaserverRegistry.PinOrder.Step;
+import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.metadata.SharedFileSystem.Report;
@@ -31,9 +32,13 @@ import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.mds.backup.MetadataCopy;
 import io.kurve.mds.filesystem.FileSystemSnapshotRecord;
 import io.kurve.mds.volume.SnapshotRecord;
+import io.kurve.mds.volume.VolumeKeyRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import java.time.Duration;
 import java.util.List;
@@ -53,6 +58,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Snapshots, clones and rollback of shared file systems at the MDS. */
 class FileSystemSnapshotsTest {
   private static final Optional<Bucket> BUCKET = Optional.of(Bucket.parse("http://s3.example/b"));
+  private static final MasterKeyName MASTER_KEY = new MasterKeyName("default");
   private static final Duration A_WHILE = Duration.ofSeconds(10);
   private static final Set<ErrorCode> ASK_AGAIN =
       Set.of(ErrorCode.UNAVAILABLE, ErrorCode.NOT_LEADER, ErrorCode.UNKNOWN_OUTCOME);
@@ -525,6 +531,64 @@ class FileSystemSnapshotsTest {
       delete(back);
       assertNothingIsLeft();
     }
+  }
+
+  private static NewFileSystem encrypted(String name, MasterKeyName masterKey) {
+    return new NewFileSystem(
+        name,
+        64 * MIB,
+        Optional.empty(),
+        CacheMode.THROUGH,
+        Optional.empty(),
+        Pool.DEFAULT,
+        Optional.of(masterKey));
+  }
+
+  @Test
+  void s13ClonesAndRollbacksKeepTheKeyOfBothVolumes() {
+    cluster.masterKeys.put(MASTER_KEY, 1, "first");
+    SharedFileSystem home =
+        persist(() -> files().createFileSystem("r", encrypted("home", MASTER_KEY)));
+    WrappedKey key = home.wrappedKey().orElseThrow();
+    FileSystemSnapshot snapshot = snapshot(home, "s");
+
+    SharedFileSystem copy = cloneOf(snapshot, "copy");
+    SharedFileSystem back = persist(() -> files().rollbackFileSystem("back", snapshot.id()));
+
+    assertThat(List.of(snapshot.source(), copy, back))
+        .allMatch(one -> one.wrappedKey().equals(Optional.of(key)));
+    assertThat(records(VolumeKeyRecord.class))
+        .hasSameSizeAs(records(VolumeRecord.class))
+        .allMatch(one -> one.wrapped().equals(key));
+    DataKey unwrapped = cluster.await(files().unwrapKey(key));
+    persist(() -> files().deleteFileSystemSnapshot(snapshot.id()));
+    delete(copy);
+    delete(back);
+    assertNothingIsLeft();
+    assertThat(records(VolumeKeyRecord.class)).isEmpty();
+    assertThat(cluster.await(files().unwrapKey(key))).isEqualTo(unwrapped);
+  }
+
+  @Test
+  void s13AFileSystemIsEncryptedAsRequestedOrNotCreated() {
+    assertThat(code(files().createFileSystem("home", encrypted("home", MASTER_KEY))))
+        .isEqualTo(ErrorCode.KEY_UNAVAILABLE);
+    assertThat(all()).isEmpty();
+    cluster.masterKeys.put(MASTER_KEY, 1, "first");
+    Adoption ofPlainVolumes =
+        new Adoption(
+            encrypted("home", MASTER_KEY),
+            new UUID(1, 2),
+            cluster.create("m", 64 * MIB).id(),
+            Optional.of(cluster.create("d", 64 * MIB).id()),
+            List.of());
+    assertThat(code(files().adoptFileSystem("r", ofPlainVolumes)))
+        .isEqualTo(ErrorCode.INVALID_ARGUMENT);
+
+    assertThat(create("home", Optional.empty()).masterKey()).isEmpty();
+
+    assertThat(code(files().createFileSystem("home", encrypted("home", MASTER_KEY))))
+        .isEqualTo(ErrorCode.ALREADY_EXISTS);
   }
 
   private void assertNothingIsLeft() {

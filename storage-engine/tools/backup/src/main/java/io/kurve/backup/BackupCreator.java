@@ -59,7 +59,7 @@ public final class BackupCreator {
     Supplier<List<Snapshot>> siblings =
         () -> await(cluster.snapshots().listSnapshots(Optional.of(snapshot.volume())));
     return create(
-        EncryptedVolumes.protect(request, snapshot),
+        EncryptedVolumes.protect(request, "volume", snapshot.masterKey()),
         new SnapshotSource(repository, cluster, snapshot, siblings),
         progress);
   }

@@ -2,7 +2,6 @@ package io.kurve.backup;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.security.MasterKeyName;
 import java.util.Map;
 import java.util.Optional;
@@ -28,21 +27,22 @@ public final class EncryptedVolumes {
     public static final Choice NONE = new Choice(Optional.empty(), false);
   }
 
-  /** Adds the label for an encrypted volume, whose backup needs a key. */
-  static BackupCreator.Request protect(BackupCreator.Request request, Snapshot snapshot) {
-    if (snapshot.masterKey().isEmpty()) {
+  /** Adds the label for an encrypted volume or file system, whose backup needs a key. */
+  static BackupCreator.Request protect(
+      BackupCreator.Request request, String kind, Optional<MasterKeyName> masterKey) {
+    if (masterKey.isEmpty()) {
       return request;
     }
     if (request.key().isEmpty()) {
       throw new KurveException(
           ErrorCode.REFUSED,
-          "volume %s is encrypted, so its backups need an encryption key"
-              .formatted(request.name().volume()),
+          "%s %s is encrypted, so its backups need an encryption key"
+              .formatted(kind, request.name().volume()),
           "create a key with `openssl rand -hex 32`, keep a copy outside the cluster, and name its"
               + " file in --encryption-key-file");
     }
     Map<String, String> labels = new TreeMap<>(request.labels());
-    labels.put(LABEL, snapshot.masterKey().get().value());
+    labels.put(LABEL, masterKey.get().value());
     return new BackupCreator.Request(request.name(), labels, request.key(), request.full());
   }
 

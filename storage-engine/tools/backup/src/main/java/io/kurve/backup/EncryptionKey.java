@@ -2,6 +2,7 @@ package io.kurve.backup;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.security.DataKey;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -49,6 +50,11 @@ public final class EncryptionKey {
           "create a key with `openssl rand -hex 32`");
     }
     return new EncryptionKey(Arrays.copyOf(content, length));
+  }
+
+  /** For the recovery points of an encrypted file system. */
+  static EncryptionKey of(DataKey ofMetadataVolume) {
+    return new EncryptionKey(ofMetadataVolume.bytes());
   }
 
   /**

@@ -6,6 +6,7 @@ import io.kurve.core.metadata.FileSystemSnapshot;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.MasterKeyName;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,8 +37,10 @@ public final class FileSystemBackups {
    *
    * @param name a valid name
    * @param bucket for the data of a file system in S3; empty: the original's
+   * @param masterKey given exactly if the original was encrypted
    */
-  public record Destination(String name, String pool, Optional<Bucket> bucket) {}
+  public record Destination(
+      String name, String pool, Optional<Bucket> bucket, Optional<MasterKeyName> masterKey) {}
 
   private final Repository metadata;
   private final Repository data;
@@ -57,7 +60,7 @@ public final class FileSystemBackups {
    * @param siblings all snapshots of the same file system
    */
   public Backup create(
-      BackupCreator.Request request,
+      BackupCreator.Request asked,
       ClusterAccess cluster,
       FileSystemSnapshot snapshot,
       List<FileSystemSnapshot> siblings,
@@ -69,6 +72,7 @@ public final class FileSystemBackups {
           "snapshot " + snapshot.fullName() + " belongs to a recovery point",
           "take a snapshot with `kurve fs snapshot create`");
     }
+    BackupCreator.Request request = EncryptedFileSystems.protect(asked, snapshot.source());
     if (request.labels().keySet().stream()
         .anyMatch(key -> key.startsWith(FileSystemLabels.PREFIX))) {
       throw new KurveException(
@@ -113,13 +117,17 @@ public final class FileSystemBackups {
               metadata,
               backup,
               List.of(),
-              prefix -> {
+              (prefix, restoredMetadata) -> {
                 if (wanted.bucket().isEmpty()) {
                   return Optional.of(staged.restore(data, part, "data").id());
                 }
                 try (Download slices =
                     new Download(data, Selection.of(part), key, holder, progress)) {
-                  SliceWriter.restore(slices, buckets.slicesIn(wanted.bucket().get(), prefix));
+                  Slices objects = buckets.slicesIn(wanted.bucket().get(), prefix);
+                  if (wanted.masterKey().isPresent()) {
+                    staged.read(restoredMetadata, objects::useKeyOf);
+                  }
+                  SliceWriter.restore(slices, objects);
                 }
                 return Optional.empty();
               },
@@ -162,7 +170,8 @@ public final class FileSystemBackups {
         destination.bucket().or(stored::bucket),
         stored.cacheMode(),
         Optional.empty(),
-        destination.pool());
+        destination.pool(),
+        EncryptedFileSystems.masterKeyFor(backup, destination.masterKey()));
   }
 
   /** See {@link Backups#list}. */

@@ -6,6 +6,8 @@ import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.core.unit.Moment;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -66,6 +68,8 @@ public final class Importer {
   /**
    * @param bucket the one that the repository is in
    * @param name a valid name for the new file system
+   * @param given ignored for the point of an encrypted file system, which carries its key
+   * @param masterKey for an encrypted file system; empty: the name that the original's had
    */
   public FileSystemBackups.Restored importPoint(
       Choice choice,
@@ -73,11 +77,15 @@ public final class Importer {
       FileSystemTarget target,
       String name,
       String pool,
-      Optional<EncryptionKey> key,
+      Optional<EncryptionKey> given,
+      Optional<MasterKeyName> masterKey,
       Progress progress) {
     Found found = find(choice);
     RecoveryPoints source = points(found.prefix());
     Backup point = found.point();
+    Optional<WrappedKey> wrapped = EncryptedFileSystems.keyIn(point);
+    Optional<EncryptionKey> key =
+        wrapped.map(target::unwrap).map(EncryptionKey::of).or(() -> given);
     String holder = "import " + target.cluster().id() + "/" + name;
     try (Download authentic =
         new Download(source.repository(), Selection.of(point), key, holder, progress)) {
@@ -95,14 +103,17 @@ public final class Importer {
               Optional.of(bucket),
               stored.cacheMode(),
               Optional.empty(),
-              pool);
+              pool,
+              EncryptedFileSystems.masterKeyFor(
+                  authentic.authenticated(),
+                  masterKey.or(() -> wrapped.map(WrappedKey::masterKey))));
       SharedFileSystem imported =
           new StagedFileSystem(target, wanted, point.id(), key, progress)
               .create(
                   source.repository(),
                   point,
                   ancestors,
-                  prefix -> {
+                  (prefix, _) -> {
                     new KeepMarks(repository, prefix).write(ancestors);
                     requireListed(source, point);
                     return Optional.empty();

@@ -8,6 +8,7 @@ import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.FileSystemSnapshot;
 import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.security.DataKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,8 +35,17 @@ public final class RecoveryPoints {
   private final Repository repository;
   private final Catalog catalog;
   private final KeepMarks marks;
+  private final Optional<DataKey> volumeKey;
 
   public RecoveryPoints(Repository bucket, FileSystemPrefix prefix) {
+    this(bucket, prefix, Optional.empty());
+  }
+
+  /**
+   * @param volumeKey of an encrypted file system's metadata volume; only {@link #add} needs it
+   */
+  public RecoveryPoints(Repository bucket, FileSystemPrefix prefix, Optional<DataKey> volumeKey) {
+    this.volumeKey = volumeKey;
     this.repository = prefix.folder(bucket, FOLDER);
     this.catalog = new Catalog(repository);
     this.marks = new KeepMarks(bucket, prefix);
@@ -62,6 +72,7 @@ public final class RecoveryPoints {
    * the MDS orders their pins released. Calls must not overlap.
    *
    * @param ancestors those whose objects the file system still needs
+   * @param key an encrypted file system uses its own instead
    * @param keep how many points stay; 0: all
    * @return the point's number
    */
@@ -91,11 +102,14 @@ public final class RecoveryPoints {
     var _ =
         new BackupCreator(repository, cluster)
             .create(
-                new BackupCreator.Request(
-                    new BackupName(fileSystem.name(), Long.toString(pin)),
-                    FileSystemLabels.of(snapshot, ancestors).addTo(labels),
-                    key,
-                    false),
+                EncryptedFileSystems.protectPoint(
+                    new BackupCreator.Request(
+                        new BackupName(fileSystem.name(), Long.toString(pin)),
+                        FileSystemLabels.of(snapshot, ancestors).addTo(labels),
+                        key,
+                        false),
+                    snapshot.source(),
+                    volumeKey),
                 SnapshotSource.ofPart(
                     repository, cluster, snapshot, earlier, FileSystemSnapshot::metadata),
                 progress);

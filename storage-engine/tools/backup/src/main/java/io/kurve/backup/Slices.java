@@ -5,13 +5,18 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** The objects of one file system in S3. */
+/**
+ * The objects of one file system in S3. Offsets, lengths and content are those of the plaintext.
+ */
 public interface Slices {
   /** One object. No two objects with different content have the same id and token. */
   record Slice(long id, long token, int length) {}
 
-  /** The slices that the files of this metadata volume use. Writes nothing. */
+  /** The slices that the files of this metadata volume use. Includes {@link #useKeyOf}. */
   List<Slice> usedBy(BlockVolume metadata);
+
+  /** Must precede gets and puts for an encrypted file system. Writes nothing. */
+  void useKeyOf(BlockVolume metadata);
 
   CompletionStage<ByteBuffer> get(Slice slice, int offset, int length);
 

@@ -2,6 +2,7 @@ package io.kurve.backup;
 
 import static io.kurve.core.failure.Stages.await;
 
+import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.VolumeId;
@@ -16,8 +17,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -48,7 +49,13 @@ final class StagedFileSystem {
     this.key = key;
     this.progress = progress;
     String name = wanted.name();
-    String attempt = name + " " + backup + " " + wanted.pool();
+    String attempt =
+        name
+            + " "
+            + backup
+            + " "
+            + wanted.pool()
+            + wanted.masterKey().map(master -> " " + master).orElse("");
     this.namePrefix =
         "restoring-%s-%s-"
             .formatted(
@@ -59,14 +66,15 @@ final class StagedFileSystem {
   /**
    * Restores the metadata, and adopts it once the data is in place.
    *
-   * @param prepare puts the data in place for the given prefix, and returns the data volume if any
+   * @param prepare puts the data in place for the given prefix and metadata volume, and returns the
+   *     data volume if any
    * @param undo takes back what {@code prepare} did in the bucket, after a failure that is final
    */
   SharedFileSystem create(
       Repository repository,
       Backup metadata,
       List<Ancestry.Ancestor> ancestors,
-      Function<FileSystemPrefix, Optional<VolumeId>> prepare,
+      BiFunction<FileSystemPrefix, Volume, Optional<VolumeId>> prepare,
       Consumer<FileSystemPrefix> undo) {
     requireFreeName();
     Volume volume = restore(repository, metadata, "metadata");
@@ -77,7 +85,7 @@ final class StagedFileSystem {
     try {
       return target.adopt(
           new FileSystemSnapshots.Adoption(
-              wanted, prefix.uuid(), volume.id(), prepare.apply(prefix), ancestors));
+              wanted, prefix.uuid(), volume.id(), prepare.apply(prefix, volume), ancestors));
     } catch (KurveException failure) {
       if (BackupRestorer.isPermanent(failure) || failure.code() == ErrorCode.INVALID_ARGUMENT) {
         try {
@@ -110,8 +118,26 @@ final class StagedFileSystem {
         .findFirst()
         .orElseGet(() ->
             new BackupRestorer(repository, cluster)
-                .restore(Selection.of(backup), name, wanted.pool(), key, progress)
+                .restore(
+                    Selection.of(backup),
+                    name,
+                    wanted.pool(),
+                    key,
+                    new EncryptedVolumes.Choice(wanted.masterKey(), false),
+                    progress)
                 .volume());
+  }
+
+  /** Fences an interrupted attempt that still has the volume open. */
+  void read(Volume staged, Consumer<BlockVolume> reader) {
+    await(cluster.volumes().list()).stream()
+        .filter(use -> use.volume().id().equals(staged.id()))
+        .flatMap(use -> use.attachments().stream())
+        .forEach(attachment -> await(cluster.volumes().fence(attachment.id())));
+    try (TemporaryVolume volume = new TemporaryVolume(cluster, staged)) {
+      volume.setKept(true);
+      reader.accept(volume.open());
+    }
   }
 
   /** Once the volumes are gone, no other command can make a file system with this prefix. */

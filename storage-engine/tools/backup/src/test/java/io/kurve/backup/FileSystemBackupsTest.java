@@ -12,6 +12,7 @@ import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
 import io.kurve.core.object.InspectableStore;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.testkit.golden.GoldenFile;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.nio.ByteBuffer;
@@ -43,6 +44,8 @@ final class FileSystemBackupsTest {
   private final Set<Slices.Slice> fetched = new HashSet<>();
   private final Map<Slices.Slice, ByteBuffer> restored = new HashMap<>();
   private long lastId;
+  private Optional<MasterKeyName> masterKey = Optional.empty();
+  private boolean hasSliceKey;
 
   private final class MemoryBuckets implements FileSystemBackups.Buckets, Slices {
     private final String snapshot;
@@ -70,6 +73,12 @@ final class FileSystemBackupsTest {
     @Override
     public List<Slice> usedBy(BlockVolume metadata) {
       return List.copyOf(slicesAt.getOrDefault(snapshot, Set.of()));
+    }
+
+    @Override
+    public void useKeyOf(BlockVolume metadata) {
+      assertThat(restored).isEmpty();
+      hasSliceKey = true;
     }
 
     @Override
@@ -126,10 +135,42 @@ final class FileSystemBackupsTest {
         .restore(
             named(name),
             target,
-            new FileSystemBackups.Destination("new", Pool.DEFAULT, bucket),
+            new FileSystemBackups.Destination("new", Pool.DEFAULT, bucket, masterKey),
             rig.key,
             new MemoryBuckets(name),
             rig.progress);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void s14AnEncryptedFileSystemNeedsABackupKeyAndIsRestoredEncrypted(boolean onVolume) {
+    useVolumes(onVolume);
+    source.encrypt(1);
+    snapshot("a", 100);
+    Rig.assertFails(ErrorCode.REFUSED, "--encryption-key-file", () -> create(rig.bucket, "a"));
+    assertThat(rig.keys(".*")).isEmpty();
+    rig.key = Rig.KEY;
+    create(rig.bucket, "a");
+    Rig.assertFails(ErrorCode.REFUSED, "add --master-key", () -> restore("a", Optional.empty()));
+    masterKey = Optional.of(new MasterKeyName("other"));
+
+    restore("a", Optional.empty());
+
+    assertThat(hasSliceKey).isEqualTo(!onVolume);
+    assertThat(target.adoptions.getFirst().fileSystem().masterKey()).isEqualTo(masterKey);
+    assertThat(target.cluster.volumeNames())
+        .hasSize(onVolume ? 2 : 1)
+        .allMatch(
+            name -> target.cluster.active(name).orElseThrow().record.masterKey().equals(masterKey));
+  }
+
+  @Test
+  void aPlainFileSystemIsNotRestoredUnderAMasterKey() {
+    snapshot("a", 100);
+    create(rig.bucket, "a");
+    masterKey = Optional.of(new MasterKeyName("default"));
+
+    Rig.assertFails(ErrorCode.REFUSED, "omit --master-key", () -> restore("a", Optional.empty()));
   }
 
   private void assertRestores(String name) {

@@ -11,8 +11,12 @@ import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.Snapshot;
+import io.kurve.core.metastore.Bytes;
 import io.kurve.core.object.Bucket;
 import io.kurve.core.object.InspectableStore;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.WrappedKey;
 import java.time.Instant;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -45,6 +49,8 @@ final class MemoryFileSystem implements FileSystemSnapshots {
 
   Optional<MemoryVolume> data = Optional.empty();
   Ancestry ancestry = Ancestry.NONE;
+  Optional<WrappedKey> wrappedKey = Optional.empty();
+  Optional<DataKey> volumeKey = Optional.empty();
   private final long id;
 
   MemoryFileSystem(Rig rig, long id) {
@@ -55,11 +61,21 @@ final class MemoryFileSystem implements FileSystemSnapshots {
 
   SharedFileSystem record() {
     return record(
-        id, prefix.uuid(), "fs", data.isEmpty() ? Optional.of(BUCKET) : Optional.empty(), ancestry);
+        id,
+        prefix.uuid(),
+        "fs",
+        data.isEmpty() ? Optional.of(BUCKET) : Optional.empty(),
+        ancestry,
+        wrappedKey);
   }
 
   static SharedFileSystem record(
-      long id, UUID uuid, String name, Optional<Bucket> bucket, Ancestry ancestry) {
+      long id,
+      UUID uuid,
+      String name,
+      Optional<Bucket> bucket,
+      Ancestry ancestry,
+      Optional<WrappedKey> wrappedKey) {
     SharedFileSystem.BackingVolume volume =
         new SharedFileSystem.BackingVolume(new VolumeId(1), "hidden", Rig.GIB);
     return new SharedFileSystem(
@@ -78,7 +94,21 @@ final class MemoryFileSystem implements FileSystemSnapshots {
         Optional.empty(),
         Pool.DEFAULT,
         SharedFileSystem.NEWEST_FORMAT,
-        ancestry);
+        ancestry,
+        wrappedKey);
+  }
+
+  /** Returns the wrapped key, as this version of the master key "default" has wrapped it. */
+  WrappedKey encrypt(int version) {
+    volumeKey = Optional.of(new DataKey(new byte[DataKey.BYTES]));
+    wrappedKey =
+        Optional.of(
+            new WrappedKey(
+                new MasterKeyName("default"),
+                version,
+                new UUID(1, 2),
+                Bytes.copyOf(new byte[] {1})));
+    return wrappedKey.get();
   }
 
   /** Every third slice is all zeros. */
@@ -91,7 +121,7 @@ final class MemoryFileSystem implements FileSystemSnapshots {
   }
 
   RecoveryPoints points(InspectableStore view) {
-    return new RecoveryPoints(rig.repository(view), prefix);
+    return new RecoveryPoints(rig.repository(view), prefix, volumeKey);
   }
 
   /** Changes the metadata, and makes a point. */

@@ -5,7 +5,10 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.WrappedKey;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,6 +17,7 @@ import java.util.Optional;
 final class MemoryTarget implements FileSystemTarget {
   final MemoryCluster cluster = new MemoryCluster(2);
   final List<FileSystemSnapshots.Adoption> adoptions = new ArrayList<>();
+  final Map<WrappedKey, DataKey> knownKeys = new HashMap<>();
   Optional<ErrorCode> refusal = Optional.empty();
 
   @Override
@@ -26,8 +30,21 @@ final class MemoryTarget implements FileSystemTarget {
     return adoptions.stream()
         .map(one ->
             MemoryFileSystem.record(
-                1, one.uuid(), one.fileSystem().name(), one.fileSystem().bucket(), Ancestry.NONE))
+                1,
+                one.uuid(),
+                one.fileSystem().name(),
+                one.fileSystem().bucket(),
+                Ancestry.NONE,
+                Optional.empty()))
         .toList();
+  }
+
+  @Override
+  public DataKey unwrap(WrappedKey key) {
+    if (!knownKeys.containsKey(key)) {
+      throw new KurveException(ErrorCode.KEY_UNAVAILABLE, "the master key is missing", "");
+    }
+    return knownKeys.get(key);
   }
 
   @Override

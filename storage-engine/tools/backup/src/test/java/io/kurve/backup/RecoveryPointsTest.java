@@ -12,6 +12,8 @@ import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.InspectableStore;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.WrappedKey;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -32,6 +34,7 @@ final class RecoveryPointsTest {
   private Rig rig = new Rig();
   private MemoryFileSystem source = new MemoryFileSystem(rig, 1);
   private MemoryTarget target = new MemoryTarget();
+  private Optional<MasterKeyName> masterKey = Optional.empty();
 
   private void reset() {
     rig = new Rig();
@@ -42,8 +45,53 @@ final class RecoveryPointsTest {
   private Backup importPoint(InspectableStore view, Importer.Choice choice) {
     return new Importer(rig.repository(view))
         .importPoint(
-            choice, MemoryFileSystem.BUCKET, target, "new", Pool.DEFAULT, rig.key, rig.progress)
+            choice,
+            MemoryFileSystem.BUCKET,
+            target,
+            "new",
+            Pool.DEFAULT,
+            rig.key,
+            masterKey,
+            rig.progress)
         .backup();
+  }
+
+  @Test
+  void s14ThePointOfAnEncryptedFileSystemNeedsOnlyItsMasterKey() {
+    rig.key = Rig.KEY;
+    source.encrypt(1);
+    source.addPoint(rig.bucket, 24);
+    WrappedKey rotated = source.encrypt(2);
+    source.addPoint(rig.bucket, 24);
+    rig.key = Optional.empty();
+    assertThat(listed()).allMatch(point -> point.description().orElseThrow().keyId().isPresent());
+    assertThat(listed().getLast().description().orElseThrow().parent()).isPresent();
+    Rig.assertFails(ErrorCode.KEY_UNAVAILABLE, "master key", () -> importPoint(rig.bucket, NEWEST));
+    assertThat(target.cluster.volumeNames()).isEmpty();
+
+    target.knownKeys.put(rotated, source.volumeKey.orElseThrow());
+    importPoint(rig.bucket, NEWEST);
+
+    assertThat(target.content("metadata")).isEqualTo(rig.volume.blocks);
+    assertThat(target.adoptions.getFirst().fileSystem().masterKey()).contains(rotated.masterKey());
+  }
+
+  @Test
+  void s11NoPointOfAnEncryptedFileSystemIsMadeWithoutItsKey() {
+    source.encrypt(1);
+    source.volumeKey = Optional.empty();
+
+    Rig.assertFails(ErrorCode.REFUSED, "is encrypted", () -> source.addPoint(rig.bucket, 24));
+
+    assertThat(rig.keys(".*")).isEmpty();
+  }
+
+  @Test
+  void anImportWithAMasterKeyRefusesAPlainPoint() {
+    source.addPoint(rig.bucket, 24);
+    masterKey = Optional.of(new MasterKeyName("default"));
+
+    Rig.assertFails(ErrorCode.REFUSED, "omit --master-key", () -> importPoint(rig.bucket, NEWEST));
   }
 
   private List<Backup> listed() {

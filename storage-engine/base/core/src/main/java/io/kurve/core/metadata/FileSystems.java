@@ -4,6 +4,9 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.WrappedKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -79,6 +82,16 @@ public interface FileSystems extends FileSystemSnapshots {
    */
   CompletionStage<HostAndPort> locate(long id);
 
+  /**
+   * Unwraps the key in a recovery point or in a node's uncommitted data. Its file system may be
+   * gone, or of another cluster. KEY_UNAVAILABLE without that version of the master key.
+   */
+  default CompletionStage<DataKey> unwrapKey(WrappedKey key) {
+    return CompletableFuture.failedStage(
+        new KurveException(
+            ErrorCode.UNSUPPORTED, "this service has no master keys", "upgrade the MDS"));
+  }
+
   /** A volume host repeats its report while anything is wrong, since the MDS does not store it. */
   default CompletionStage<Void> reportHost(HostReport report) {
     return withoutHostReports();
@@ -102,6 +115,7 @@ public interface FileSystems extends FileSystemSnapshots {
   /**
    * @param bucket empty: the data is kept on a volume
    * @param retention how long it can be restored once deleted; empty: as the policy says
+   * @param masterKey empty: not encrypted
    */
   record NewFileSystem(
       String name,
@@ -109,7 +123,19 @@ public interface FileSystems extends FileSystemSnapshots {
       Optional<Bucket> bucket,
       SharedFileSystem.CacheMode cacheMode,
       Optional<Duration> retention,
-      String pool) {
+      String pool,
+      Optional<MasterKeyName> masterKey) {
+    /** Not encrypted. */
+    public NewFileSystem(
+        String name,
+        long quotaBytes,
+        Optional<Bucket> bucket,
+        SharedFileSystem.CacheMode cacheMode,
+        Optional<Duration> retention,
+        String pool) {
+      this(name, quotaBytes, bucket, cacheMode, retention, pool, Optional.empty());
+    }
+
     /** With its volumes in the default pool. */
     public NewFileSystem(
         String name,

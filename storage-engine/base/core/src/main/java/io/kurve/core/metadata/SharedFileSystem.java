@@ -5,6 +5,8 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.WrappedKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -21,6 +23,7 @@ import java.util.UUID;
  * @param metaserver to which the file system is assigned
  * @param report the latest of that metaserver; empty until the leading MDS has received one
  * @param format of the records in its metadata volume
+ * @param wrappedKey of its metadata volume; present exactly when the file system is encrypted
  */
 public record SharedFileSystem(
     long id,
@@ -38,7 +41,8 @@ public record SharedFileSystem(
     Optional<Report> report,
     String pool,
     int format,
-    Ancestry ancestry) {
+    Ancestry ancestry,
+    Optional<WrappedKey> wrappedKey) {
 
   public static final int FIRST_FORMAT = 1;
 
@@ -55,6 +59,44 @@ public record SharedFileSystem(
 
   /** Beyond a quarter of the quota: for uncommitted slices and for compaction. */
   public static final long DATA_SLACK_BYTES = 64L << 20;
+
+  /** Not encrypted. */
+  public SharedFileSystem(
+      long id,
+      UUID uuid,
+      String name,
+      long quotaBytes,
+      Optional<Bucket> bucket,
+      CacheMode cacheMode,
+      BackingVolume metadataVolume,
+      Optional<BackingVolume> dataVolume,
+      State state,
+      Instant created,
+      Optional<VolumeAdmin.InBin> bin,
+      Optional<Metaserver> metaserver,
+      Optional<Report> report,
+      String pool,
+      int format,
+      Ancestry ancestry) {
+    this(
+        id,
+        uuid,
+        name,
+        quotaBytes,
+        bucket,
+        cacheMode,
+        metadataVolume,
+        dataVolume,
+        state,
+        created,
+        bin,
+        metaserver,
+        report,
+        pool,
+        format,
+        ancestry,
+        Optional.empty());
+  }
 
   /** Of the first format, with its volumes in the default pool. */
   public SharedFileSystem(
@@ -88,6 +130,11 @@ public record SharedFileSystem(
         Pool.DEFAULT,
         FIRST_FORMAT,
         Ancestry.NONE);
+  }
+
+  /** Empty unless the file system is encrypted. */
+  public Optional<MasterKeyName> masterKey() {
+    return wrappedKey.map(WrappedKey::masterKey);
   }
 
   /** The id with which it was created, for a {@link FileSystemHandle}; no rollback changes it. */

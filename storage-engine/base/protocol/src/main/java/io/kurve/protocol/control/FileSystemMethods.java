@@ -5,6 +5,8 @@ import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.HostReport;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.protocol.convert.FileSystemMessages;
 import io.kurve.protocol.convert.HostReportMessages;
 import io.kurve.protocol.convert.PlaceMessages;
@@ -20,6 +22,7 @@ import io.kurve.protocol.v1.RecoverFileSystemRequest;
 import io.kurve.protocol.v1.ReportHostRequest;
 import io.kurve.protocol.v1.ResizeFileSystemRequest;
 import io.kurve.protocol.v1.RestoreFileSystemRequest;
+import io.kurve.protocol.v1.UnwrapKeyRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -191,6 +194,19 @@ record FileSystemMethods(Caller mds) implements FileSystems, FileSystemSnapshotM
         mds, FileSystemNoticesRequest.newBuilder().setFileSystem(fileSystem.orElse("")).build());
   }
 
+  private static final Rpc<FileSystems, UnwrapKeyRequest, DataKey> UNWRAP_KEY =
+      Rpc.of(
+          FileSystemsGrpc.getUnwrapKeyMethod(),
+          (service, request) ->
+              service.unwrapKey(FileSystemMessages.wrappedKey(request.getWrappedKey())),
+          FileSystemMessages::unwrapped,
+          FileSystemMessages::unwrapped);
+
+  @Override
+  public CompletionStage<DataKey> unwrapKey(WrappedKey key) {
+    return UNWRAP_KEY.call(mds, FileSystemMessages.unwrap(key));
+  }
+
   static final MdsMethods.Service<FileSystems> TABLE =
       new MdsMethods.Service<>(
           FileSystems.class,
@@ -208,6 +224,7 @@ record FileSystemMethods(Caller mds) implements FileSystems, FileSystemSnapshotM
                       RESTORE_FILE_SYSTEM.requires(Precondition.READY),
                       PURGE_FILE_SYSTEM.requires(Precondition.READY),
                       LOCATE.requires(Precondition.READY),
+                      UNWRAP_KEY.requires(Precondition.READY),
                       REPORT_HOST.requires(Precondition.LEADER),
                       FILE_SYSTEM_NOTICES.requires(Precondition.LEADER),
                       RECOVER_FILE_SYSTEM.requires(Precondition.READY)))

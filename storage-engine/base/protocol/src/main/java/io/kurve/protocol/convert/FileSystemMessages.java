@@ -1,5 +1,6 @@
 package io.kurve.protocol.convert;
 
+import com.google.protobuf.ByteString;
 import io.kurve.core.failure.BucketFault;
 import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.FileSystems.NewFileSystem;
@@ -14,6 +15,9 @@ import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.metadata.SharedFileSystem.Session;
 import io.kurve.core.metadata.SharedFileSystem.State;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.protocol.v1.AssignmentList;
 import io.kurve.protocol.v1.AssignmentRecord;
 import io.kurve.protocol.v1.AssignmentRef;
@@ -30,6 +34,8 @@ import io.kurve.protocol.v1.MountSession;
 import io.kurve.protocol.v1.PinOrderRecord;
 import io.kurve.protocol.v1.ServingReport;
 import io.kurve.protocol.v1.SharedFileSystemRecord;
+import io.kurve.protocol.v1.UnwrapKeyReply;
+import io.kurve.protocol.v1.UnwrapKeyRequest;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -63,6 +69,9 @@ public final class FileSystemMessages {
     fileSystem.bin().ifPresent(bin -> record.setBin(VolumeMessages.bin(bin)));
     fileSystem.metaserver().ifPresent(server -> record.setMetaserver(metaserver(server)));
     fileSystem.report().ifPresent(report -> record.setReport(report(report)));
+    fileSystem
+        .wrappedKey()
+        .ifPresent(key -> record.setWrappedKey(ByteString.copyFrom(key.toBytes())));
     return record.build();
   }
 
@@ -84,7 +93,9 @@ public final class FileSystemMessages {
         optional(record.hasReport(), record.getReport()).map(FileSystemMessages::report),
         PoolMessages.poolOf(record.getPool()),
         formatOf(record.getFormat()),
-        FileSystemSnapshotMessages.ancestry(record.getAncestry()));
+        FileSystemSnapshotMessages.ancestry(record.getAncestry()),
+        optional(!record.getWrappedKey().isEmpty(), record.getWrappedKey())
+            .map(FileSystemMessages::wrappedKey));
   }
 
   public static FileSystemList fileSystems(List<SharedFileSystem> all) {
@@ -107,6 +118,7 @@ public final class FileSystemMessages {
             .setCacheMode(cacheMode(wanted.cacheMode()));
     wanted.bucket().map(Bucket::url).ifPresent(request::setBucketUrl);
     wanted.retention().map(Duration::toMillis).ifPresent(request::setRetentionMillis);
+    wanted.masterKey().map(MasterKeyName::value).ifPresent(request::setMasterKey);
     return request.build();
   }
 
@@ -118,7 +130,31 @@ public final class FileSystemMessages {
         cacheMode(request.getCacheMode()),
         optional(request.hasRetentionMillis(), request.getRetentionMillis())
             .map(Duration::ofMillis),
-        PoolMessages.poolOf(request.getPool()));
+        PoolMessages.poolOf(request.getPool()),
+        optional(request.hasMasterKey(), request.getMasterKey()).map(MasterKeyName::parse));
+  }
+
+  public static UnwrapKeyRequest unwrap(WrappedKey key) {
+    return UnwrapKeyRequest.newBuilder().setWrappedKey(ByteString.copyFrom(key.toBytes())).build();
+  }
+
+  public static WrappedKey wrappedKey(ByteString bytes) {
+    try {
+      return WrappedKey.parse(bytes.toByteArray());
+    } catch (IllegalArgumentException malformed) {
+      throw new BadMessage("a wrapped key is malformed: " + malformed.getMessage());
+    }
+  }
+
+  public static UnwrapKeyReply unwrapped(DataKey key) {
+    return UnwrapKeyReply.newBuilder().setDataKey(ByteString.copyFrom(key.bytes())).build();
+  }
+
+  public static DataKey unwrapped(UnwrapKeyReply reply) {
+    if (reply.getDataKey().size() != DataKey.BYTES) {
+      throw new BadMessage("a data key has the wrong length");
+    }
+    return new DataKey(reply.getDataKey().toByteArray());
   }
 
   public static DeleteFileSystemRequest delete(

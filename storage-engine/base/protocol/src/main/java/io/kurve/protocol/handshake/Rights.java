@@ -84,6 +84,8 @@ public final class Rights {
         .allow("FileSystemNotices FileSystemSnapshotById FileSystemSnapshotByName", admins(CLIENT))
         .allow("CloneFileSystem AdoptFileSystem RollbackFileSystem", admins(CLIENT))
         .allow("FlattenFileSystem UpgradeFileSystem ReleasePin", admins(CLIENT));
+    // No plain caller gets a key.
+    table.grpc("FileSystems").allow("UnwrapKey", admins(CLIENT));
   }
 
   private static void cluster(Table table) {

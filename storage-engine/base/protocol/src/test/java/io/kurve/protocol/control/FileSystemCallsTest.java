@@ -25,7 +25,11 @@ import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.metadata.SharedFileSystem.Session;
 import io.kurve.core.metadata.SharedFileSystem.State;
 import io.kurve.core.metadata.VolumeAdmin.InBin;
+import io.kurve.core.metastore.Bytes;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.protocol.convert.FileSystemMessages;
 import io.kurve.protocol.convert.HostReportMessages;
 import io.kurve.protocol.handshake.Role;
@@ -178,6 +182,33 @@ class FileSystemCallsTest extends ControlFixture {
             List.of("reportHost", unanswered),
             List.of("fileSystemNotices", Optional.of("home")),
             List.of("fileSystemNotices", Optional.empty()));
+  }
+
+  @Test
+  void theFieldsOfEncryptionKeepTheirValues() {
+    WrappedKey wrapped =
+        new WrappedKey(
+            new MasterKeyName("default"), 2, new UUID(1, 2), Bytes.copyOf(new byte[] {3}));
+    NewFileSystem wanted =
+        new NewFileSystem(
+            "home",
+            1 << 30,
+            Optional.empty(),
+            CacheMode.BACK,
+            Optional.empty(),
+            "default",
+            Optional.of(wrapped.masterKey()));
+    var record =
+        FileSystemMessages.fileSystem(SERVED).toBuilder()
+            .setWrappedKey(FileSystemMessages.unwrap(wrapped).getWrappedKey())
+            .build();
+    DataKey key = new DataKey(new byte[DataKey.BYTES]);
+
+    assertThat(FileSystemMessages.create(FileSystemMessages.create("r", wanted))).isEqualTo(wanted);
+    assertThat(FileSystemMessages.fileSystem(record).wrappedKey()).contains(wrapped);
+    assertThat(FileSystemMessages.fileSystem(FileSystemMessages.fileSystem(record)))
+        .isEqualTo(record);
+    assertThat(FileSystemMessages.unwrapped(FileSystemMessages.unwrapped(key))).isEqualTo(key);
   }
 
   @Test

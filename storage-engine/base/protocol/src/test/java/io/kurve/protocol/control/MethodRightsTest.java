@@ -43,6 +43,7 @@ final class MethodRightsTest extends RolesFixture {
   private static final String UNLISTED = "VolumeAdmin/Unlisted";
   private static final String OPENING = "Metadata/(Open|Renew|Close|Segment|Placements|Volume)";
   private static final String INSPECTION = "(ClusterInspection|Versions|TlsInspection)/.*";
+  private static final String ONLY_OVER_TLS = "FileSystems/UnwrapKey";
   private static final String OF_SERVERS = "(Chunk|Meta)serverRegistry/.*|.*/ReportHost";
 
   @Test
@@ -100,9 +101,11 @@ final class MethodRightsTest extends RolesFixture {
   void ruleS2APlainCallerKeepsTheRightsOfEarlierReleases(Role role) throws Exception {
     String expected =
         switch (role) {
-          case CLI -> allBut("(Chunk|Meta)server.*");
-          case CLIENT -> allBut("Chunkserver.*", "(Maintenance|DiskAgent|VolumeHost|Mounts)/.*");
-          case VOLUME_HOST -> anyOf(INSPECTION, "(Metadata|FileSystems)/.*");
+          case CLI -> allBut("(Chunk|Meta)server.*", ONLY_OVER_TLS);
+          case CLIENT ->
+              allBut(
+                  "Chunkserver.*", "(Maintenance|DiskAgent|VolumeHost|Mounts)/.*", ONLY_OVER_TLS);
+          case VOLUME_HOST -> anyOf(INSPECTION, "Metadata/.*", "FileSystems/(?!UnwrapKey).*");
           case CHUNKSERVER -> anyOf(INSPECTION, "ChunkserverRegistry/.*");
           case MDS -> anyOf(INSPECTION, "ChunkserverCommands/.*");
           case DISK_AGENT -> "";

@@ -364,7 +364,7 @@ final class FileSystemClones {
     List<Change> changes = new ArrayList<>(id.changes());
     changes.addAll(
         volumes.hide(
-            volumes.adoptable(adoption.metadataVolume(), wanted.pool()),
+            volumes.adoptable(adoption.metadataVolume(), wanted.pool(), wanted.masterKey()),
             id.first(),
             "metadata",
             0));
@@ -373,7 +373,7 @@ final class FileSystemClones {
         .ifPresent(data ->
             changes.addAll(
                 volumes.hide(
-                    volumes.adoptable(data, wanted.pool()),
+                    volumes.adoptable(data, wanted.pool(), wanted.masterKey()),
                     id.first(),
                     "data",
                     FileSystemSizes.dataVolumeBytes(wanted.quotaBytes()))));

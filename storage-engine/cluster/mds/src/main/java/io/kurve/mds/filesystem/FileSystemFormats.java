@@ -23,6 +23,18 @@ record FileSystemFormats(LeaderContext context, FileSystemTable table, FileSyste
         : SharedFileSystem.FIRST_FORMAT;
   }
 
+  /** An earlier metaserver could not take an encrypted file system over. */
+  void requireNewestFor(String encrypted) {
+    Optional<String> outdated = outdatedMetaserver();
+    if (outdated.isPresent()) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "file system %s can't be encrypted: metaserver %s is too old"
+              .formatted(encrypted, outdated.get()),
+          "upgrade all metaservers first");
+    }
+  }
+
   /** Ends when the metaserver has upgraded the metadata volume. */
   CompletionStage<SharedFileSystem> upgrade(long id) {
     return Polling.decide(context, () -> decideUpgrade(table.currentNamed(id)))

@@ -14,10 +14,13 @@ import io.kurve.core.metadata.HostReport;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.BackingVolume;
 import io.kurve.core.metadata.Snapshots.NewClone;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.cluster.IdKind;
 import io.kurve.mds.cluster.Ids;
+import io.kurve.mds.keys.DataKeys;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.snapshot.BackingSnapshots;
@@ -33,6 +36,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The life of file systems: create, grow, delete, restore, purge. See {@link Phase}. */
@@ -48,14 +52,17 @@ public final class FileSystemService implements FileSystems {
   private final SnapshotCatalog catalog;
   private final FileSystemCuts cuts;
   private final FileSystemClones clones;
+  private final DataKeys dataKeys;
 
-  public FileSystemService(LeaderContext context, FileSystemViews views, BackingSnapshots blocks) {
+  public FileSystemService(
+      LeaderContext context, FileSystemViews views, BackingSnapshots blocks, DataKeys dataKeys) {
     this.context = context;
     this.table = context.table(FileSystemTable.class);
     this.volumes = views.volumes();
     this.bin = views.bin();
     this.assignments = views.assignments();
     this.views = views;
+    this.dataKeys = dataKeys;
     this.creations = new Creations(context, table, views);
     this.formats = new FileSystemFormats(context, table, views);
     this.catalog = new SnapshotCatalog(table, views, blocks);
@@ -67,10 +74,21 @@ public final class FileSystemService implements FileSystems {
   public CompletionStage<SharedFileSystem> createFileSystem(
       String requestId, NewFileSystem wanted) {
     Creations.check(requestId, wanted);
-    return context
-        .gate()
-        .write(() -> decideCreate(requestId, wanted))
+    Function<Optional<WrappedKey>, CompletionStage<Boolean>> record =
+        key -> context.gate().write(() -> decideCreate(requestId, wanted, key));
+    return wanted
+        .masterKey()
+        .map(name ->
+            dataKeys
+                .create("file system " + wanted.name(), name)
+                .thenCompose(key -> record.apply(Optional.of(key))))
+        .orElseGet(() -> record.apply(Optional.empty()))
         .thenCompose(_ -> creations.await(requestId, wanted.name()));
+  }
+
+  @Override
+  public CompletionStage<DataKey> unwrapKey(WrappedKey key) {
+    return dataKeys.unwrap("the file system", key);
   }
 
   @Override
@@ -259,11 +277,15 @@ public final class FileSystemService implements FileSystems {
     return context.gate().write(() -> new Decision<>(decide.get(), () -> true)).thenAccept(_ -> {});
   }
 
-  private Decision<Boolean> decideCreate(String requestId, NewFileSystem wanted) {
+  private Decision<Boolean> decideCreate(
+      String requestId, NewFileSystem wanted, Optional<WrappedKey> key) {
     if (creations.isRecorded(requestId, wanted.name(), made -> matches(made, wanted))) {
       return Decision.reply(true);
     }
     creations.requireFree(wanted.name());
+    if (key.isPresent()) {
+      formats.requireNewestFor(wanted.name());
+    }
     boolean onVolume = wanted.bucket().isEmpty();
     if (onVolume) {
       FileSystemSizes.checkQuotaWithoutBucket(wanted.name(), wanted.quotaBytes());
@@ -303,9 +325,9 @@ public final class FileSystemService implements FileSystems {
                 new Phase.Creating(),
                 formats.ofNewFileSystem(),
                 Descent.NONE)));
-    changes.addAll(volumes.create(metadata, id, "metadata", metadataBytes, wanted.pool()));
-    data.ifPresent(
-        volume -> changes.addAll(volumes.create(volume, id, "data", dataBytes, wanted.pool())));
+    changes.addAll(volumes.create(metadata, id, "metadata", metadataBytes, wanted.pool(), key));
+    data.ifPresent(volume ->
+        changes.addAll(volumes.create(volume, id, "data", dataBytes, wanted.pool(), key)));
     return new Decision<>(changes, () -> true);
   }
 
@@ -316,6 +338,10 @@ public final class FileSystemService implements FileSystems {
         && made.origin().bucket().equals(wanted.bucket())
         && volumes.poolOf(made.origin().metadataVolume()).equals(wanted.pool())
         && made.origin().cacheMode() == wanted.cacheMode()
+        && volumes
+            .keyOf(made.origin().metadataVolume())
+            .map(WrappedKey::masterKey)
+            .equals(wanted.masterKey())
         && !(made.descent().cloned() && made.descent().replaced().isEmpty());
   }
 
@@ -450,7 +476,7 @@ public final class FileSystemService implements FileSystems {
                             + copy.name(),
                         "see `kurve volume list`")));
     Optional<VolumeId> data =
-        copy.dataVolume().map(volume -> recoverData(id, volume, volumes.poolOf(metadata), changes));
+        copy.dataVolume().map(volume -> recoverData(id, volume, metadata, changes));
     FileSystemRecord.Origin origin =
         new FileSystemRecord.Origin(
             copy.uuid(),
@@ -476,7 +502,7 @@ public final class FileSystemService implements FileSystems {
 
   /** A data volume that was never written has left no trace, and is replaced. */
   private VolumeId recoverData(
-      long fileSystem, BackingVolume copy, String pool, List<Change> changes) {
+      long fileSystem, BackingVolume copy, VolumeId metadata, List<Change> changes) {
     Optional<List<Change>> adopted = volumes.adopt(copy.id(), fileSystem, "data", copy.sizeBytes());
     if (adopted.isPresent()) {
       changes.addAll(adopted.get());
@@ -485,7 +511,14 @@ public final class FileSystemService implements FileSystems {
     Ids.Taken ids = context.ids().take(IdKind.GENERAL, 1);
     VolumeId blank = new VolumeId(ids.first());
     changes.addAll(ids.changes());
-    changes.addAll(volumes.create(blank, fileSystem, "data", copy.sizeBytes(), pool));
+    changes.addAll(
+        volumes.create(
+            blank,
+            fileSystem,
+            "data",
+            copy.sizeBytes(),
+            volumes.poolOf(metadata),
+            volumes.keyOf(metadata)));
     return blank;
   }
 

@@ -34,7 +34,8 @@ public record FileSystemViews(
         assignments.report(record).map(last -> shown(record, last)),
         volumes.poolOf(origin.metadataVolume()),
         record.format(),
-        record.descent().describe());
+        record.descent().describe(),
+        volumes.keyOf(origin.metadataVolume()));
   }
 
   /**

@@ -8,6 +8,8 @@ import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.SharedFileSystem.BackingVolume;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.core.unit.Geometry;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.state.Change;
@@ -49,9 +51,19 @@ public final class BackingVolumes {
     return volumeTable.volume(id).orElseThrow().pool();
   }
 
+  /** Empty for a plain volume. */
+  public Optional<WrappedKey> keyOf(VolumeId id) {
+    return volumeTable.keyOf(id);
+  }
+
   /** A new epoch keeps out every host without a publication. */
   public List<Change> create(
-      VolumeId id, long fileSystem, String purpose, long sizeBytes, String pool) {
+      VolumeId id,
+      long fileSystem,
+      String purpose,
+      long sizeBytes,
+      String pool,
+      Optional<WrappedKey> key) {
     String name = name(fileSystem, purpose);
     volumeTable.requireWithinLimits(name, 1, sizeBytes);
     // No request id is blank, so no request to create a volume can match this one.
@@ -61,8 +73,10 @@ public final class BackingVolumes {
             "",
             new NewVolume(name, sizeBytes, Geometry.BLOCK_BYTES, false, pool),
             context.now());
-    return List.of(
-        new Change.Put(volume), new Change.Put(attachmentTable.provision(id).published(List.of())));
+    List<Change> changes = new ArrayList<>(List.of(new Change.Put(volume)));
+    key.ifPresent(wrapped -> changes.add(new Change.Put(new VolumeKeyRecord(id, wrapped))));
+    changes.add(new Change.Put(attachmentTable.provision(id).published(List.of())));
+    return changes;
   }
 
   /**
@@ -103,7 +117,7 @@ public final class BackingVolumes {
    *
    * @throws KurveException NOT_FOUND, IN_USE or INVALID_ARGUMENT
    */
-  public VolumeRecord adoptable(VolumeId id, String pool) {
+  public VolumeRecord adoptable(VolumeId id, String pool, Optional<MasterKeyName> masterKey) {
     VolumeRecord volume =
         volumeTable
             .volume(id)
@@ -123,6 +137,11 @@ public final class BackingVolumes {
       throw VolumeRules.invalid(
           "volume " + volume.name() + " can't become a part of a file system in pool " + pool,
           "use a volume in that pool that is not shared");
+    }
+    if (!volumeTable.masterKeyOf(id).equals(masterKey)) {
+      throw VolumeRules.invalid(
+          "volume " + volume.name() + " is not encrypted as its file system is to be",
+          "give the file system and its volumes the same master key, or none");
     }
     return volume;
   }

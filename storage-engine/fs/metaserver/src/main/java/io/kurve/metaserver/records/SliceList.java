@@ -1,10 +1,12 @@
 package io.kurve.metaserver.records;
 
+import io.kurve.core.security.DataKey;
 import io.kurve.fsprotocol.v1.Ancestors;
 import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.metaserver.store.KeyValueStore;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -23,6 +25,11 @@ public record SliceList(KeyValueStore snapshot) {
   /** Where the snapshot's inherited slices were when it was cut. */
   public CompletionStage<Ancestors> ancestors() {
     return read(records -> new Lineage(records).ancestors());
+  }
+
+  /** Empty unless the file system is encrypted. */
+  public CompletionStage<Optional<DataKey>> sliceKey() {
+    return read(records -> new SliceKey(records).find());
   }
 
   private <T> CompletionStage<T> read(Function<Records, T> operation) {

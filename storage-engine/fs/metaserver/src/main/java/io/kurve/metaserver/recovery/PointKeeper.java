@@ -151,6 +151,10 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
 
   /** Call it with each heartbeat. Starts a point if one is due. */
   public void update(SharedFileSystem latest) {
+    if (!latest.wrappedKey().equals(record.wrappedKey())) {
+      // After a rotation, the newest point should not need the old master key.
+      schedule.changed();
+    }
     record = latest;
     if (latest.state() == SharedFileSystem.State.READY
         && !latest.ancestry().ancestors().isEmpty()

@@ -6,6 +6,7 @@ import io.kurve.backup.Slices;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.object.ObjectStore;
 import io.kurve.fsprotocol.CloneSlices;
+import io.kurve.fsprotocol.SealedSlices;
 import io.kurve.fsprotocol.SliceStore;
 import io.kurve.fsprotocol.v1.Ancestors;
 import io.kurve.fsprotocol.v1.SliceId;
@@ -22,17 +23,20 @@ import java.util.concurrent.Executors;
 /** A file system's objects, as a backup reads them and a restore writes them. */
 public final class PrefixSlices implements Slices {
   private final CompletableFuture<Ancestors> ancestors = new CompletableFuture<>();
-  private final SliceStore store;
+  private final SliceStore objects;
+  private volatile SliceStore store;
 
   /** Reads wait for {@link #usedBy}, because the snapshot says where inherited slices are. */
   public PrefixSlices(ObjectStore objects, String prefix) {
-    this.store = new CloneSlices(objects, prefix, () -> ancestors);
+    this.objects = new CloneSlices(objects, prefix, () -> ancestors);
+    this.store = this.objects;
   }
 
   @Override
   public List<Slice> usedBy(BlockVolume metadata) {
     try (ExecutorService loop = Executors.newSingleThreadExecutor(Thread.ofVirtual().factory())) {
       SliceList list = new SliceList(await(FrozenTree.open(loop, metadata)));
+      useKeyOf(list);
       ancestors.complete(await(list.ancestors()));
       List<Slice> slices = new ArrayList<>();
       for (var page = await(list.after(0));
@@ -43,6 +47,17 @@ public final class PrefixSlices implements Slices {
       }
       return slices;
     }
+  }
+
+  @Override
+  public void useKeyOf(BlockVolume metadata) {
+    try (ExecutorService loop = Executors.newSingleThreadExecutor(Thread.ofVirtual().factory())) {
+      useKeyOf(new SliceList(await(FrozenTree.open(loop, metadata))));
+    }
+  }
+
+  private void useKeyOf(SliceList snapshot) {
+    await(snapshot.sliceKey()).ifPresent(key -> store = new SealedSlices(objects, key));
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.DataKey;
 import io.kurve.fsprotocol.BucketSlices;
 import io.kurve.objectstore.RetryingObjectStore;
 import io.kurve.objectstore.S3ObjectStore;
@@ -19,6 +20,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -32,7 +34,11 @@ record BucketPrefix(S3ObjectStore objects, String prefix) implements AutoCloseab
         new S3ObjectStore(bucket), BucketSlices.prefix(bucket, cluster, fileSystem.uuid()));
   }
 
-  RecoveryPoints recoveryPoints(ClusterId cluster, SharedFileSystem fileSystem) {
+  /**
+   * @param volumeKey needed to make points of an encrypted file system
+   */
+  RecoveryPoints recoveryPoints(
+      ClusterId cluster, SharedFileSystem fileSystem, Optional<DataKey> volumeKey) {
     return new RecoveryPoints(
         new Repository(
             new RetryingObjectStore(objects, FIRST_PAUSE),
@@ -40,7 +46,8 @@ record BucketPrefix(S3ObjectStore objects, String prefix) implements AutoCloseab
             Thread.ofVirtual().name("recovery-points")::start,
             InstantSource.system(),
             new SecureRandom()),
-        new FileSystemPrefix(cluster, fileSystem.uuid()));
+        new FileSystemPrefix(cluster, fileSystem.uuid()),
+        volumeKey);
   }
 
   /** Tries each kind of call that a file system needs, and throws S3's answer if one fails. */

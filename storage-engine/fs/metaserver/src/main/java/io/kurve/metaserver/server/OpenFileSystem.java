@@ -12,12 +12,15 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.BackingVolume;
 import io.kurve.core.metadata.SharedFileSystem.Problem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
+import io.kurve.core.security.DataKey;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.fsprotocol.BucketSlices;
 import io.kurve.fsprotocol.CloneSlices;
 import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.fsprotocol.ManagedSlices;
+import io.kurve.fsprotocol.MountKeys;
+import io.kurve.fsprotocol.SealedSlices;
 import io.kurve.fsprotocol.SliceStore;
 import io.kurve.fsprotocol.v1.Empty;
 import io.kurve.fsprotocol.v1.FileReply;
@@ -27,9 +30,11 @@ import io.kurve.metaserver.maintenance.Ownership;
 import io.kurve.metaserver.maintenance.SnapshotChores;
 import io.kurve.metaserver.namespace.Leases;
 import io.kurve.metaserver.namespace.Namespace;
+import io.kurve.metaserver.records.SliceKey;
 import io.kurve.metaserver.recovery.PointKeeper;
 import io.kurve.metaserver.slices.VolumeSlices;
 import io.kurve.metaserver.tree.TreeStore;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -60,13 +65,14 @@ final class OpenFileSystem implements AutoCloseable {
       Maintenance maintenance,
       Orders orders,
       SliceStore slices,
+      Optional<DataKey> volumeKey,
       Optional<BlockVolume> dataVolume,
       Optional<BucketPrefix> bucket,
       Optional<PointKeeper> points) {}
 
   private final EventLoop loop;
   private final Parts parts;
-  private final Leases leases;
+  private final FileMetadata served;
   private final SharedFileSystem opened;
   private final Deque<Runnable> closers;
 
@@ -81,7 +87,9 @@ final class OpenFileSystem implements AutoCloseable {
     this.loop = loop;
     this.parts = parts;
     this.closers = closers;
-    this.leases = new Leases(parts.maintenance(), loop);
+    Leases leases = new Leases(parts.maintenance(), loop);
+    FileMetadata files = parts.points().map(points -> points.before(leases)).orElse(leases);
+    this.served = parts.volumeKey().map(key -> MountKeys.serve(files, key)).orElse(files);
     closers.push(() -> awaitClose("the leases of " + opened.name(), leases.close()));
     this.opened = opened;
     this.copied = opened;
@@ -110,7 +118,7 @@ final class OpenFileSystem implements AutoCloseable {
           opening.namespace(opening.tree(opening.volume(record.metadataVolume())));
       BucketPrefix bucket = opening.bucket();
       Ownership ownership = opening.ownership(namespace, bucket);
-      RecoveryPoints points = bucket.recoveryPoints(resources.cluster(), record);
+      RecoveryPoints points = bucket.recoveryPoints(resources.cluster(), record, Optional.empty());
       var _ = attempt.await(onLoop(resources.loop(), ownership::confirm));
       points.retireAll();
       attempt.await(onLoop(resources.loop(), ownership::emptyPrefix));
@@ -133,6 +141,8 @@ final class OpenFileSystem implements AutoCloseable {
       TreeStore tree = tree(metadata);
       Namespace namespace = namespace(tree);
       prepare(namespace);
+      Optional<DataKey> volumeKey = metadata.dataKey();
+      Optional<DataKey> sliceKey = sliceKey(namespace, volumeKey.isPresent());
       if (data.isPresent()) {
         VolumeSlices slices = attempt.await(VolumeSlices.open(loop, data.get(), tree));
         Maintenance maintenance =
@@ -146,15 +156,18 @@ final class OpenFileSystem implements AutoCloseable {
             new Orders(
                 resources.mds(), namespace, Optional.empty(), CompletableFuture::allOf, loop),
             slices,
+            volumeKey,
             data,
             Optional.empty(),
             Optional.empty());
       }
       BucketPrefix bucket = bucket();
-      ManagedSlices slices =
+      ManagedSlices objects =
           record.ancestry().ancestors().isEmpty()
               ? new BucketSlices(bucket.objects(), bucket.prefix())
               : CloneSlices.servedBy(bucket.objects(), bucket.prefix(), namespace);
+      ManagedSlices slices =
+          sliceKey.map(key -> SealedSlices.managed(objects, key)).orElse(objects);
       Ownership ownership = ownership(namespace, bucket);
       Maintenance maintenance =
           Maintenance.onBucket(
@@ -168,7 +181,7 @@ final class OpenFileSystem implements AutoCloseable {
       PointKeeper points =
           new PointKeeper(
               resources.points(),
-              bucket.recoveryPoints(resources.cluster(), record),
+              bucket.recoveryPoints(resources.cluster(), record, volumeKey),
               () -> attempt.await(onLoop(loop, ownership::confirm)),
               record);
       closers.push(points::close);
@@ -184,6 +197,7 @@ final class OpenFileSystem implements AutoCloseable {
           maintenance,
           orders,
           slices,
+          volumeKey,
           data,
           Optional.of(bucket),
           Optional.of(points));
@@ -206,6 +220,38 @@ final class OpenFileSystem implements AutoCloseable {
       } else if (record.format() > SharedFileSystem.FIRST_FORMAT) {
         var _ = attempt.await(onLoop(resources.loop(), namespace::upgrade));
       }
+    }
+
+    /** Makes the key of a new file system. Only a restored one can disagree with its volume. */
+    private Optional<DataKey> sliceKey(Namespace namespace, boolean encrypted) {
+      if (!encrypted && !isCloning()) {
+        return Optional.empty();
+      }
+      boolean isNew = record.state() == SharedFileSystem.State.CREATING && !isCloning();
+      DataKey fresh = randomKey();
+      Optional<DataKey> key =
+          attempt.await(
+              onLoop(
+                  resources.loop(),
+                  () ->
+                      namespace.transact(records ->
+                          isNew
+                              ? Optional.of(new SliceKey(records).create(fresh))
+                              : new SliceKey(records).find())));
+      if (key.isPresent() != encrypted) {
+        throw new KurveException(
+            ErrorCode.BAD_STORE,
+            "only one of file system %s and its metadata volume is encrypted"
+                .formatted(record.name()),
+            "restore it with --master-key exactly if the original was encrypted");
+      }
+      return key;
+    }
+
+    private static DataKey randomKey() {
+      byte[] secret = new byte[DataKey.BYTES];
+      new SecureRandom().nextBytes(secret);
+      return new DataKey(secret);
     }
 
     private Namespace namespace(TreeStore tree) {
@@ -273,7 +319,7 @@ final class OpenFileSystem implements AutoCloseable {
   }
 
   FileMetadata metadata() {
-    return parts.points().map(points -> points.before(leases)).orElse(leases);
+    return served;
   }
 
   Optional<Problem> overduePoint() {

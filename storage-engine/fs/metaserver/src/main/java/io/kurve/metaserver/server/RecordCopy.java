@@ -21,6 +21,7 @@ public final class RecordCopy {
     return FileSystemMessages.fileSystem(record).toBuilder()
         .clearMetaserver()
         .clearReport()
+        .clearWrappedKey()
         .build()
         .toByteArray();
   }

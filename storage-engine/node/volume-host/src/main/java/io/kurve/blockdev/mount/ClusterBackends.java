@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionStage;
 public record ClusterBackends(ClusterId cluster, FileSystems mds, MetaserverClient metaservers)
     implements Backends {
   private static final String ID = "id";
-  private static final String BUCKET = "bucket";
+
   private static final String PREFIX = "prefix";
   private static final String HAS_ANCESTORS = "ancestors";
 
@@ -37,12 +37,13 @@ public record ClusterBackends(ClusterId cluster, FileSystems mds, MetaserverClie
     fileSystem
         .bucket()
         .ifPresent(bucket -> {
-          address.put(BUCKET, bucket.url());
+          address.put(MountSettings.BUCKET, bucket.url());
           address.put(PREFIX, BucketSlices.prefix(bucket, cluster, fileSystem.uuid()));
           if (!fileSystem.ancestry().ancestors().isEmpty()) {
             address.put(HAS_ANCESTORS, "true");
           }
         });
+    fileSystem.wrappedKey().ifPresent(key -> address.put(MountSettings.WRAPPED_KEY, key.toText()));
     CacheMode mode =
         switch (fileSystem.cacheMode()) {
           case THROUGH -> CacheMode.THROUGH;
@@ -55,7 +56,7 @@ public record ClusterBackends(ClusterId cluster, FileSystems mds, MetaserverClie
   public Backend connect(Map<String, String> address) {
     MetaserverConnection metaserver =
         metaservers.connect(Long.parseLong(Objects.requireNonNull(address.get(ID))));
-    String bucket = address.get(BUCKET);
+    String bucket = address.get(MountSettings.BUCKET);
     if (bucket == null) {
       return new Backend(metaserver, metaserver, metaserver::close);
     }

@@ -13,6 +13,8 @@ import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.WrappedKey;
 import io.kurve.fsprotocol.BucketSlices;
 import io.kurve.metaserver.recovery.PrefixSlices;
 import java.io.IOException;
@@ -47,6 +49,11 @@ final class FileSystemConnection
   @Override
   public List<SharedFileSystem> fileSystems() {
     return await(mds().listFileSystems());
+  }
+
+  @Override
+  public DataKey unwrap(WrappedKey key) {
+    return await(mds().unwrapKey(key));
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.text.Table;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.TimeSpan;
@@ -37,7 +38,8 @@ record FileSystemView(
     int format,
     @Nullable String origin,
     boolean flattening,
-    @Nullable Long heldBytes) {
+    @Nullable Long heldBytes,
+    @Nullable String masterKey) {
   record SessionView(long id, String host, long unresponsiveSeconds) {}
 
   static FileSystemView of(SharedFileSystem fileSystem) {
@@ -71,7 +73,8 @@ record FileSystemView(
         served
             .filter(_ -> fileSystem.bucket().isPresent())
             .map(report -> report.pins().heldBytes())
-            .orElse(null));
+            .orElse(null),
+        fileSystem.masterKey().map(MasterKeyName::value).orElse(null));
   }
 
   static String table(List<FileSystemView> all) {
@@ -97,6 +100,7 @@ record FileSystemView(
     data        %s
     pool        %s
     cache mode  %s
+    master key  %s
     format      %d
     origin      %s
     held        %s
@@ -112,6 +116,7 @@ record FileSystemView(
                 data(),
                 pool,
                 cacheMode,
+                Objects.requireNonNullElse(masterKey, "-"),
                 format,
                 Objects.requireNonNullElse(origin, "-") + (flattening ? " (being flattened)" : ""),
                 human(heldBytes),

@@ -10,6 +10,7 @@ import io.kurve.backup.FileSystemBackups;
 import io.kurve.backup.Selection;
 import io.kurve.core.metadata.FileSystemSnapshot;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.mds.volume.VolumeRules;
 import java.io.IOException;
 import java.util.Optional;
@@ -108,6 +109,12 @@ final class FsBackupCommand {
               description =
                   "where a file system in S3 keeps its data from now on (default: the original's URL)")
           @Nullable String dataUrl,
+      @Option(
+              names = "--master-key",
+              paramLabel = "NAME",
+              description =
+                  "the master key of the new file system; required exactly if the original was encrypted")
+          @Nullable String masterKey,
       @Mixin PoolOption pool,
       @Mixin EncryptionOption key,
       @Mixin BackupCommand.CommonOptions options)
@@ -118,7 +125,8 @@ final class FsBackupCommand {
         new FileSystemBackups.Destination(
             name,
             pool.existing(() -> session.connections().cluster(options.cluster.cluster())),
-            Optional.ofNullable(dataUrl).map(Bucket::parse));
+            Optional.ofNullable(dataUrl).map(Bucket::parse),
+            Optional.ofNullable(masterKey).map(MasterKeyName::parse));
     try (BackupBucket bucket = options.bucket();
         FileSystemConnection connection = new FileSystemConnection(session, options.cluster)) {
       FileSystemBackups.Restored restored =

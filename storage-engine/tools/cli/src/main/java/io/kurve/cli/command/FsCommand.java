@@ -5,6 +5,7 @@ import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.FileSystemSnapshot;
 import io.kurve.core.metadata.FileSystemSnapshots.NewClone;
 import io.kurve.core.metadata.FileSystemSnapshots.Source;
 import io.kurve.core.metadata.FileSystems;
@@ -13,6 +14,7 @@ import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.metadata.SharedFileSystem.State;
 import io.kurve.core.metadata.VolumeAdmin.InBin;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.TimeSpan;
 import io.kurve.fsprotocol.v1.CheckReport;
@@ -64,6 +66,7 @@ public final class FsCommand {
         new FsBackupCommand(session),
         new RecoveryPointCommand(session),
         new FsImportCommand(session),
+        new FsSalvageCommand(session),
         new FsMountCommands.Mount(session),
         new FsMountCommands.Unmount(session),
         new FsMountCommands.Warmup(session));
@@ -102,11 +105,18 @@ public final class FsCommand {
               description =
                   "through (default, unless a clone's source has back): closing a file uploads it; back: uploads happen later, and a lost node loses even synced data")
           @Nullable String cacheMode,
+      @Option(
+              names = "--master-key",
+              paramLabel = "NAME",
+              description =
+                  "encrypt the file system, under this master key of the MDS; a clone has that of its source")
+          @Nullable String masterKey,
       @Mixin PoolOption pool,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     Optional<CacheMode> mode = Optional.ofNullable(cacheMode).map(FsCommand::cacheMode);
     Optional<Long> quota = Optional.ofNullable(size).map(ByteSize::bytes);
+    Optional<MasterKeyName> encryption = Optional.ofNullable(masterKey).map(MasterKeyName::parse);
     if (snapshotId != null && (from == null || !from.contains("@"))) {
       throw invalid("--snapshot-id needs a snapshot", "add --from NAME@SNAPSHOT");
     }
@@ -122,7 +132,8 @@ public final class FsCommand {
               Optional.ofNullable(s3).map(Bucket::parse),
               mode.orElse(CacheMode.THROUGH),
               Optional.empty(),
-              pool.existing(() -> session.connections().cluster(cluster.cluster())));
+              pool.existing(() -> session.connections().cluster(cluster.cluster())),
+              encryption);
       attempt = request -> fileSystems(cluster).createFileSystem(request, wanted);
     } else {
       if (s3 != null || pool.given().isPresent()) {
@@ -130,11 +141,21 @@ public final class FsCommand {
             "a clone shares data with its source, so it has the same bucket and pool",
             "omit --s3 and --pool");
       }
-      Source source =
+      Optional<FileSystemSnapshot> snapshot =
           from.contains("@")
-              ? new Source.OfSnapshot(
-                  FsSnapshotCommand.find(fileSystems(cluster), from, snapshotId).id())
-              : new Source.OfFileSystem(named(cluster, from).id());
+              ? Optional.of(FsSnapshotCommand.find(fileSystems(cluster), from, snapshotId))
+              : Optional.empty();
+      SharedFileSystem original =
+          snapshot.isPresent() ? snapshot.get().source() : named(cluster, from);
+      if (encryption.isPresent() && !encryption.equals(original.masterKey())) {
+        throw invalid(
+            "a clone shares data with its source, so it is encrypted as its source is",
+            "omit --master-key, or create an empty file system and copy the files");
+      }
+      Source source =
+          snapshot.isPresent()
+              ? new Source.OfSnapshot(snapshot.get().id())
+              : new Source.OfFileSystem(original.id());
       attempt =
           request ->
               fileSystems(cluster)

@@ -4,6 +4,7 @@ import io.kurve.backup.BackupId;
 import io.kurve.backup.FileSystemBackups;
 import io.kurve.backup.Importer;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.unit.Moment;
 import io.kurve.mds.volume.VolumeRules;
 import java.io.IOException;
@@ -43,6 +44,13 @@ final class FsImportCommand implements Callable<Integer> {
   @Option(names = "--as", paramLabel = "NEW", description = "import it under another name")
   @Nullable String as;
 
+  @Option(
+      names = "--master-key",
+      paramLabel = "NAME",
+      description =
+          "for an encrypted file system: the master key that it gets (default: the original's, which the MDS needs in any case)")
+  @Nullable String masterKey;
+
   @Mixin PoolOption pool = new PoolOption();
   @Mixin EncryptionOption key = new EncryptionOption();
   @Mixin BackupCommand.CommonOptions options = new BackupCommand.CommonOptions();
@@ -72,6 +80,7 @@ final class FsImportCommand implements Callable<Integer> {
                   newName,
                   target,
                   key.read(),
+                  Optional.ofNullable(masterKey).map(MasterKeyName::parse),
                   output.progress("importing " + name));
       BackupView point = BackupView.of(imported.backup());
       return output.show(
