@@ -44,7 +44,9 @@ record MetadataMethods(Caller mds) implements MetadataService {
                       request.getRequestId(),
                       VolumeMessages.mode(request.getMode()),
                       VolumeMessages.takeOver(request),
-                      request.getSupportsEncryption())),
+                      // A plain connection may briefly outlive the switch to the mode required.
+                      request.getSupportsEncryption()
+                          && ServerSession.certificateOfCaller().isPresent())),
           VolumeMessages::opened,
           VolumeMessages::opened);
 

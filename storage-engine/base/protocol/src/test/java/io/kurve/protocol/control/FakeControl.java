@@ -38,6 +38,7 @@ import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.MetaserverRegistry;
+import io.kurve.core.metadata.OpenRequest;
 import io.kurve.core.metadata.Pools;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Provisioning.Access;
@@ -95,6 +96,13 @@ final class FakeControl {
     public CompletionStage<Opened> open(
         String volumeName, String host, String requestId, AccessMode mode, TakeOver takeOver) {
       return answer(Samples.OPENED, volumeName, host, requestId, mode, takeOver);
+    }
+
+    @Override
+    public CompletionStage<Opened> open(OpenRequest request) {
+      return request.supportsEncryption()
+          ? answer(Samples.OPENED_WITH_KEY, request)
+          : MetadataService.super.open(request);
     }
 
     @Override

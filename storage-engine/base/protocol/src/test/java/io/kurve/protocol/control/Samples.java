@@ -50,9 +50,12 @@ import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.metadata.VolumeHostService.DeviceState;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.security.DataKey;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -102,6 +105,12 @@ final class Samples {
           Optional.of(new InBin(MOMENT, Duration.ofHours(24))));
   static final VolumePolicy POLICY = new VolumePolicy(150, Duration.ofHours(24));
   static final Opened OPENED = new Opened(VOLUME, ATTACHMENT_ID, Duration.ofSeconds(30));
+  static final Opened OPENED_WITH_KEY =
+      new Opened(
+          VolumeFixture.from(VOLUME).masterKey(Optional.of(new MasterKeyName("default"))).build(),
+          ATTACHMENT_ID,
+          Duration.ofSeconds(30),
+          Optional.of(new DataKey(HexFormat.of().parseHex("cd".repeat(DataKey.BYTES)))));
   static final CopysetPlacement PLACEMENT =
       new CopysetPlacement(
           COPYSET,

@@ -3,6 +3,7 @@ package io.kurve.mds.keystore;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.security.MasterKeyName;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -27,6 +28,7 @@ record VaultSettings(
     Optional<String> namespace,
     Optional<String> authorities,
     Login login) {
+  private static final int MAX_FILE_BYTES = 1 << 20;
   private static final String ADDRESS = "address";
   private static final String MOUNT = "mount";
   private static final String KEY = "key";
@@ -69,7 +71,9 @@ record VaultSettings(
 
   /** Decodes any bytes, so that a binary file gets the same error as other wrong content. */
   static String text(Path file) throws IOException {
-    return Files.readString(file, StandardCharsets.ISO_8859_1);
+    try (InputStream in = Files.newInputStream(file)) {
+      return new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.ISO_8859_1);
+    }
   }
 
   private record Lines(Path file, Map<String, String> values) {
