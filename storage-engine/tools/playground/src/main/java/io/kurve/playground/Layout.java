@@ -11,6 +11,8 @@ import java.util.stream.Stream;
  * <pre>
  *   D/playground.properties      what it was made with
  *   D/kurve.yaml, D/cluster.key  how to reach it
+ *   D/tls/                       its CA and the roles' certificates, once it has had TLS
+ *   D/master-keys/               the master keys, from then on too
  *   D/aws.properties             the AWS_* variables of its servers
  *   D/NAME/pid                   "pid start-time": whom to signal, and nobody else
  *   D/NAME/log, log.1, log.2     its log, the older parts numbered; they do not grow on
@@ -41,6 +43,14 @@ public record Layout(Path directory) {
 
   public Path clusterFile() {
     return directory.resolve(ClusterFile.NAME);
+  }
+
+  Path tls() {
+    return directory.resolve("tls");
+  }
+
+  Path masterKeys() {
+    return directory.resolve("master-keys");
   }
 
   Path s3Variables() {

@@ -19,6 +19,7 @@ import io.kurve.core.metadata.VolumeHostService;
 import io.kurve.core.metadata.VolumeHostService.AttachedDevice;
 import io.kurve.core.text.ShellWord;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.pki.CertificateFolder;
 import io.kurve.playground.PlaygroundStatus.ProcessStatus;
 import io.kurve.playground.PlaygroundStatus.VolumeStatus;
 import io.kurve.playground.Servers.Starting;
@@ -127,17 +128,27 @@ public final class Playground {
    */
   public record Up(PlaygroundStatus status, Optional<KurveException> missing) {}
 
-  /** Starts what does not run, makes and attaches what is missing. */
-  public Up up() throws IOException, InterruptedException {
+  /**
+   * Starts what does not run, makes and attaches what is missing.
+   *
+   * @param tls empty: as before
+   */
+  public Up up(Optional<TlsSetting> tls) throws IOException, InterruptedException {
     try (PlaygroundLock _ = PlaygroundLock.take(layout)) {
-      return upAlone();
+      return upAlone(tls);
     }
   }
 
-  private Up upAlone() throws IOException, InterruptedException {
+  private Up upAlone(Optional<TlsSetting> tls) throws IOException, InterruptedException {
     roles.all().forEach(spec -> servers.process(spec).refuseOthers());
     servers.refuseBusyPorts();
     PlaygroundMaker.complete(layout, settings);
+    PlaygroundCertificates certificates = new PlaygroundCertificates(layout, settings.cluster());
+    TlsSwitch tlsSwitch = new TlsSwitch(servers, certificates, this::cluster);
+    Optional<CertificateFolder.Result> tlsFiles = certificates.prepare(tls, Instant.now());
+    if (tlsFiles.isPresent() && !tlsFiles.get().issued().isEmpty()) {
+      tlsSwitch.awaitLoaded(tlsFiles.get());
+    }
     servers.rememberVariables(System.getenv());
     servers.start(roles.etcd()).await();
     servers.start(roles.mds()).await();
@@ -161,6 +172,10 @@ public final class Playground {
     mounts().mountAgain();
     if (isNew) {
       mounts().createExample(cluster().fileSystems(), settings);
+    }
+    if (tls.isPresent() && tlsFiles.isPresent() && tlsFiles.get().mode() != tls.get().mode()) {
+      tlsSwitch.switchTo(tls.get().mode(), tlsFiles.get());
+      awaitHealth(failures);
     }
     Machine.deadMounts(roles.hosts().stream().map(Roles.Spec::store).toList()).forEach(progress);
     return new Up(status(), failures.isEmpty() ? Optional.empty() : Optional.of(joined(failures)));

@@ -1,6 +1,8 @@
 package io.kurve.playground;
 
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.security.CertificateRole;
+import io.kurve.pki.CertificateFolder;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,8 +23,11 @@ final class ServerArguments {
    * @param store where the metadata is
    */
   List<String> mds(String name, List<String> store, HostAndPort address, HostAndPort metrics) {
-    List<String> arguments = common(name);
+    List<String> arguments = common(name, CertificateRole.MDS);
     arguments.addAll(store);
+    if (Files.exists(layout.tls())) {
+      arguments.addAll(List.of("--master-keys", layout.masterKeys().toString()));
+    }
     arguments.addAll(
         List.of(
             "--bind", address.host(),
@@ -52,7 +57,7 @@ final class ServerArguments {
    */
   List<String> chunkserver(
       String name, int number, List<HostAndPort> mds, List<HostAndPort> ports) {
-    List<String> arguments = common(name);
+    List<String> arguments = common(name, CertificateRole.CHUNKSERVER);
     arguments.addAll(
         List.of(
             "--store", layout.disk(name).toString(),
@@ -69,7 +74,7 @@ final class ServerArguments {
 
   List<String> metaserver(
       String name, List<HostAndPort> mds, HostAndPort address, HostAndPort metrics) {
-    List<String> arguments = common(name);
+    List<String> arguments = common(name, CertificateRole.METASERVER);
     arguments.addAll(
         List.of(
             "--mds", list(mds),
@@ -80,7 +85,7 @@ final class ServerArguments {
   }
 
   List<String> volumeHost(String name, List<HostAndPort> mds, HostAndPort metrics) {
-    List<String> arguments = common(name);
+    List<String> arguments = common(name, CertificateRole.NODE);
     arguments.addAll(
         List.of(
             "--mds",
@@ -121,11 +126,17 @@ final class ServerArguments {
     return String.join(",", addresses.stream().map(HostAndPort::toString).toList());
   }
 
-  private List<String> common(String name) {
-    return new ArrayList<>(
-        List.of(
-            "--cluster-id", settings.cluster().toString(),
-            "--key-file", layout.keyFile().toString(),
-            "--ready-file", layout.readyFile(name).toString()));
+  private List<String> common(String name, CertificateRole role) {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "--cluster-id", settings.cluster().toString(),
+                "--key-file", layout.keyFile().toString(),
+                "--ready-file", layout.readyFile(name).toString()));
+    if (Files.exists(layout.tls())) {
+      arguments.addAll(
+          List.of("--tls-dir", new CertificateFolder(layout.tls()).of(role).toString()));
+    }
+    return arguments;
   }
 }

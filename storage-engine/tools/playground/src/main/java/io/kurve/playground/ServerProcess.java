@@ -59,6 +59,11 @@ final class ServerProcess {
     return recorded().or(this::unrecorded);
   }
 
+  /** The command line of the running process; empty if it does not run. */
+  List<String> arguments() {
+    return find().map(ServerProcess::commandLine).orElse(List.of());
+  }
+
   /** One whose starter was killed before it had noted the pid. */
   private Optional<ProcessHandle> unrecorded() {
     return ProcessHandle.allProcesses().filter(this::isOurs).findFirst();
@@ -361,6 +366,11 @@ final class ServerProcess {
   /** Asks the process to end, then makes it. */
   void stop(Duration timeout) throws IOException, InterruptedException {
     stopAll(List.of(this), timeout);
+  }
+
+  /** Ends the process without its shutdown steps. */
+  void kill() throws IOException, InterruptedException {
+    end(find(), Instant.EPOCH);
   }
 
   /** All of them at once: each takes its time to end. */

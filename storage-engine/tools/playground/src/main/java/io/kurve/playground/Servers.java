@@ -4,6 +4,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.text.ShellWord;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -125,6 +126,28 @@ record Servers(Layout layout, Roles roles, Consumer<String> progress) {
       started.add(new Starting.Started(host, hostProcess, keeper.get()));
     }
     return new Starting(started);
+  }
+
+  /** Has the keeper replace its host under I/O. Returns why the keeper did not, or nothing. */
+  Optional<String> replaceHost(Roles.Spec host) throws IOException, InterruptedException {
+    List<String> arguments =
+        List.of("--replace", "--socket", layout.keeperSocket(host.name()).toString());
+    Process request =
+        new ProcessBuilder(
+                process(roles.keeperOf(host)).command(Roles.KEEPER, arguments, List.of()))
+            .redirectErrorStream(true)
+            .start();
+    try {
+      if (!request.waitFor(START_LIMIT)) {
+        return Optional.of("its keeper does not answer");
+      }
+      return request.exitValue() == 0
+          ? Optional.empty()
+          : Optional.of(
+              new String(request.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip());
+    } finally {
+      request.destroyForcibly();
+    }
   }
 
   /** One that was started without root has no devices, and makes none for root either. */

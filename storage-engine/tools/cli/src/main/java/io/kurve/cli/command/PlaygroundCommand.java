@@ -14,6 +14,7 @@ import io.kurve.playground.PlaygroundMaker.Wanted;
 import io.kurve.playground.PlaygroundStatus;
 import io.kurve.playground.PlaygroundStatus.ProcessStatus;
 import io.kurve.playground.Settings;
+import io.kurve.playground.TlsSetting;
 import java.io.BufferedReader;
 import java.io.Closeable;
 import java.io.IOException;
@@ -137,6 +138,13 @@ public final class PlaygroundCommand implements Callable<Integer> {
     @Nullable Duration grace;
 
     @Option(
+        names = "--tls",
+        paramLabel = "MODE",
+        description =
+            "off, optional or required; also switches a running playground. TLS comes with a master key 'default', which works once TLS is required (default: as before; at first, off)")
+    @Nullable TlsSetting tls;
+
+    @Option(
         names = "--base-port",
         paramLabel = "PORT",
         description =
@@ -194,7 +202,7 @@ public final class PlaygroundCommand implements Callable<Integer> {
                       Optional.ofNullable(shape.grace),
                       Optional.ofNullable(shape.zones),
                       Objects.requireNonNullElse(shape.pools, List.of())));
-      up = playground(layout, settings).up();
+      up = playground(layout, settings).up(Optional.ofNullable(shape.tls));
     }
     Optional<Path> shared =
         MountPoints.isMounted(layout.shared()) ? Optional.of(layout.shared()) : Optional.empty();
