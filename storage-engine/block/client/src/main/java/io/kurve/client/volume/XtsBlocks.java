@@ -14,7 +14,7 @@ import java.util.Arrays;
  * The blocks of an encrypted volume (ADR 187).
  *
  * <pre>
- *   key            HKDF-SHA256(data key, "kurve volume blocks 1"), 64 bytes
+ *   key            HKDF-SHA256(data key, "kurve blocks 1"), 64 bytes
  *   stored block   AES-256-XTS(key, tweak = the block's number in the volume, 4 KiB)
  *                  or 4 KiB of zeros, which read as zeros
  * </pre>
@@ -24,7 +24,7 @@ import java.util.Arrays;
  * chunk's id, so clones and snapshots read the blocks that they share.
  */
 final class XtsBlocks implements BlockCipher {
-  private static final String PURPOSE = "kurve volume blocks 1";
+  private static final String PURPOSE = "kurve blocks 1";
   private static final byte[] ZEROS = new byte[BLOCK_BYTES];
 
   private final Xts xts;
