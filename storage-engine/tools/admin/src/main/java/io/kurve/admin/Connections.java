@@ -18,6 +18,7 @@ import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeHostService;
+import io.kurve.core.security.TlsStatus;
 import io.kurve.fsprotocol.FileMetadata;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,6 +60,8 @@ public interface Connections extends AutoCloseable {
 
     /** Of the servers that answer or report to an MDS, by role and name. */
     CompletionStage<List<ServerVersion>> versions();
+
+    CompletionStage<TlsStatus> tlsStatus();
 
     ClusterRecovery recovery();
 

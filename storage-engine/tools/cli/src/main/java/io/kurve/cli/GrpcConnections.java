@@ -18,6 +18,7 @@ import io.kurve.core.metadata.ServerVersion;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.security.TlsStatus;
 import io.kurve.core.text.ShellWord;
 import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.fsprotocol.net.MetaserverClient;
@@ -145,6 +146,11 @@ final class GrpcConnections implements Connections {
     public CompletionStage<List<ServerVersion>> versions() {
       VersionSurvey survey = new VersionSurvey(identity(Role.CLI));
       return mds.inspection().disks().thenCompose(disks -> survey.collect(file.mds(), disks));
+    }
+
+    @Override
+    public CompletionStage<TlsStatus> tlsStatus() {
+      return mds.tlsStatus();
     }
 
     @Override

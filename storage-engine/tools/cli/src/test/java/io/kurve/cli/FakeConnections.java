@@ -33,6 +33,7 @@ import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeAdmin.InBin;
 import io.kurve.core.metadata.VolumeHostService;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.security.TlsStatus;
 import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.lang.reflect.Proxy;
@@ -71,6 +72,7 @@ final class FakeConnections implements Connections, Connections.Cluster {
   final FakeScrub scrub = new FakeScrub();
   List<ClusterInspection.DiskInfo> disks = List.of();
   List<ServerVersion> versions = List.of();
+  TlsStatus tls = TlsStatus.OFF;
   Maintenance.StopAnswer stopAnswer = new Maintenance.StopAnswer.Permitted(Duration.ZERO);
 
   /** Whether volumes that are opened answer no requests. */
@@ -126,6 +128,11 @@ final class FakeConnections implements Connections, Connections.Cluster {
   @Override
   public CompletionStage<List<ServerVersion>> versions() {
     return CompletableFuture.completedFuture(versions);
+  }
+
+  @Override
+  public CompletionStage<TlsStatus> tlsStatus() {
+    return CompletableFuture.completedFuture(tls);
   }
 
   @Override

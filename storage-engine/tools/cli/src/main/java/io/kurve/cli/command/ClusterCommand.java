@@ -58,7 +58,8 @@ public final class ClusterCommand {
       Optional<Integer> format,
       Optional<Integer> supportedFormat,
       List<String> versions,
-      List<ServerVersion> servers) {}
+      List<ServerVersion> servers,
+      Optional<TlsView> tls) {}
 
   @Command(
       name = "status",
@@ -76,7 +77,7 @@ public final class ClusterCommand {
       Connections.Cluster servers = session.connections().cluster(file);
       ClusterStatus status = VolumeCommand.call(servers.inspection().status());
       Details details = new Details(servers, session.console());
-      show(status, details.format(), details.notices(), details.versions(), output);
+      show(status, details.format(), details.notices(), details.versions(), details.tls(), output);
       return 0;
     } catch (KurveException e) {
       if (ExitCode.of(e.code()) != ExitCode.UNAVAILABLE) {
@@ -93,6 +94,7 @@ public final class ClusterCommand {
           Optional.empty(),
           List.of(),
           List.of(),
+          Optional.empty(),
           output);
       return ExitCode.UNAVAILABLE.number();
     }
@@ -103,9 +105,16 @@ public final class ClusterCommand {
       Optional<ClusterFormat> format,
       List<Reason> mdsNotices,
       List<ServerVersion> servers,
+      Optional<TlsView> tls,
       OutputOption output) {
     ClusterVersions versions = new ClusterVersions(servers);
-    List<Reason> notices = Stream.concat(mdsNotices.stream(), versions.notice().stream()).toList();
+    List<Reason> notices =
+        Stream.of(
+                mdsNotices,
+                versions.notice().stream().toList(),
+                tls.map(TlsView::notices).orElse(List.of()))
+            .flatMap(List::stream)
+            .toList();
     String health = status.health().name().toLowerCase(Locale.ROOT);
     session
         .console()
@@ -121,9 +130,10 @@ public final class ClusterCommand {
                 format.map(ClusterFormat::version),
                 format.map(ClusterFormat::supported),
                 versions.distinct(),
-                servers),
+                servers,
+                tls),
             () ->
-                text(health, status, format, versions)
+                text(health, status, format, versions, tls)
                     + Reasons.table("NOTICE", notices)
                     + versions.table()
                     + hint(status));
@@ -420,15 +430,17 @@ public final class ClusterCommand {
       String health,
       ClusterStatus status,
       Optional<ClusterFormat> format,
-      ClusterVersions versions) {
+      ClusterVersions versions,
+      Optional<TlsView> tls) {
     String head =
-        "health: %s%nused: %s of %s%nformat: %s%nversion: %s%n"
+        "health: %s%nused: %s of %s%nformat: %s%nversion: %s%ntls: %s%n"
             .formatted(
                 health,
                 new ByteSize(status.usedBytes()),
                 new ByteSize(status.capacityBytes()),
                 format.map(ClusterCommand::formatText).orElse("unknown"),
-                versions.summary());
+                versions.summary(),
+                tls.map(TlsView::summary).orElse("unknown"));
     return head + Reasons.table("REASON", status.reasons());
   }
 }

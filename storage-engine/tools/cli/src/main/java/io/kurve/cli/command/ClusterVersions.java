@@ -59,7 +59,7 @@ record ClusterVersions(List<ServerVersion> servers) {
                 Collectors.mapping(ServerVersion::name, Collectors.toList())));
   }
 
-  private static String abbreviate(List<String> names) {
+  static String abbreviate(List<String> names) {
     String shown = names.stream().limit(MAX_NAMES_IN_ROW).collect(Collectors.joining(", "));
     int more = names.size() - MAX_NAMES_IN_ROW;
     return more > 0 ? shown + " and " + more + " more" : shown;

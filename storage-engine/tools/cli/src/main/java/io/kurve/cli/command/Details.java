@@ -14,8 +14,10 @@ import io.kurve.core.metadata.Snapshots.CloneOrigin;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
+import io.kurve.core.security.TlsStatus;
 import io.kurve.core.unit.ByteSize;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -84,6 +86,11 @@ final class Details {
   List<ServerVersion> versions() {
     return ask("the version of each server", servers::versions, List.<ServerVersion>of())
         .orElse(List.of());
+  }
+
+  Optional<TlsView> tls() {
+    return ask("the state of TLS", servers::tlsStatus, TlsStatus.OFF)
+        .map(status -> TlsView.of(status, Instant.now()));
   }
 
   /** Findings that leave the cluster healthy. */
