@@ -7,6 +7,7 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metastore.MetaStore;
+import io.kurve.core.security.NodeRequest;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.cluster.Ids;
@@ -64,6 +65,7 @@ import io.kurve.mds.volume.KeyRotation;
 import io.kurve.mds.volume.MasterKeyWatch;
 import io.kurve.mds.volume.PoolSpaces;
 import io.kurve.mds.volume.Publications;
+import io.kurve.mds.volume.PublishedVolumes;
 import io.kurve.mds.volume.Purge;
 import io.kurve.mds.volume.RecycleBin;
 import io.kurve.mds.volume.SyncRounds;
@@ -75,6 +77,9 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -288,6 +293,16 @@ final class LeaderServices {
 
   MdsServices services() {
     return services;
+  }
+
+  <T> CompletionStage<T> callAsNode(
+      NodeRequest request, Function<MdsServices, CompletionStage<T>> call) {
+    return new PublishedVolumes(context)
+        .refusal(request)
+        .thenCompose(refusal ->
+            refusal.isEmpty()
+                ? call.apply(services)
+                : CompletableFuture.failedStage(refusal.get()));
   }
 
   Census census() {

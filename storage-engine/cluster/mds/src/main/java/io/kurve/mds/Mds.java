@@ -5,6 +5,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metastore.Bytes;
 import io.kurve.core.metastore.MetaStore;
+import io.kurve.core.security.NodeRequest;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.cluster.RevisionsRecord;
 import io.kurve.mds.leadership.Election;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -141,6 +143,28 @@ public final class Mds implements AutoCloseable {
     return services;
   }
 
+  /**
+   * As {@link #services}, but a node gets only published volumes.
+   *
+   * @param nodeRequest is asked on the caller's thread; empty unless a node's call concerns a
+   *     volume
+   */
+  public MdsServices servicesForPublished(Supplier<Optional<NodeRequest>> nodeRequest) {
+    return MdsMethods.guard(
+        new MdsMethods.Guard() {
+          @Override
+          public <T> CompletionStage<T> serve(
+              String operation,
+              Precondition needs,
+              Function<MdsServices, CompletionStage<T>> call) {
+            Optional<NodeRequest> request = nodeRequest.get();
+            return request.isEmpty()
+                ? Mds.this.serve(operation, needs, call)
+                : submit(operation, needs, term -> term.callAsNode(request.get(), call));
+          }
+        });
+  }
+
   /** For metrics, so not counted as a request. Empty unless this MDS leads from start to end. */
   CompletionStage<Optional<ClusterFigures>> figures() {
     return CompletableFuture.supplyAsync(() -> Optional.ofNullable(leaderServices), ports.loop())
@@ -173,6 +197,11 @@ public final class Mds implements AutoCloseable {
 
   private <T> CompletionStage<T> serve(
       String operation, Precondition needs, Function<MdsServices, CompletionStage<T>> call) {
+    return submit(operation, needs, term -> call.apply(term.services()));
+  }
+
+  private <T> CompletionStage<T> submit(
+      String operation, Precondition needs, Function<LeaderServices, CompletionStage<T>> call) {
     CompletableFuture<T> answer = new CompletableFuture<>();
     if (underWay.incrementAndGet() > MAX_REQUESTS) {
       underWay.decrementAndGet();
@@ -197,7 +226,7 @@ public final class Mds implements AutoCloseable {
   private record Request<T>(String operation, long startedNanos, CompletableFuture<T> answer) {}
 
   private <T> void enter(
-      Request<T> request, Precondition needs, Function<MdsServices, CompletionStage<T>> call) {
+      Request<T> request, Precondition needs, Function<LeaderServices, CompletionStage<T>> call) {
     LeaderServices now = leaderServices;
     Optional<KurveException> refusal =
         refusal(now, needs == Precondition.REPORT ? Precondition.LEADER : needs);
@@ -211,7 +240,7 @@ public final class Mds implements AutoCloseable {
     }
     CompletionStage<T> reply;
     try {
-      reply = call.apply(now.services());
+      reply = call.apply(now);
     } catch (KurveException refused) {
       fail(request, refused);
       return;

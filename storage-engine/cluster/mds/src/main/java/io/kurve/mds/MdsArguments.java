@@ -30,6 +30,7 @@ record MdsArguments(
     CredentialFiles credentials,
     Optional<Bootstrap> bootstrap,
     RepairPolicy repair,
+    boolean publishedOnly,
     Optional<Path> readyFile,
     Optional<Path> masterKeys) {
   private static final String ETCD = "etcd:";
@@ -93,6 +94,10 @@ record MdsArguments(
               "how long a disk may be unresponsive before its replicas are rebuilt on other disks",
               MdsArguments::grace)
           .withDefault("10m");
+  private static final Option<String> PUBLISHED_ONLY =
+      Option.flag(
+          "--published-only",
+          "let node certificates use only the volumes that Kubernetes has published");
   private static final Option<Path> READY_FILE =
       Option.path(
           "--ready-file",
@@ -178,6 +183,7 @@ record MdsArguments(
               METRICS_PORT,
               ADVERTISE,
               GRACE,
+              PUBLISHED_ONLY,
               MASTER_KEYS,
               READY_FILE,
               BOOTSTRAP,
@@ -268,6 +274,7 @@ record MdsArguments(
         CredentialFiles.of(line),
         line.has(BOOTSTRAP) ? Optional.of(bootstrap(line)) : Optional.empty(),
         RepairPolicy.standard().withGrace(line.get(GRACE)),
+        line.has(PUBLISHED_ONLY),
         line.find(READY_FILE),
         line.find(MASTER_KEYS));
   }

@@ -16,6 +16,7 @@ import io.kurve.mds.leadership.Timings;
 import io.kurve.mds.metrics.ClusterMetrics;
 import io.kurve.protocol.control.ChunkserverCommandsClient;
 import io.kurve.protocol.control.ControlServer;
+import io.kurve.protocol.control.NodeCalls;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.observability.ObservabilityServer;
@@ -101,7 +102,9 @@ public final class MdsMain {
         ControlServer.start(
             arguments.place().listen(),
             self,
-            mds.services(),
+            arguments.publishedOnly()
+                ? mds.servicesForPublished(NodeCalls::current)
+                : mds.services(),
             () -> mds.notReady().isEmpty(),
             tracer);
     ObservabilityServer observability =
