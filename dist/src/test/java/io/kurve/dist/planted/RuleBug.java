@@ -1039,6 +1039,15 @@ enum RuleBug {
       "f20ACommitNeverTakesTheCreditOfAnotherSession",
       "expected: 28 but was: 0"),
 
+  PART_VALID_IN_ANY_PLACE(
+      "fsprotocol",
+      "SliceCipher",
+      "putInt(offset / CHECKSUM_BYTES)",
+      "putInt(0)",
+      "SealedSlicesTest",
+      "ruleS15APartIsValidOnlyInItsPlaceAndItsSlice",
+      "Expecting code to raise a throwable"),
+
   UNWRITTEN_BLOCKS_DECRYPTED(
       "client",
       "volume/XtsBlocks",

@@ -545,7 +545,7 @@ class FileSystemSnapshotsTest {
   }
 
   @Test
-  void s13ClonesAndRollbacksKeepTheKeyOfBothVolumes() {
+  void ruleS13ClonesAndRollbacksKeepTheKeyOfBothVolumes() {
     cluster.masterKeys.put(MASTER_KEY, 1, "first");
     SharedFileSystem home =
         persist(() -> files().createFileSystem("r", encrypted("home", MASTER_KEY)));
@@ -570,7 +570,7 @@ class FileSystemSnapshotsTest {
   }
 
   @Test
-  void s13AFileSystemIsEncryptedAsRequestedOrNotCreated() {
+  void ruleS13AFileSystemIsEncryptedAsRequestedOrNotCreated() {
     assertThat(code(files().createFileSystem("home", encrypted("home", MASTER_KEY))))
         .isEqualTo(ErrorCode.KEY_UNAVAILABLE);
     assertThat(all()).isEmpty();

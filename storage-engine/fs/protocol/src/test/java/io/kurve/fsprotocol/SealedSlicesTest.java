@@ -69,7 +69,7 @@ final class SealedSlicesTest {
   }
 
   @Test
-  void s15AnAlteredPartIsRefusedAndTheOthersStayReadable() {
+  void ruleS15AnAlteredPartIsRefusedAndTheOthersStayReadable() {
     byte[] intact = object();
     for (int at : new int[] {0, 12, SEALED_PART - 1}) {
       byte[] altered = intact.clone();
@@ -80,7 +80,7 @@ final class SealedSlicesTest {
   }
 
   @Test
-  void s15APartIsValidOnlyInItsPlaceAndItsSlice() {
+  void ruleS15APartIsValidOnlyInItsPlaceAndItsSlice() {
     byte[] intact = object();
     byte[] swapped = intact.clone();
     System.arraycopy(intact, 0, swapped, SEALED_PART, SEALED_PART);
@@ -92,7 +92,7 @@ final class SealedSlicesTest {
   }
 
   @Test
-  void s15ATruncatedObjectIsRefusedOrShort() {
+  void ruleS15ATruncatedObjectIsRefusedOrShort() {
     byte[] intact = object();
     assertRefused(ID, Arrays.copyOf(intact, intact.length - 1));
     assertRefused(ID, Arrays.copyOf(intact, SEALED_PART + 5));

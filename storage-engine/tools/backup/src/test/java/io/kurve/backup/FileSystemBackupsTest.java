@@ -143,7 +143,7 @@ final class FileSystemBackupsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void s14AnEncryptedFileSystemNeedsABackupKeyAndIsRestoredEncrypted(boolean onVolume) {
+  void ruleS14AnEncryptedFileSystemNeedsABackupKeyAndIsRestoredEncrypted(boolean onVolume) {
     useVolumes(onVolume);
     source.encrypt(1);
     snapshot("a", 100);

@@ -57,7 +57,7 @@ final class RecoveryPointsTest {
   }
 
   @Test
-  void s14ThePointOfAnEncryptedFileSystemNeedsOnlyItsMasterKey() {
+  void ruleS14ThePointOfAnEncryptedFileSystemNeedsOnlyItsMasterKey() {
     rig.key = Rig.KEY;
     source.encrypt(1);
     source.addPoint(rig.bucket, 24);

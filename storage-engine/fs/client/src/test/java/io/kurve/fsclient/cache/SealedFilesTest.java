@@ -78,7 +78,7 @@ final class SealedFilesTest {
   }
 
   @Test
-  void s15AlteredSwappedAndTruncatedRecordsAreUnreadable() throws IOException {
+  void ruleS15AlteredSwappedAndTruncatedRecordsAreUnreadable() throws IOException {
     byte[] intact = SLICE.read();
     for (int at = 0; at < intact.length; at++) {
       byte[] altered = intact.clone();

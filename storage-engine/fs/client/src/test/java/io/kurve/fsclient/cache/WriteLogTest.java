@@ -224,7 +224,7 @@ final class WriteLogTest {
   }
 
   @Test
-  void s13AMissingOrWrongKeyIsAnErrorAndNotTheEndOfTheLog() throws IOException {
+  void ruleS13AMissingOrWrongKeyIsAnErrorAndNotTheEndOfTheLog() throws IOException {
     new WriteLog(folder, 0, everyKind(), Optional.of(KEY), new SeededRandom(1)).close();
     byte[] other = new byte[DataKey.BYTES];
     other[0] = 1;

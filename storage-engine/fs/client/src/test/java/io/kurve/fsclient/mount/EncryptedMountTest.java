@@ -161,7 +161,7 @@ final class EncryptedMountTest {
   }
 
   @Test
-  void s15AnAlteredSwappedOrTruncatedObjectGivesEio() {
+  void ruleS15AnAlteredSwappedOrTruncatedObjectGivesEio() {
     int part = SliceCipher.sealedBytes(CHECKSUM_BYTES);
     List<UnaryOperator<byte[]>> changes =
         List.of(
@@ -195,7 +195,7 @@ final class EncryptedMountTest {
   }
 
   @Test
-  void s15AnAlteredCacheFileIsFetchedAgain() throws IOException {
+  void ruleS15AnAlteredCacheFileIsFetchedAgain() throws IOException {
     try (TestFileSystem fs = new TestFileSystem(root).encryptedInBucket()) {
       TestHost host = fs.mount("a");
       host.save("f", MARKED);
@@ -210,7 +210,7 @@ final class EncryptedMountTest {
   }
 
   @Test
-  void s13AMountWithoutKeysIsRefused() {
+  void ruleS13AMountWithoutKeysIsRefused() {
     try (TestFileSystem fs = new TestFileSystem(root).encrypted(true)) {
       TestHost host = fs.mount("a");
       MountSettings unaware =
@@ -241,7 +241,7 @@ final class EncryptedMountTest {
   }
 
   @Test
-  void s13ASalvageWithoutKeysDeletesNothingAndSucceedsLater() {
+  void ruleS13ASalvageWithoutKeysDeletesNothingAndSucceedsLater() {
     try (TestFileSystem fs = new TestFileSystem(root).encrypted(true)) {
       TestHost host = withPendingWrite(fs, "a");
       host.kill();
@@ -276,7 +276,7 @@ final class EncryptedMountTest {
   }
 
   @Test
-  void s13AHostThatGetsNoKeysAnyMoreKeepsItsDataForASalvage() throws IOException {
+  void ruleS13AHostThatGetsNoKeysAnyMoreKeepsItsDataForASalvage() throws IOException {
     try (TestFileSystem fs = new TestFileSystem(root).encrypted(true)) {
       publish(fs, "a", 0);
       publish(fs, "idle", 1);
