@@ -49,7 +49,7 @@ public record Layout(Path directory) {
     return directory.resolve("tls");
   }
 
-  Path masterKeys() {
+  public Path masterKeys() {
     return directory.resolve("master-keys");
   }
 

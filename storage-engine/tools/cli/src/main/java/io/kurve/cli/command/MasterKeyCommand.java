@@ -6,6 +6,7 @@ import io.kurve.core.metadata.MasterKeyUse;
 import io.kurve.core.security.MasterKeyFolder;
 import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.text.Table;
+import io.kurve.playground.Layout;
 import io.kurve.playground.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -175,7 +176,7 @@ public final class MasterKeyCommand {
           "no folder of master keys is given, and there is no playground",
           "name the MDS's folder with --master-keys; on Kubernetes, keys are in the Secrets of `spec.masterKeys`");
     }
-    return new MasterKeyFolder(cluster.playgroundDirectory().resolve("master-keys"));
+    return new MasterKeyFolder(new Layout(cluster.playgroundDirectory()).masterKeys());
   }
 
   private static KurveException unwritable(MasterKeyFolder folder, IOException cause) {
