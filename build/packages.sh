@@ -64,6 +64,7 @@ conda_spec() {
     maven) echo --no-deps maven=3.9 ;;
     kubernetes-helm) echo kubernetes-helm=4.2.0 ;;
     actionlint) echo actionlint=1.7.12 ;;
+    cue) echo cue=0.16.1 ;;
     etcd-server) echo etcd ;;
     curl | e2fsprogs | fio | git | jq | rsync | shellcheck) echo "$1" ;;
     *) return 1 ;;

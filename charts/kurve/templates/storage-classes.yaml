@@ -27,6 +27,9 @@
 {{- else }}
 {{- $_ := unset $parameters "pool" }}
 {{- end }}
+{{- if not $parameters.masterKey }}
+{{- $_ := unset $parameters "masterKey" }}
+{{- end }}
 {{- if $own.mkfsOptions }}
 {{- $_ := set $parameters "mkfsOptions" $own.mkfsOptions }}
 {{- else if or (hasKey $own "mkfsOptions") (eq $kind "shared") }}

@@ -10,6 +10,7 @@ import io.grpc.Status;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.metadata.StorageClassParameters;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.MasterKeyName;
 import io.kurve.csi.v1.VolumeCapability;
 import java.time.Duration;
 import java.util.List;
@@ -24,13 +25,15 @@ import java.util.TreeSet;
  * @param pool has the metadata, and the data unless that is in an object store
  * @param retention empty: the pool's
  * @param objectStore name of an entry of spec.objectStores; empty: the data is on Kurve's disks
+ * @param masterKey empty: not encrypted
  */
 public record SharedParameters(
     Optional<String> cluster,
     String pool,
     Optional<Duration> retention,
     Optional<String> objectStore,
-    CacheMode cacheMode) {
+    CacheMode cacheMode,
+    Optional<MasterKeyName> masterKey) {
 
   /** The parameters count too: a claim in Block mode comes without its class's fstype. */
   public static boolean areMeant(Map<String, String> given, List<VolumeCapability> capabilities) {
@@ -55,7 +58,8 @@ public record SharedParameters(
           case "back" -> CacheMode.BACK;
           default ->
               throw Parameters.invalid(CACHE_MODE + " is '" + mode + "'", "use through or back");
-        });
+        },
+        Parameters.masterKey(given));
   }
 
   /**

@@ -87,6 +87,7 @@ record SharedCloneSource(Cluster cluster, Source source, String key) {
                   place(wanted.pool(), wanted.bucket())),
           "use a StorageClass with the source's pool and objectStore, or restore a backup");
     }
+    Encryption.requireSame(description, origin.masterKey(), wanted.masterKey());
     return Sizes.quotaWithin(
         wanted.name(), Sizes.atLeast(description, quotaBytes, wanted.name(), range));
   }

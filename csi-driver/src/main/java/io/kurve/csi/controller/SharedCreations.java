@@ -59,7 +59,8 @@ final class SharedCreations {
             parameters.bucket(cluster),
             parameters.cacheMode(),
             parameters.retention(),
-            parameters.pool());
+            parameters.pool(),
+            parameters.masterKey());
     List<SharedFileSystem> named =
         Stages.await(cluster.shared().mds().listFileSystems()).stream()
             .filter(one -> one.name().equals(wanted.name()))
@@ -71,6 +72,7 @@ final class SharedCreations {
     if (!Sizes.fits(made.quotaBytes(), request.getSize())
         || !isPlacedAsWanted(made, wanted)
         || made.cacheMode() != wanted.cacheMode()
+        || !made.masterKey().equals(wanted.masterKey())
         || made.ancestry().cloned() != request.hasSource()) {
       throw alreadyExists(made);
     }

@@ -29,6 +29,8 @@ import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.metadata.VolumeHostService;
+import io.kurve.core.metastore.Bytes;
+import io.kurve.core.security.WrappedKey;
 import java.lang.reflect.Proxy;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -270,7 +272,8 @@ public final class FakeFileSystems {
                 source.bucket(),
                 clone.cacheMode().orElseThrow(),
                 clone.retention(),
-                source.pool()),
+                source.pool(),
+                source.masterKey()),
             State.READY));
     made.getLast().ancestry =
         new Ancestry(true, Optional.of(source.name()), List.of(), false, List.of());
@@ -301,6 +304,9 @@ public final class FakeFileSystems {
         Optional.empty(),
         one.asked.pool(),
         SharedFileSystem.NEWEST_FORMAT,
-        one.ancestry);
+        one.ancestry,
+        one.asked
+            .masterKey()
+            .map(name -> new WrappedKey(name, 1, new UUID(3, 3), Bytes.copyOf(new byte[60]))));
   }
 }

@@ -14,6 +14,7 @@ import io.kurve.csi.v1.VolumeCapability.AccessMode.Mode;
 import io.kurve.csi.v1.VolumeContentSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,7 +27,7 @@ class EncryptedClaimsTest {
   private final ControllerDispatch controller = new ControllerDispatch(mds::clusters, 10);
 
   @ParameterizedTest
-  @ValueSource(strings = {"ext4"})
+  @ValueSource(strings = {"ext4", "kurvefs"})
   void aCloneNeedsTheKeyOfItsSource(String type) {
     String volume = create(request("source", type, "a")).ok().getVolume().getHandle();
     VolumeContentSource.Builder ofVolume = VolumeContentSource.newBuilder();
@@ -51,11 +52,15 @@ class EncryptedClaimsTest {
       create(request(name, type, "a").setSource(source)).ok();
     }
 
-    assertThat(mds.volumes.stream().map(one -> one.masterKey())).containsExactly(KEY, KEY, KEY);
+    assertThat(
+            Stream.concat(
+                mds.volumes.stream().map(one -> one.masterKey()),
+                mds.fileSystems.made.stream().map(one -> one.asked.masterKey())))
+        .containsExactly(KEY, KEY, KEY);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"ext4"})
+  @ValueSource(strings = {"ext4", "kurvefs"})
   void aPlainVolumeNeverPassesForAnEncryptedOne(String type) {
     create(request("v", type, "")).is(Code.INVALID_ARGUMENT, "spec.masterKeys");
     create(request("v", type, "a").removeParameters("masterKey")).ok();

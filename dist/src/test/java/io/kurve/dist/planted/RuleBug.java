@@ -1100,7 +1100,34 @@ enum RuleBug {
       "false",
       "tls/TlsCredentialsTest",
       "ruleS5TheLastValidSetStaysUntilTheNextIsComplete",
-      "expected: TlsState");
+      "expected: TlsState"),
+
+  RETIRED_CERTIFICATE_STAYS_TRUSTED(
+      "operator",
+      "etcd/EtcdCertificates",
+      "(mayAdvance ? trustingOnly(authority) : this)",
+      "this",
+      "etcd/EtcdCertificatesTest",
+      "ruleS6EachStepAcceptsItsNeighboursAndTheLastRefusesTheRetiredCertificate",
+      "to be false but was true"),
+
+  NODES_GET_EVERY_STORE(
+      "operator",
+      "cluster/StoreCopies",
+      ".filter(ObjectStoreSpec::servesFileSystems)",
+      ".sequential()",
+      "cluster/StoreCopiesTest",
+      "ruleS7NodesGetNoKeysOfAStoreForBackups",
+      "some elements were not expected"),
+
+  PLAN_NAMES_ANY_POD(
+      "operator",
+      "failover/Plan",
+      "ObjectNames.isValid(name.asText())",
+      "true",
+      "failover/PlanTest",
+      "ruleS9AnythingElseIsMalformed",
+      "Expecting an empty Optional");
 
   private final WrongLine line;
   private final Witness witness;

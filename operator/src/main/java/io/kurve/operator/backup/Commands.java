@@ -26,7 +26,7 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
   static final String VOLUME_MODE = "kurve.io/volume-mode";
   static final String ACCESS_MODES = "kurve.io/access-modes";
 
-  /** {@code kurve backup create} adds this label for an encrypted volume. */
+  /** The backups of an encrypted volume or file system have this label. */
   static final String MASTER_KEY = "kurve.io/master-key";
 
   /** The list of recovery points adds this label. */

@@ -52,8 +52,24 @@ record FoundBackup(
     return Quantities.bytes(rounded) == sizeBytes ? rounded : Long.toString(sizeBytes);
   }
 
-  boolean isOfEncryptedVolume() {
-    return kind() == BackupKind.VOLUME && labels.containsKey(Commands.MASTER_KEY);
+  /** Whether the volume or file system was encrypted. */
+  boolean hadMasterKey() {
+    return labels.containsKey(Commands.MASTER_KEY);
+  }
+
+  /** Why it can't be restored with a class that has a masterKey, or with one that has none. */
+  Optional<String> encryptionObstacle(boolean classHasKey, boolean allowsPlaintext) {
+    if (kind().isShared() && classHasKey != hadMasterKey()) {
+      return Optional.of(
+          "backup %s is of %s file system, and a restore can't change that — create a new restore with a target.storageClassName that has %s masterKey"
+              .formatted(name, classHasKey ? "a plain" : "an encrypted", classHasKey ? "no" : "a"));
+    }
+    if (hadMasterKey() && !classHasKey && !allowsPlaintext) {
+      return Optional.of(
+          "backup %s is of an encrypted volume, but the StorageClass has no masterKey — create a new restore with another target.storageClassName, or with target.allowPlaintext"
+              .formatted(name));
+    }
+    return Optional.empty();
   }
 
   boolean hasDamage() {

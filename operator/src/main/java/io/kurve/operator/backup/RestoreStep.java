@@ -166,15 +166,14 @@ final class RestoreStep {
                 wanted.pool(),
                 wanted.objectStore().map(cluster::fileSystemStore));
     Optional<MasterKeyName> masterKey = wanted.masterKey();
+    Optional<String> mismatch = backup.encryptionObstacle(masterKey.isPresent(), allowsPlaintext());
+    if (mismatch.isPresent()) {
+      return Outcome.failed(mismatch.get());
+    }
     if (masterKey.isPresent()) {
       cluster.requireMasterKey(masterKey.get());
       command = command.with("--master-key=" + masterKey.get());
-    } else if (backup.isOfEncryptedVolume()) {
-      if (!allowsPlaintext()) {
-        return Outcome.failed(
-            "backup %s is of an encrypted volume, but the StorageClass has no masterKey — create a new restore with another target.storageClassName, or with target.allowPlaintext"
-                .formatted(backup.name()));
-      }
+    } else if (backup.hadMasterKey()) {
       command = command.with("--allow-plaintext");
     }
     ObjectNode job = target.mark(cluster.jobs().resumable(command), target.volume());

@@ -103,7 +103,7 @@ record VolumeView(
             Quantities.volumeSize(fileSystem.quotaBytes()),
             serving.map(SharedFileSystem.Report::usedBytes),
             true,
-            Optional.empty(),
+            fileSystem.masterKey(),
             sessions.stream().map(Session::host).distinct().sorted().toList(),
             health(
                 trouble(report.orElse(SharedFileSystem.Report.notServing(Optional.empty()))),

@@ -27,6 +27,21 @@ class FoundBackupTest {
   }
 
   @Test
+  void onlyAVolumeChangesItsEncryptionAndPlaintextNeedsConsent() {
+    FoundBackup plain = found("'labels':{}");
+    FoundBackup encrypted = found("'labels':{'kurve.io/master-key':'a'}");
+
+    assertThat(plain.encryptionObstacle(true, false)).isEmpty();
+    assertThat(encrypted.encryptionObstacle(false, false).orElseThrow()).contains("allowPlaintext");
+    assertThat(encrypted.encryptionObstacle(false, true)).isEmpty();
+    assertThat(encrypted.as(BackupKind.FILE_SYSTEM).encryptionObstacle(true, false)).isEmpty();
+    assertThat(encrypted.as(BackupKind.FILE_SYSTEM).encryptionObstacle(false, true).orElseThrow())
+        .contains("that has a masterKey");
+    assertThat(plain.as(BackupKind.RECOVERY_POINT).encryptionObstacle(true, false).orElseThrow())
+        .contains("that has no masterKey");
+  }
+
+  @Test
   void aPlainBackupTakesNoSecret() {
     FoundBackup backup = found("'state':'complete','key_id':null");
 

@@ -33,7 +33,7 @@ public final class StorageClassParameters {
           BANDWIDTH,
           MASTER_KEY);
   public static final List<String> OF_SHARED_FILE_SYSTEMS =
-      List.of(CLUSTER, POOL, RETENTION, OBJECT_STORE, CACHE_MODE, FS_TYPE);
+      List.of(CLUSTER, POOL, RETENTION, OBJECT_STORE, CACHE_MODE, FS_TYPE, MASTER_KEY);
 
   private StorageClassParameters() {}
 

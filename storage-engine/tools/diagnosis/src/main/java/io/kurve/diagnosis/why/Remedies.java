@@ -73,6 +73,8 @@ final class Remedies {
               "correct the cluster's spec.objectStores, or create the missing Secret";
           case "ObjectStoreRemoved" ->
               "put the store back into spec.objectStores for as long as a file system uses it";
+          case "MasterKeyUnusable" ->
+              "restore the Secrets of spec.masterKeys from your copy (docs/use/encryption.md)";
           case "RollWaits", "ClusterNotReady", "Stopping", "Wiping" ->
               "wait, and fix any other problem that is listed";
           case "VolumesBound" ->
