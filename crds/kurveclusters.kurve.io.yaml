@@ -1330,6 +1330,36 @@ spec:
                     - "size"
                     type: "object"
                 type: "object"
+              tls:
+                description: "Mutual TLS on all connections. It can be changed under\
+                  \ I/O."
+                properties:
+                  caGeneration:
+                    description: "Change this number to replace the operator's CA,\
+                      \ which revokes all certificates."
+                    minimum: 0.0
+                    type: "integer"
+                  caSecret:
+                    description: "A Secret in the operator's namespace with your own\
+                      \ CA in tls.crt and tls.key. If unset, the operator creates\
+                      \ a CA."
+                    pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
+                    type: "string"
+                  disconnectPlainClients:
+                    description: "Switches to Required even while plain clients are\
+                      \ attached. Their I/O stops."
+                    type: "boolean"
+                  mode:
+                    description: "Optional uses TLS, but still admits plain clients\
+                      \ that have the cluster key. Required admits only TLS. If unset,\
+                      \ a cluster keeps its mode, and a new cluster with the operator's\
+                      \ image starts as Optional."
+                    enum:
+                    - "Disabled"
+                    - "Optional"
+                    - "Required"
+                    type: "string"
+                type: "object"
               tracing:
                 description: "OpenTelemetry traces. A change restarts no pod."
                 properties:
@@ -1382,6 +1412,9 @@ spec:
               rule: "!has(self.zones) || !has(self.zones.pools) || self.zones.pools.all(name,\
                 \ name == 'default' || (has(self.pools) && self.pools.exists(pool,\
                 \ pool.name == name)))"
+            - message: "masterKeys needs tls.mode Required"
+              rule: "!has(self.masterKeys) || size(self.masterKeys) == 0 || (has(self.tls)\
+                \ && has(self.tls.mode) && self.tls.mode == 'Required')"
           status:
             properties:
               capacity:
@@ -1551,6 +1584,27 @@ spec:
                 description: "The failure domain for which the operator has requested\
                   \ a stop permit."
                 type: "string"
+              tls:
+                description: "It is absent while TLS is disabled."
+                properties:
+                  caExpiry:
+                    description: "When the CA expires."
+                    type: "string"
+                  certificateExpiry:
+                    description: "When the first of the certificates expires, unless\
+                      \ it is renewed."
+                    type: "string"
+                  step:
+                    description: "The step in force. Accepting and Dialing lie between\
+                      \ Disabled and Optional."
+                    enum:
+                    - "Accepting"
+                    - "Dialing"
+                    - "Disabled"
+                    - "Optional"
+                    - "Required"
+                    type: "string"
+                type: "object"
               used:
                 type: "string"
               versions:

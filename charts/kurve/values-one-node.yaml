@@ -7,6 +7,7 @@ csi:
     replicas: 1
 cluster:
   spec:
+    tls: {mode: Required}
     etcd: {members: 1}
     mds: {replicas: 1}
     pool: {replicas: 1}

@@ -1,6 +1,7 @@
 # Kurve on three or more nodes, without spare disks. Data and metadata have three replicas.
 cluster:
   spec:
+    tls: {mode: Required}
     fileSystems: {cacheSize: 1Gi}
     storage:
       folder:

@@ -16,6 +16,7 @@ all:
       networkPolicy: {enabled: true}
       cluster:
         spec:
+          tls: {mode: Required}
           chunkservers:
             # Kurve formats every empty disk that matches.
             devices: [{byId: "nvme-YOUR_MODEL_*"}]

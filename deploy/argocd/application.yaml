@@ -18,6 +18,7 @@ spec:
         networkPolicy: {enabled: true}
         cluster:
           spec:
+            tls: {mode: Required}
             chunkservers:
               # Kurve formats every empty disk that matches.
               devices: [{byId: "nvme-YOUR_MODEL_*"}]

@@ -6,6 +6,7 @@ kind: KurveCluster
 metadata:
   name: kurve
 spec:
+  tls: {mode: Required}
   etcd: {members: 1}
   mds: {replicas: 1}
   pool: {replicas: 1}

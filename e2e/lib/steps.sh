@@ -159,6 +159,24 @@ take_out() {
 # signal NODE SIGNAL ARGUMENTS: to the server that was started with them. A node sees only its own processes.
 signal() { on "$1" pkill "-$2" --full "^java .* io.kurve.dist.Kurve $3"; }
 
+set_tls() { kubectl patch kurvecluster/kurve --type merge --patch '{"spec": {"tls": '"$1"'}}' >/dev/null; }
+
+is_tls_settled() {
+  is "$(field kurvecluster/kurve '{.metadata.generation}')" condition kurvecluster/kurve TlsUpToDate observedGeneration &&
+    is AsWanted condition kurvecluster/kurve TlsUpToDate
+}
+
+tls_settles() {
+  pause=3 within 1800 "the change of TLS is complete" is_tls_settled
+  whole
+}
+
+# For scenarios with a relay, which reads the traffic.
+without_tls() {
+  set_tls '{"mode": "Disabled"}'
+  tls_settles
+}
+
 # relay POD PORT TEXT requests|answers: what that pod of Kurve sends to this port of other nodes and of Services goes
 # through e2e/lib/relay, which outlives a power cut of its node.
 relay() {

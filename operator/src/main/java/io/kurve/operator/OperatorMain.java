@@ -14,7 +14,7 @@ import io.kurve.operator.backup.Schedules;
 import io.kurve.operator.backup.SyncWarnings;
 import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.cluster.OperatorContext;
-import io.kurve.operator.cluster.RemoteEngine;
+import io.kurve.operator.cluster.RemoteEngines;
 import io.kurve.operator.failover.Failover;
 import io.kurve.operator.failover.KubeletLeases;
 import io.kurve.operator.failover.Repeater;
@@ -91,7 +91,7 @@ public final class OperatorMain {
             namespace,
             image,
             pullSecrets,
-            RemoteEngine::new,
+            new RemoteEngines(),
             InstantSource.system(),
             new Statuses(client, InstantSource.system()));
     Clusters clusters = new Clusters(context);

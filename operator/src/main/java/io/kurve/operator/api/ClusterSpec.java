@@ -30,6 +30,10 @@ import org.jspecify.annotations.Nullable;
     value =
         "!has(self.zones) || !has(self.zones.pools) || self.zones.pools.all(name, name == 'default' || (has(self.pools) && self.pools.exists(pool, pool.name == name)))",
     message = "zones.pools can name only default and the entries of pools")
+@ValidationRule(
+    value =
+        "!has(self.masterKeys) || size(self.masterKeys) == 0 || (has(self.tls) && has(self.tls.mode) && self.tls.mode == 'Required')",
+    message = "masterKeys needs tls.mode Required")
 public record ClusterSpec(
     @JsonPropertyDescription(
             "The image for all pods of the cluster. Defaults to the operator's image.")
@@ -107,6 +111,8 @@ public record ClusterSpec(
         @Nullable FailoverSpec failover,
     @JsonPropertyDescription("The metaservers and the disk caches of shared file systems.")
         @Nullable FileSystemsSpec fileSystems,
+    @JsonPropertyDescription("Mutual TLS on all connections. It can be changed under I/O.")
+        @Nullable TlsSpec tls,
     @JsonPropertyDescription("The S3 buckets in which shared file systems can keep their data.")
         @Size(max = 32)
         @ValidationRule(

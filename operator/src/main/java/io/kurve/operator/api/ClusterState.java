@@ -33,6 +33,7 @@ public record ClusterState(
     @JsonPropertyDescription(
             "The failure domain for which the operator has requested a stop permit.")
         @Nullable String stopping,
+    @JsonPropertyDescription("It is absent while TLS is disabled.") @Nullable TlsSummary tls,
     List<Condition> conditions) {
 
   /** One pool, as the MDS has reported it last. */

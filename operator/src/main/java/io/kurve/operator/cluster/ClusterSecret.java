@@ -12,8 +12,7 @@ import io.kurve.operator.kubernetes.Owned;
 import io.kurve.pki.Issued;
 import io.kurve.protocol.control.ClusterContact;
 import io.kurve.protocol.handshake.ClusterKey;
-import java.nio.charset.StandardCharsets;
-import java.util.Base64;
+import io.kurve.protocol.tls.TlsMaterial;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,9 +32,6 @@ import java.util.UUID;
  * and an MDS makes no cluster. The Secret outlives a cluster whose data is retained.
  */
 public record ClusterSecret(Secret secret) {
-
-  /** The driver's: a {@link ClusterContact} for each cluster. */
-  static final String CONTACTS = "kurve-clusters";
 
   private static final String ID = "cluster-id";
   private static final String KEY = "cluster.key";
@@ -93,8 +89,9 @@ public record ClusterSecret(Secret secret) {
     return ClusterId.parse(text(ID));
   }
 
-  ClusterContact contact(List<HostAndPort> mds) {
-    return new ClusterContact(id(), text(KEY), mds);
+  /** With a certificate, the contact does not have the cluster key. */
+  ClusterContact contact(List<HostAndPort> mds, Optional<TlsMaterial> tls) {
+    return new ClusterContact(id(), tls.isPresent() ? "" : text(KEY), mds, tls);
   }
 
   /** Whether no MDS of this cluster has ever answered. */
@@ -121,38 +118,6 @@ public record ClusterSecret(Secret secret) {
   private void remove(OperatorContext context, List<String> keys) {
     if (secret.getData().keySet().removeAll(keys)) {
       secret.setMetadata(context.client().resource(secret).update().getMetadata());
-    }
-  }
-
-  /**
-   * @param contact empty: the driver is to forget the cluster
-   */
-  static void tellDriver(
-      OperatorContext context, String cluster, Optional<ClusterContact> contact) {
-    writeForDriver(context, cluster, contact.map(ClusterContact::toText));
-  }
-
-  /**
-   * Each file has a manager of its own, so that none overwrites another.
-   *
-   * @param content empty removes the file
-   */
-  static void writeForDriver(OperatorContext context, String file, Optional<String> content) {
-    Optional<String> wanted =
-        content.map(
-            text -> Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8)));
-    Secret contacts = Secrets.empty(context, CONTACTS);
-    Optional<String> there =
-        Optional.ofNullable(context.client().resource(contacts).get())
-            .map(found -> found.getData().get(file));
-    if (!there.equals(wanted)) {
-      wanted.ifPresent(text -> contacts.setData(Map.of(file, text)));
-      context
-          .client()
-          .resource(contacts)
-          .fieldManager("kurve-cluster-" + file)
-          .forceConflicts()
-          .serverSideApply();
     }
   }
 

@@ -5,12 +5,15 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.apps.DaemonSet;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
+import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.security.CertificateRole;
 import io.kurve.operator.api.ClusterState;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveCluster;
@@ -34,6 +37,7 @@ import io.kurve.operator.rollout.FileSystemFormats;
 import io.kurve.operator.rollout.Formats;
 import io.kurve.operator.rollout.Roll;
 import io.kurve.operator.rollout.Verdicts;
+import io.kurve.operator.tls.ClusterTls;
 import io.kurve.operator.volume.Mirrors;
 import io.kurve.protocol.control.ClusterContact;
 import io.kurve.protocol.handshake.ClusterKey;
@@ -50,9 +54,9 @@ import org.jspecify.annotations.Nullable;
  * One pass over a cluster, in the order in which its parts need each other:
  *
  * <pre>
- *   Secret ─> id in the status ─> etcd ─> MDS ─> it answers: the order to make it is withdrawn
+ *   Secret ─> id in the status ─> certificates ─> etcd ─> MDS ─> it answers: the order to make it is withdrawn
  *          ─> metaservers, pools, disks ─> chunkservers ─> policy, volumes ─> one step of a roll
- *          ─> format ─> object stores ─> status
+ *          ─> format ─> object stores ─> one step of TLS ─> status
  * </pre>
  *
  * A pass waits for nothing: it does what can be done, says what is missing, and is run again.
@@ -101,10 +105,15 @@ public final class Clusters {
     Optional<ClusterSecret> own =
         secret.filter(found -> found.id().toString().equals(report.clusterId));
     ClusterId clusterId = ClusterId.parse(id.get());
-    Reconciliation reconciliation = reconciliation(cluster, clusterId, own);
+    ClusterTls tls = new ClusterTls(context, cluster, clusterId);
+    // A wipe needs the disk agents, also after the cluster was off for years.
+    own.filter(_ -> tls.hasExpired())
+        .flatMap(found -> tls.prepare(owned(cluster), found.ordersBootstrap()))
+        .ifPresent(refusal -> report.find(ClusterTls.CONDITION, refusal));
+    Reconciliation reconciliation = reconciliation(cluster, clusterId, own, tls);
     try (Engine _ = reconciliation.engine()) {
       Teardown teardown = new Teardown(reconciliation);
-      Optional<Finding> waits = teardown.attached().or(() -> teardown.step(own));
+      Optional<Finding> waits = teardown.attached().or(() -> teardown.step(own, tls));
       waits.ifPresent(finding -> {
         report.find(Report.DELETION_BLOCKED, finding);
         if (!finding.holds()) {
@@ -132,7 +141,12 @@ public final class Clusters {
     return Optional.ofNullable(read(name))
         .flatMap(cluster ->
             ClusterSecret.find(context, name)
-                .map(secret -> reconciliation(cluster, secret.id(), Optional.of(secret))));
+                .map(secret ->
+                    reconciliation(
+                        cluster,
+                        secret.id(),
+                        Optional.of(secret),
+                        new ClusterTls(context, cluster, secret.id()))));
   }
 
   /** From the API server itself: a cache may lack what the last pass has recorded. */
@@ -142,25 +156,27 @@ public final class Clusters {
 
   /** Without its Secret no server believes the operator. */
   private Reconciliation reconciliation(
-      KurveCluster cluster, ClusterId id, Optional<ClusterSecret> secret) {
+      KurveCluster cluster, ClusterId id, Optional<ClusterSecret> secret, ClusterTls tls) {
     Manifests manifests =
-        new Manifests(templates, cluster, id, context.namespace(), context.image());
+        new Manifests(templates, cluster, id, context.namespace(), context.image(), tls.step());
     ClusterContact contact =
         secret
-            .map(found -> found.contact(manifests.mdsAddresses()))
+            .map(found ->
+                found.contact(manifests.mdsAddresses(), tls.material(CertificateRole.ADMIN)))
             .orElseGet(() -> new ClusterContact(id, ClusterKey.draw(), manifests.mdsAddresses()));
-    Owned owned =
-        new Owned(context.client(), context.namespace(), Owned.name(cluster), generations);
     return new Reconciliation(
-        context, cluster, id, owned, manifests, context.engines().apply(contact));
+        context, cluster, id, owned(cluster), manifests, context.engines().apply(contact));
+  }
+
+  private Owned owned(KurveCluster cluster) {
+    return new Owned(context.client(), context.namespace(), Owned.name(cluster), generations);
   }
 
   private boolean reconcile(KurveCluster cluster, Report report) {
     Optional<ClusterSecret> secret = secret(cluster, report);
     if (secret.isPresent()) {
-      Reconciliation reconciliation = reconciliation(cluster, secret.get().id(), secret);
-      try (Engine _ = reconciliation.engine()) {
-        reconcile(reconciliation, secret.get(), report);
+      try {
+        reconcile(cluster, secret.get(), report);
       } catch (KubernetesClientException e) {
         if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN && e.getCode() != UNPROCESSABLE) {
           throw e;
@@ -175,6 +191,30 @@ public final class Clusters {
       }
     }
     return report.write();
+  }
+
+  private void reconcile(KurveCluster cluster, ClusterSecret secret, Report report) {
+    ClusterTls tls = new ClusterTls(context, cluster, secret.id());
+    Owned owned = owned(cluster);
+    Optional<Finding> refusal = tls.prepare(owned, secret.ordersBootstrap());
+    refusal.ifPresent(finding -> report.find(ClusterTls.CONDITION, finding));
+    // A cluster that is to start with TLS must not start without.
+    if (refusal.isPresent() && owned.all(StatefulSet.class).isEmpty()) {
+      report.find(Condition.READY, refusal.get());
+      return;
+    }
+    Reconciliation reconciliation = reconciliation(cluster, secret.id(), Optional.of(secret), tls);
+    try (Engine _ = reconciliation.engine()) {
+      List<HostAndPort> mds = reconciliation.manifests().mdsAddresses();
+      DriverContacts.tell(
+          context,
+          reconciliation.name(),
+          secret.contact(mds, tls.material(CertificateRole.NODE)),
+          secret.contact(mds, tls.material(CertificateRole.ADMIN)));
+      reconcile(reconciliation, secret, report);
+      report.find(ClusterTls.CONDITION, refusal.orElseGet(() -> tls.advance(reconciliation)));
+    }
+    report.tls = tls.summary();
   }
 
   /** Empty, and said so, when it is not the cluster's. */
@@ -219,8 +259,7 @@ public final class Clusters {
   }
 
   private boolean hasRetainedEtcd(KurveCluster cluster) {
-    Owned owned =
-        new Owned(context.client(), context.namespace(), Owned.name(cluster), generations);
+    Owned owned = owned(cluster);
     return Stream.<HasMetadata>concat(
             owned.of(PersistentVolume.class, PodRole.ETCD).stream(),
             owned.of(PersistentVolumeClaim.class, PodRole.ETCD).stream())
@@ -229,10 +268,6 @@ public final class Clusters {
 
   private void reconcile(Reconciliation reconciliation, ClusterSecret secret, Report report) {
     Owned owned = reconciliation.owned();
-    ClusterSecret.tellDriver(
-        context,
-        reconciliation.name(),
-        Optional.of(secret.contact(reconciliation.manifests().mdsAddresses())));
     owned.apply(ConfigMap.class, reconciliation.manifests().telemetry());
     FolderStorage folder =
         new FolderStorage(

@@ -13,6 +13,8 @@ import io.kurve.core.metadata.Scrubbing;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.security.TlsStatus;
+import java.util.concurrent.CompletionStage;
 
 /** One cluster's servers, as a pass reaches them. */
 public interface Engine extends AutoCloseable {
@@ -38,6 +40,8 @@ public interface Engine extends AutoCloseable {
   Snapshots snapshots();
 
   SpaceUsage spaceUsage();
+
+  CompletionStage<TlsStatus> tlsStatus();
 
   DiskAgent agent(HostAndPort address);
 

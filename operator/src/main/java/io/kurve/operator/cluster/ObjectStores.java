@@ -135,8 +135,9 @@ final class ObjectStores {
 
   /** The file's name starts with a dot, because a driver takes every other file for a cluster. */
   static void tellDriver(Reconciliation reconciliation, List<StoreCopy> stores) {
-    ClusterSecret.writeForDriver(
+    DriverContacts.write(
         reconciliation.context(),
+        DriverContacts.SECRET,
         "." + reconciliation.name() + ".object-stores",
         stores.stream()
             .map(store -> store.name() + " " + store.bucket().url() + "\n")

@@ -13,18 +13,20 @@ import io.kurve.core.metadata.Scrubbing;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
+import io.kurve.core.security.TlsStatus;
 import io.kurve.fsprotocol.net.MetaserverAccess;
-import io.kurve.protocol.control.ClusterContact;
 import io.kurve.protocol.control.DiskAgentClient;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
 import io.kurve.protocol.handshake.Identity;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 
 /** Over the control plane. Its calls are short: a pass must not hang on what is away. */
-public final class RemoteEngine implements Engine {
+final class RemoteEngine implements Engine {
 
   private static final Duration AWAY = Duration.ofSeconds(2);
   private static final Duration AGENT = Duration.ofSeconds(5);
@@ -34,9 +36,9 @@ public final class RemoteEngine implements Engine {
   private final MetaserverAccess metaservers;
   private final Map<HostAndPort, DiskAgentClient> agents = new HashMap<>();
 
-  public RemoteEngine(ClusterContact contact) {
-    this.self = contact.identity(io.kurve.protocol.handshake.Role.CLI);
-    this.mds = new MdsClient(contact.mds(), self, MdsClientConfig.defaults().withAwayTimeout(AWAY));
+  RemoteEngine(List<HostAndPort> addresses, Identity self) {
+    this.self = self;
+    this.mds = new MdsClient(addresses, self, MdsClientConfig.defaults().withAwayTimeout(AWAY));
     this.metaservers = new MetaserverAccess(self, mds.fileSystems()::locate);
   }
 
@@ -93,6 +95,11 @@ public final class RemoteEngine implements Engine {
   @Override
   public Snapshots snapshots() {
     return mds.snapshots();
+  }
+
+  @Override
+  public CompletionStage<TlsStatus> tlsStatus() {
+    return mds.tlsStatus();
   }
 
   @Override

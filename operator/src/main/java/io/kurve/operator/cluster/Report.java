@@ -5,9 +5,11 @@ import io.kurve.operator.api.ClusterState.Phase;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.api.TlsSummary;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Statuses;
 import io.kurve.operator.pool.PoolSetup;
+import io.kurve.operator.tls.ClusterTls;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -42,6 +44,7 @@ public final class Report {
   @Nullable List<ClusterState.PoolState> pools;
   @Nullable List<String> managedSettings;
   @Nullable String stopping;
+  @Nullable TlsSummary tls;
   Map<String, List<String>> versions;
   List<String> problems;
 
@@ -64,6 +67,7 @@ public final class Report {
                 Map.of(),
                 List.of(),
                 null,
+                null,
                 List.of()));
     clusterId = before.clusterId();
     formatVersion = before.formatVersion();
@@ -73,6 +77,7 @@ public final class Report {
     pools = before.pools();
     managedSettings = before.managedSettings();
     stopping = before.stopping();
+    tls = before.tls();
     versions = before.versions();
     problems = before.problems();
   }
@@ -87,6 +92,11 @@ public final class Report {
     return cluster.getStatus().phase() == Phase.Ready;
   }
 
+  private static boolean isUpdate(Condition condition) {
+    return condition.type().equals(UP_TO_DATE)
+        || (condition.type().equals(ClusterTls.CONDITION) && !condition.reason().warns());
+  }
+
   private ClusterState state(List<Condition> conditions) {
     Map<String, Condition> byType =
         conditions.stream().collect(Collectors.toMap(Condition::type, one -> one));
@@ -99,7 +109,8 @@ public final class Report {
                 PoolSetup.CONDITION,
                 Policies.CONDITION,
                 MasterKeyChecks.CONDITION,
-                ObjectStores.CONDITION)
+                ObjectStores.CONDITION,
+                ClusterTls.CONDITION)
             .flatMap(type -> Stream.ofNullable(byType.get(type)))
             .filter(one -> one.reason() != Reason.AsWanted)
             .findFirst();
@@ -109,10 +120,7 @@ public final class Report {
     } else if (!byType.containsKey(Condition.READY) || !byType.get(Condition.READY).holds()) {
       phase = before.phase() == Phase.Creating ? Phase.Creating : Phase.Unavailable;
     } else {
-      phase =
-          first
-              .map(one -> one.type().equals(UP_TO_DATE) ? Phase.Updating : Phase.Degraded)
-              .orElse(Phase.Ready);
+      phase = first.map(one -> isUpdate(one) ? Phase.Updating : Phase.Degraded).orElse(Phase.Ready);
     }
     return new ClusterState(
         phase,
@@ -127,6 +135,7 @@ public final class Report {
         versions,
         problems,
         stopping,
+        tls,
         conditions);
   }
 }

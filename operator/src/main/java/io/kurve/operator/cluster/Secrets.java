@@ -18,7 +18,7 @@ public final class Secrets {
   }
 
   /** One that is not stored yet. */
-  static Secret empty(OperatorContext context, String name) {
+  public static Secret empty(OperatorContext context, String name) {
     Secret secret = new Secret();
     secret.setMetadata(new ObjectMeta());
     secret.getMetadata().setName(name);

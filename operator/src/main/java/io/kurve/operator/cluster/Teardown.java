@@ -36,6 +36,7 @@ import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
 import io.kurve.operator.pool.PoolObjects;
+import io.kurve.operator.tls.ClusterTls;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -178,8 +179,8 @@ public final class Teardown {
    *
    * @param secret without its own it wipes nothing
    */
-  Optional<Finding> step(Optional<ClusterSecret> secret) {
-    ClusterSecret.tellDriver(reconciliation.context(), reconciliation.name(), Optional.empty());
+  Optional<Finding> step(Optional<ClusterSecret> secret, ClusterTls tls) {
+    DriverContacts.forget(reconciliation.context(), reconciliation.name());
     ObjectStores.tellDriver(reconciliation, List.of());
     owned.all(CronJob.class).forEach(owned::delete);
     owned.all(Job.class).forEach(owned::delete);
@@ -234,6 +235,7 @@ public final class Teardown {
     PoolObjects.deleteAll(reconciliation);
     if (wipe) {
       ObjectStores.deleteCopies(reconciliation);
+      tls.delete();
       new EtcdSecrets(reconciliation).delete();
       reconciliation.client().resource(secret.orElseThrow().secret()).delete();
     }

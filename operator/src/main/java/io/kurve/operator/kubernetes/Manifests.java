@@ -16,6 +16,7 @@ import io.kurve.operator.api.FileSystemsSpec;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.PoolSpec;
+import io.kurve.operator.api.TlsStep;
 import io.kurve.operator.api.VolumeClaimsSpec;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -51,17 +52,24 @@ public final class Manifests {
   private final String cluster;
   private final String namespace;
   private final ClusterSpec spec;
+  private final TlsStep tls;
   private final Map<String, Object> values = new HashMap<>();
 
   /**
    * @param image for a cluster that names none
    */
   public Manifests(
-      Templates templates, KurveCluster object, ClusterId id, String namespace, String image) {
+      Templates templates,
+      KurveCluster object,
+      ClusterId id,
+      String namespace,
+      String image,
+      TlsStep tls) {
     this.templates = templates;
     this.cluster = Owned.name(object);
     this.namespace = namespace;
     this.spec = object.getSpec();
+    this.tls = tls;
     values.put("cluster", cluster);
     values.put("clusterId", id.toString());
     values.put("namespace", namespace);
@@ -396,6 +404,7 @@ public final class Manifests {
     }
     layers.forEach(layer -> Templates.merge(pod, fill(layer, role, more)));
     Templates.merge(pod, workload.at("/spec/template"));
+    TlsMounts.addTo(pod, role, tls, cluster, templates);
     if (usesMetastore) {
       metastoreAccess().addTo(pod);
     }

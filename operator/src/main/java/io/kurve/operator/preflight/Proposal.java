@@ -135,7 +135,8 @@ final class Proposal {
             "kind: KurveCluster",
             "metadata:",
             "  name: " + unusedName(),
-            "spec:"));
+            "spec:",
+            "  tls: {mode: Required}"));
     if (replicas() == 1) {
       lines.addAll(
           List.of(

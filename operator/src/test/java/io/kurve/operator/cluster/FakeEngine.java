@@ -31,6 +31,7 @@ import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
+import io.kurve.core.metadata.MasterKeyUse;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Pools;
 import io.kurve.core.metadata.Provisioning;
@@ -52,6 +53,8 @@ import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.metadata.VolumeSync;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.TlsStatus;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -66,6 +69,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
@@ -104,6 +108,7 @@ public final class FakeEngine implements Engine {
   final List<FileSystemSnapshot> fileSystemSnapshots = new ArrayList<>();
   private long lastSnapshot;
   boolean poolIsFull;
+  boolean hasEncryptedVolumes;
   int syncCalls;
 
   /** The volumes whose sync does not finish. */
@@ -212,6 +217,11 @@ public final class FakeEngine implements Engine {
   }
 
   @Override
+  public CompletionStage<TlsStatus> tlsStatus() {
+    return inspection().status().thenApply(_ -> new TlsStatus(List.of(), List.of()));
+  }
+
+  @Override
   public DiskAgent agent(HostAndPort address) {
     return port(DiskAgent.class, (call, arguments) -> agent(address.host(), call, arguments));
   }
@@ -274,6 +284,14 @@ public final class FakeEngine implements Engine {
     return switch (call) {
       case "status" -> status();
       case "disks" -> registered.stream().map(this::info).toList();
+      case "masterKeys" ->
+          List.of(
+              new MasterKeyUse(
+                  new MasterKeyName("default"),
+                  Optional.of(1),
+                  new TreeMap<>(hasEncryptedVolumes ? Map.of(1, 1) : Map.of()),
+                  0,
+                  Optional.empty()));
       case "room" -> 1L << 30;
       case "policy" -> policy;
       case "changePolicy" -> {

@@ -11,13 +11,14 @@ import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** {@code spec.masterKeys}, and the resources that name a key. */
 class MasterKeysApiTest extends RestoreFixture {
   private static final String KEYS =
-      "{'masterKeys':[{'name':'a','secret':'keys-of-a'},{'name':'v','vault':{'address':'https://vault.test','role':'kurve'}}]}";
+      "{'tls':{'mode':'Required'},'masterKeys':[{'name':'a','secret':'keys-of-a'},{'name':'v','vault':{'address':'https://vault.test','role':'kurve'}}]}";
 
   @Test
   void ruleS7OnlyTheMdsMountsMasterKeysAndAWipeLeavesTheirSecret() {
@@ -28,6 +29,8 @@ class MasterKeysApiTest extends RestoreFixture {
     world.create(
         "{apiVersion: v1, kind: Secret, metadata: {name: keys-of-a, namespace: %s}, stringData: {a.1: %s}}"
             .formatted(world.name, "ab".repeat(32)));
+    world.reconciliation();
+    world.later = Duration.ofMinutes(3);
     world.settle();
 
     assertThat(world.owned().all(Pod.class))

@@ -22,20 +22,20 @@ class ObjectStoresApiTest extends WorldFixture {
     setStores(STORE);
     world.reconciliation();
     assertThat(world.cluster().getStatus().message()).contains("Secret keys does not exist");
-    assertThat(texts(ClusterSecret.CONTACTS)).containsOnlyKeys(world.name);
+    assertThat(texts(DriverContacts.SECRET)).containsOnlyKeys(world.name);
 
     world.create(
         "{apiVersion: v1, kind: Secret, metadata: {name: keys, namespace: %s}, stringData: {AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: key}}"
             .formatted(world.name));
     assertThat(world.reconciliation()).as("no pod is to be replaced").isTrue();
     assertThat(copies()).containsEntry("a.url", "http://s3/b").containsValue("key");
-    assertThat(texts(ClusterSecret.CONTACTS))
+    assertThat(texts(DriverContacts.SECRET))
         .containsEntry("." + world.name + ".object-stores", "a http://s3/b\n");
 
     setStores("");
     world.reconciliation();
     world.reconciliation();
-    assertThat(texts(ClusterSecret.CONTACTS)).containsOnlyKeys(world.name);
+    assertThat(texts(DriverContacts.SECRET)).containsOnlyKeys(world.name);
     assertThat(copies()).as("the driver may not know yet").containsValue("key");
 
     world.later = Duration.ofHours(1);

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.telemetry.SettingsFile;
 import io.kurve.operator.api.KurveCluster;
+import io.kurve.operator.api.TlsStep;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -30,7 +31,12 @@ class TelemetryFilesTest {
                 .formatted(settings),
             KurveCluster.class);
     return new Manifests(
-        new Templates(yaml), cluster, new ClusterId(new UUID(1, 2)), "ns", "image");
+        new Templates(yaml),
+        cluster,
+        new ClusterId(new UUID(1, 2)),
+        "ns",
+        "image",
+        TlsStep.Disabled);
   }
 
   private static List<JsonNode> servers(Manifests manifests) {

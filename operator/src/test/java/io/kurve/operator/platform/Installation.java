@@ -7,6 +7,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.operator.Helm;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
+import io.kurve.operator.api.TlsStep;
 import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
@@ -66,7 +67,8 @@ final class Installation {
             yaml.unmarshal(CLUSTER + "  " + field, KurveCluster.class),
             ClusterId.parse(ID),
             Helm.NAMESPACE,
-            "kurve:1");
+            "kurve:1",
+            TlsStep.Required);
     KurveDisk.Claim claim =
         new KurveDisk.Claim("kurve", ID, ID, "node1", "disk", false, true, null, null);
     objects.addAll(

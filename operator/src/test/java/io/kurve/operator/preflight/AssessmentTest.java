@@ -45,7 +45,8 @@ final class AssessmentTest {
     Assessment found = assess(node("a", disk("x")), node("b", disk("x")), node("c", disk(odd)));
     assertThat(codes(found)).isEmpty();
     assertThat(spec(found).findValuesAsText("byId")).containsExactly("x", odd);
-    assertThat(spec(found).size()).isEqualTo(1);
+    assertThat(spec(found).at("/tls/mode").asText()).isEqualTo("Required");
+    assertThat(spec(found).size()).isEqualTo(2);
   }
 
   @Test

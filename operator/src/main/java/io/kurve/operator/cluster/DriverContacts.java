@@ -1,0 +1,62 @@
+package io.kurve.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.Secret;
+import io.kurve.protocol.control.ClusterContact;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The two Secrets from which the CSI driver learns of clusters. Every kubelet can read the first,
+ * so an administrator's certificate goes into the second, which only the controller mounts (S7).
+ */
+final class DriverContacts {
+  /** Has a {@link ClusterContact} for each cluster: the cluster key, or the role node. */
+  static final String SECRET = "kurve-clusters";
+
+  /** Has the file {@code .NAME.admin} for each cluster that dials TLS. */
+  static final String ADMIN_SECRET = "kurve-clusters-admin";
+
+  private DriverContacts() {}
+
+  /** The administrator's contact goes first, so that a controller never has only a node's. */
+  static void tell(
+      OperatorContext context, String cluster, ClusterContact node, ClusterContact admin) {
+    write(context, ADMIN_SECRET, adminFile(cluster), admin.tls().map(_ -> admin.toText()));
+    write(context, SECRET, cluster, Optional.of(node.toText()));
+  }
+
+  static void forget(OperatorContext context, String cluster) {
+    write(context, SECRET, cluster, Optional.empty());
+    write(context, ADMIN_SECRET, adminFile(cluster), Optional.empty());
+  }
+
+  /**
+   * Each file has a manager of its own, so that none overwrites another.
+   *
+   * @param content empty removes the file
+   */
+  static void write(OperatorContext context, String secret, String file, Optional<String> content) {
+    Optional<String> wanted =
+        content.map(
+            text -> Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8)));
+    Secret contacts = Secrets.empty(context, secret);
+    Optional<String> there =
+        Optional.ofNullable(context.client().resource(contacts).get())
+            .map(found -> found.getData().get(file));
+    if (!there.equals(wanted)) {
+      wanted.ifPresent(text -> contacts.setData(Map.of(file, text)));
+      context
+          .client()
+          .resource(contacts)
+          .fieldManager("kurve-cluster-" + file)
+          .forceConflicts()
+          .serverSideApply();
+    }
+  }
+
+  private static String adminFile(String cluster) {
+    return "." + cluster + ".admin";
+  }
+}
