@@ -1093,6 +1093,15 @@ enum RuleBug {
       "ruleS3AStricterModeClosesThePlainConnectionsThatItRefuses",
       "to be true but was false"),
 
+  TLS_STEP_TAKEN_BEFORE_THE_LAST_HAS_ARRIVED(
+      "operator",
+      "tls/TlsPlanner",
+      "unconfirmed.isPresent()",
+      "false",
+      "tls/TlsModelTest",
+      "ruleS4SwitchingBothWaysRefusesNoProcess",
+      "calls a server with"),
+
   EXPIRED_CERTIFICATE_REPLACES_A_VALID_ONE(
       "protocol",
       "tls/TlsCredentials",
