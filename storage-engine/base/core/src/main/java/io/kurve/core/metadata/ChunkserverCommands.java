@@ -33,7 +33,8 @@ public interface ChunkserverCommands {
 
   /**
    * Commits who may use a volume in a copyset; sent to its leader. Ends when it is applied there;
-   * ends exceptionally with NOT_LEADER when the target does not lead.
+   * ends exceptionally with NOT_LEADER when the target does not lead. REFUSED is always the
+   * target's own answer; a refused connection gives UNAVAILABLE.
    */
   CompletionStage<Void> grant(
       ReplicaId target, Authority authority, CopysetKey copyset, Grant grant);

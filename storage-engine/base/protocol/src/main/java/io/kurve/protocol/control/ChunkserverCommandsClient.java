@@ -106,13 +106,14 @@ public final class ChunkserverCommandsClient implements ChunkserverCommands, Aut
   @Override
   public CompletionStage<Void> grant(
       ReplicaId target, Authority authority, CopysetKey copyset, Grant grant) {
-    return ChunkserverServices.GRANT.call(
-        channelTo(target),
-        ChunkserverMessages.grant(grant)
-            .setTarget(PlaceMessages.replica(target))
-            .setAuthority(ChunkserverMessages.authority(authority))
-            .setCopyset(PlaceMessages.copyset(copyset))
-            .build());
+    return Failures.refusedOnlyByService(
+        ChunkserverServices.GRANT.call(
+            channelTo(target),
+            ChunkserverMessages.grant(grant)
+                .setTarget(PlaceMessages.replica(target))
+                .setAuthority(ChunkserverMessages.authority(authority))
+                .setCopyset(PlaceMessages.copyset(copyset))
+                .build()));
   }
 
   @Override

@@ -202,8 +202,10 @@ final class ControlChannel implements AutoCloseable {
             return attempt(dialled, method, request, deadline, span, number + 1);
           }
           // A call that has left may have been applied, whatever became of later connections.
-          KurveException failure = failure(thrown);
-          boolean unsent = open.isCompletedExceptionally() || Failures.isAway(failure);
+          boolean inHandshake = open.isCompletedExceptionally();
+          KurveException failure =
+              inHandshake ? Failures.ofHandshake(failure(thrown)) : failure(thrown);
+          boolean unsent = inHandshake || Failures.isAway(failure);
           Optional<KurveException> tls = unsent ? dialled.transport.failure() : Optional.empty();
           return CompletableFuture.failedFuture(tls.orElse(failure));
         });

@@ -38,8 +38,8 @@ public final class DiskAgentClient implements DiskAgent, AutoCloseable {
 
   @Override
   public CompletionStage<Void> format(String identity, StoreId store, boolean overwrite) {
-    return DiskAgentServices.FORMAT.call(
-        this::call, DiskMessages.order(identity, store, overwrite));
+    return Failures.refusedOnlyByService(
+        DiskAgentServices.FORMAT.call(this::call, DiskMessages.order(identity, store, overwrite)));
   }
 
   @Override

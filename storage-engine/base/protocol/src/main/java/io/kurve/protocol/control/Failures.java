@@ -12,6 +12,8 @@ import io.kurve.protocol.tls.ClientTransport;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -182,6 +184,37 @@ final class Failures {
   /** Whether the server was not reached; else the failure is its own answer. */
   static boolean isAway(KurveException failure) {
     return failure.getCause() instanceof Away || ClientTransport.isTlsFailure(failure);
+  }
+
+  /** Marks that the server has refused the connection, and so never saw the call. */
+  private static final class RefusedHandshake extends Exception {
+    private static final long serialVersionUID = 1;
+
+    RefusedHandshake(KurveException cause) {
+      super("refused in the handshake", cause);
+    }
+  }
+
+  /** Marks a handshake's REFUSED for {@link #refusedOnlyByService}. */
+  static KurveException ofHandshake(KurveException failure) {
+    return failure.code() == ErrorCode.REFUSED
+        ? new KurveException(
+            ErrorCode.REFUSED, failure.text(), failure.cure(), new RefusedHandshake(failure))
+        : failure;
+  }
+
+  /**
+   * For a call whose REFUSED is a final answer about its object. A refused handshake, such as for
+   * another TLS mode or store, becomes UNAVAILABLE.
+   */
+  static <T extends @Nullable Object> CompletionStage<T> refusedOnlyByService(
+      CompletionStage<T> call) {
+    return call.exceptionallyCompose(thrown ->
+        CompletableFuture.failedStage(
+            Stages.cause(thrown) instanceof KurveException failure
+                    && failure.getCause() instanceof RefusedHandshake
+                ? new KurveException(ErrorCode.UNAVAILABLE, failure.text(), failure.cure(), failure)
+                : thrown));
   }
 
   /** Of the innermost exception: that of the operating system, where gRPC has only a class. */

@@ -152,10 +152,12 @@ public final class Rights {
         .allow("lookup get_attributes open read_link read_directory get_xattr list_xattrs", mounts)
         .allow("read_map test_lock get_usage seek read_inline make link remove rename", mounts)
         .allow("set_attributes set_xattr remove_xattr fallocate commit allocate_slice_ids", mounts)
-        .allow("reserve_credit lock unlock append note_accesses batch get_keys", mounts)
+        .allow("reserve_credit lock unlock append note_accesses batch", mounts)
         .allow("list_sessions", admins(CLIENT, NODE))
         .allow("evict check check_data adopt make_recovery_point", admins(CLIENT))
         .allow("publish unpublish", admins());
+    // A file system stays served after the TLS mode is lowered, but no plain caller gets its keys.
+    table.service(METASERVER_CALLS).allow("get_keys", mounts);
   }
 
   /** The role {@code mds} administers too, because {@code kubectl kurve} runs in its pod. */

@@ -106,7 +106,10 @@ class ControlPlaneTest extends ControlFixture {
         opened(
             new DiskAgentClient(
                 other.mds().getFirst(), other.identity(Role.CLI), Duration.ofSeconds(20)));
-    assertThat(failure(stranger.format("S1", store, true)).code()).isEqualTo(ErrorCode.REFUSED);
+    assertThat(failure(stranger.wipe("S1", store)).code()).isEqualTo(ErrorCode.REFUSED);
+    assertThat(failure(stranger.format("S1", store, true)).code())
+        .as("the operator drops its claim on a disk that is REFUSED")
+        .isEqualTo(ErrorCode.UNAVAILABLE);
     assertThat(last()).containsExactly("S1", store);
     assertThat(other.toString()).doesNotContain(other.key());
   }
@@ -262,6 +265,28 @@ class ControlPlaneTest extends ControlFixture {
     assertThat(refused.text())
         .contains(Samples.STORE.toString())
         .contains(Samples.OTHER.store().toString());
+  }
+
+  /** The MDS takes REFUSED to mean that the copyset needs no such grant. */
+  @Test
+  void aGrantIsRefusedOnlyByItsTarget() throws Exception {
+    Identity store = Identity.ofStore(Samples.CLUSTER, key, Samples.STORE, new StoreGeneration(1));
+    ChunkserverCommands commands =
+        commands(
+            opened(
+                    ControlServer.start(
+                        ANY_PORT, store, new ChunkserverServices(fake.new Commands())))
+                .address());
+
+    KurveException unreached =
+        failure(commands.grant(Samples.OTHER, Samples.AUTHORITY, Samples.COPYSET, Samples.GRANT));
+    assertThat(unreached.code()).isEqualTo(ErrorCode.UNAVAILABLE);
+    assertThat(unreached.text()).contains(Samples.OTHER.store().toString());
+
+    fake.refusesGrants = true;
+    KurveException purged =
+        failure(commands.grant(Samples.REPLICA, Samples.AUTHORITY, Samples.COPYSET, Samples.GRANT));
+    assertThat(purged.code()).isEqualTo(ErrorCode.REFUSED);
   }
 
   @Test

@@ -90,6 +90,7 @@ final class FakeControl {
   }
 
   volatile boolean renewedByEmbedded;
+  volatile boolean refusesGrants;
 
   final class Metadata implements MetadataService {
     @Override
@@ -283,6 +284,9 @@ final class FakeControl {
     @Override
     public CompletionStage<Void> grant(
         ReplicaId target, Authority authority, CopysetKey copyset, Grant grant) {
+      if (refusesGrants) {
+        throw new KurveException(ErrorCode.REFUSED, grant.volume() + " is purged", "");
+      }
       return done(target, authority, copyset, grant);
     }
 

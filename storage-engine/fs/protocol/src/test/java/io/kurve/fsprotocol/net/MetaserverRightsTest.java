@@ -69,10 +69,13 @@ final class MetaserverRightsTest {
   }
 
   @Test
-  void ruleS2EveryOperationHasARowThatAdmitsPlainCallers() throws Exception {
+  void ruleS2APlainCallerHasEveryOperationButGetsNoKeys() throws Exception {
+    List<String> expected = new ArrayList<>(operations().keySet());
+    expected.remove("get_keys");
+
     assertThat(served(new MetaserverEndpoint(served), Optional.empty()))
         .as("add a new operation to Rights")
-        .containsExactlyElementsOf(operations().keySet())
+        .containsExactlyElementsOf(expected)
         .hasSizeGreaterThan(30);
   }
 
