@@ -1030,6 +1030,33 @@ enum RuleBug {
       "f34NoLeaseIsGrantedDuringOrSoonAfterAChange",
       "to be false but was true"),
 
+  FRAMES_OF_ANY_ROLE_HANDLED(
+      "protocol",
+      "data/AcceptedConnection",
+      "!allowed.contains(frame.type())",
+      "false",
+      "data/FrameRightsTest",
+      "ruleS2ACertificateSendsOnlyTheFramesOfItsRole",
+      "to contain only"),
+
+  NODE_OPENS_AN_UNPUBLISHED_VOLUME(
+      "mds",
+      "volume/PublishedVolumes",
+      "!isPublished(volume, host)",
+      "false",
+      "PublishedVolumesTest",
+      "ruleS8ANodeOpensAVolumeOnlyWhileItIsPublishedThere",
+      "what is to be refused"),
+
+  STALLED_CALLS_DISPLACE_THE_NEWEST(
+      "protocol",
+      "control/UnprovenCalls",
+      "waiting.removeFirst()",
+      "waiting.removeLast()",
+      "control/StalledHandshakesTest",
+      "ruleS10AnOpenAndAHealthCheckSucceedDuring256StalledHandshakes",
+      "the request did not arrive"),
+
   CREDIT_NOT_COUNTED_AGAINST_THE_QUOTA(
       "metaserver",
       "namespace/Quota",
