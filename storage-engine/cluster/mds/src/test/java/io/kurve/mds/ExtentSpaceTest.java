@@ -83,6 +83,19 @@ class ExtentSpaceTest {
   }
 
   @Test
+  void theExtentsThatALostDiskLastReportedDoNotTakeSpaceForEver() {
+    copyset().extentSlots = 400;
+    cluster.run(HEARTBEATS);
+    cluster.stop(cluster.disk(3));
+    var _ = cluster.addDisk(4, "replacement");
+    cluster.run(Duration.ofMinutes(15));
+
+    copyset().extentSlots = 0;
+
+    assertThat(spareSlots()).containsExactly(504);
+  }
+
+  @Test
   void aMemberThatANewMdsHasNotHeardFromDoesNotStallWrites() {
     copyset().extentSlots = 20;
     cluster.stop(cluster.disk(3));

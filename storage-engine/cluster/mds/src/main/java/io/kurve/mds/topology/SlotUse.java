@@ -18,7 +18,8 @@ import java.util.Optional;
  * number of replicas in the cluster.
  *
  * <p>Every member of a copyset will hold the copyset's extents. A member that is down, lagging or
- * joining is therefore charged for the extents that the other members report.
+ * joining is therefore charged for the extents of the replica that has applied the most. The
+ * largest report would not do: the last one of a lost disk never changes.
  */
 public final class SlotUse {
   private final Map<ChunkserverId, Capacity> reported = new HashMap<>();
@@ -31,11 +32,9 @@ public final class SlotUse {
   private final Map<ChunkserverId, Long> awaitedLayerBytes = new HashMap<>();
 
   SlotUse(Collection<CopysetRecord> copysets, List<ChunkserverReport> reports) {
-    Map<CopysetKey, Long> most = new HashMap<>();
     for (ChunkserverReport report : reports) {
       reported.put(report.replica().chunkserver(), report.capacity());
       for (CopysetReport replica : report.copysets()) {
-        most.merge(replica.copyset(), (long) replica.extentSlots(), Math::max);
         awaitedLayerBytes.merge(report.replica().chunkserver(), -replica.layerBytes(), Long::sum);
         furthest.merge(
             replica.copyset(),
@@ -44,9 +43,9 @@ public final class SlotUse {
       }
     }
     for (CopysetRecord copyset : copysets) {
-      long slots = most.getOrDefault(copyset.copyset(), 0L);
-      ofCopyset.put(copyset.copyset().id(), slots);
       CopysetReport newest = furthest.get(copyset.copyset());
+      long slots = newest == null ? 0 : newest.extentSlots();
+      ofCopyset.put(copyset.copyset().id(), slots);
       long bytes = newest == null ? 0 : newest.layerBytes();
       layerBytes.put(copyset.copyset().id(), bytes);
       copyset
