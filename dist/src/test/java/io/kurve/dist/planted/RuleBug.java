@@ -1066,6 +1066,15 @@ enum RuleBug {
       "f20ACommitNeverTakesTheCreditOfAnotherSession",
       "expected: 28 but was: 0"),
 
+  READ_CACHE_IN_THE_CLEAR(
+      "fsclient",
+      "cache/SliceFiles",
+      "new CacheFormat.Sealed(keys.get().slices())",
+      "CacheFormat.Plain.BYTES",
+      "mount/EncryptedMountTest",
+      "ruleS11OnlyAPlainFileSystemLeavesItsContentInCachesAndBuckets",
+      "Expecting empty but was"),
+
   PART_VALID_IN_ANY_PLACE(
       "fsprotocol",
       "SliceCipher",

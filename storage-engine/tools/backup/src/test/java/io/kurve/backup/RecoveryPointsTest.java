@@ -77,7 +77,7 @@ final class RecoveryPointsTest {
   }
 
   @Test
-  void s11NoPointOfAnEncryptedFileSystemIsMadeWithoutItsKey() {
+  void ruleS11NoPointOfAnEncryptedFileSystemIsMadeWithoutItsKey() {
     source.encrypt(1);
     source.volumeKey = Optional.empty();
 

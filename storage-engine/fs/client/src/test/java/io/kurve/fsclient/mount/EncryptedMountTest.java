@@ -108,7 +108,7 @@ final class EncryptedMountTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void s11OnlyAPlainFileSystemLeavesItsContentInCachesAndBuckets(boolean encrypted)
+  void ruleS11OnlyAPlainFileSystemLeavesItsContentInCachesAndBuckets(boolean encrypted)
       throws IOException {
     try (TestFileSystem fs = new TestFileSystem(root)) {
       if (encrypted) {
@@ -226,7 +226,7 @@ final class EncryptedMountTest {
   }
 
   @Test
-  void s8OnlyAPublishedHostGetsKeys() {
+  void ruleS8OnlyAPublishedHostGetsKeys() {
     try (TestFileSystem fs = new TestFileSystem(root)) {
       assertFails(
           ErrorCode.KEY_UNAVAILABLE, () -> Stages.await(MountKeys.fetch(fs.metaserver, "a")));
