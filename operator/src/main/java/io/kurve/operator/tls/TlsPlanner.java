@@ -92,8 +92,8 @@ final class TlsPlanner {
     if (plan.step() == TlsStep.Accepting && plan.target() == Mode.Disabled) {
       return disable(plan, seen);
     }
-    // The MDS does not follow below Required while it has encrypted volumes, so a volume that was
-    // created during the change to Optional takes that change back.
+    // The MDS hands out no key below Required, so an encrypted volume that was created during the
+    // change to Optional takes that change back.
     if (isLowering(plan) && seen.hasEncryptedVolumes().value().orElse(false)) {
       return new Decision(
           plan.step() == TlsStep.Required ? plan : plan.withStep(TlsStep.Required),
