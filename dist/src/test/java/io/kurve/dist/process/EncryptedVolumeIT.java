@@ -7,7 +7,6 @@ import io.kurve.testkit.object.S3TestServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class EncryptedVolumeIT {
   private static final int MIB = 1 << 20;
   private static final int REFUSED = 8;
+  private static final String MASTER_KEY = "master-keys/default.1";
 
   @TempDir Path folder = Path.of("/");
 
@@ -46,10 +46,11 @@ final class EncryptedVolumeIT {
       cloned.assertIsOn(clone);
 
       killTheHostWithoutTheMasterKey(playground, image, device);
+      attachTheCloneWithBadKeys(playground);
       cloned.assertIsOn(clone);
 
       playground.json("snapshot", "create", "secret@b");
-      backUpAndRestore(playground, s3.createBucket("data"));
+      backUpAndRestore(playground, s3.createBucket("data") + "/backups");
       image.assertIsOn(Path.of("/dev/kurve/restored"));
 
       playground.json("volume", "detach", "secret");
@@ -61,17 +62,26 @@ final class EncryptedVolumeIT {
 
   private void killTheHostWithoutTheMasterKey(
       TestPlayground playground, DeviceImage image, Path device) throws Exception {
-    Path masterKey = playground.directory().resolve("master-keys/default.1");
-    String secret = Files.readString(masterKey);
-    Files.delete(masterKey);
+    Path masterKey = playground.directory().resolve(MASTER_KEY);
+    Path aside = Files.move(masterKey, folder.resolve("aside"));
 
     playground.kill9("host-1");
     image.write(device, 0, MIB);
     image.assertIsOn(device);
 
+    Files.move(aside, masterKey);
+    // The new host serves its devices before it takes commands.
+    playground.upAgain();
+  }
+
+  private static void attachTheCloneWithBadKeys(TestPlayground playground) throws Exception {
+    Path masterKey = playground.directory().resolve(MASTER_KEY);
+    String secret = Files.readString(masterKey);
     playground.json("volume", "detach", "clone");
+
+    Files.delete(masterKey);
     playground.assertRefused(REFUSED, "default", "volume", "attach", "clone");
-    Files.writeString(masterKey, HexFormat.of().formatHex(new byte[32]).replace('0', '1'));
+    Files.writeString(masterKey, "1".repeat(64));
     playground.assertRefused(REFUSED, "default", "volume", "attach", "clone");
     assertThat(Path.of("/dev/kurve/clone")).doesNotExist();
 
