@@ -84,6 +84,10 @@ record FoundBackup(
           "backup %s is %s%s — create a new restore with an earlier source.asOf"
               .formatted(name, state, problem == null ? "" : ": " + problem));
     }
+    // The master key opens the recovery point of an encrypted file system (ADR 189).
+    if (kind() == BackupKind.RECOVERY_POINT && hadMasterKey()) {
+      return Optional.empty();
+    }
     if (keyId != null && keySecret == null) {
       return Optional.of(
           "backup %s is encrypted with key %s — create a new restore with encryptionKeySecret"

@@ -27,6 +27,17 @@ class FoundBackupTest {
   }
 
   @Test
+  void onlyTheRecoveryPointOfAnEncryptedFileSystemIsEncryptedAndNeedsNoSecret() {
+    String complete = "'state':'complete','key_id':'0123',";
+    FoundBackup ofEncrypted = found(complete + "'labels':{'kurve.io/master-key':'a'}");
+    FoundBackup ofPlain = found(complete + "'labels':{}");
+
+    assertThat(ofEncrypted.as(BackupKind.RECOVERY_POINT).obstacle(null)).isEmpty();
+    assertThat(ofEncrypted.as(BackupKind.FILE_SYSTEM).obstacle(null)).isPresent();
+    assertThat(ofPlain.as(BackupKind.RECOVERY_POINT).obstacle(null)).isPresent();
+  }
+
+  @Test
   void onlyAVolumeChangesItsEncryptionAndPlaintextNeedsConsent() {
     FoundBackup plain = found("'labels':{}");
     FoundBackup encrypted = found("'labels':{'kurve.io/master-key':'a'}");
