@@ -20,11 +20,18 @@ final class DriverContacts {
 
   private DriverContacts() {}
 
-  /** The administrator's contact goes first, so that a controller never has only a node's. */
+  /**
+   * The administrator's contact comes first and goes last, so a controller never has only a node's.
+   */
   static void tell(
       OperatorContext context, String cluster, ClusterContact node, ClusterContact admin) {
-    write(context, ADMIN_SECRET, adminFile(cluster), admin.tls().map(_ -> admin.toText()));
+    if (admin.tls().isPresent()) {
+      write(context, ADMIN_SECRET, adminFile(cluster), Optional.of(admin.toText()));
+    }
     write(context, SECRET, cluster, Optional.of(node.toText()));
+    if (admin.tls().isEmpty()) {
+      write(context, ADMIN_SECRET, adminFile(cluster), Optional.empty());
+    }
   }
 
   static void forget(OperatorContext context, String cluster) {

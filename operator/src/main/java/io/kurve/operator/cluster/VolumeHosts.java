@@ -1,6 +1,7 @@
 package io.kurve.operator.cluster;
 
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.apps.DaemonSet;
 import io.fabric8.kubernetes.api.model.apps.DaemonSetStatus;
 import io.kurve.operator.api.Reason;
@@ -8,6 +9,7 @@ import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
+import io.kurve.operator.kubernetes.TlsMounts;
 import io.kurve.operator.rollout.Verdicts;
 import java.util.List;
 import java.util.Objects;
@@ -50,6 +52,9 @@ final class VolumeHosts {
 
   /** The roll may stand still: a way back to an image that works must not wait for it. */
   private static boolean needNotWait(Reconciliation reconciliation, DaemonSet set, List<Pod> pods) {
+    if (getsUnprovenTls(reconciliation, set)) {
+      return false;
+    }
     String image = reconciliation.image(reconciliation.manifests().daemonSet(PodRole.VOLUME_HOST));
     boolean oneIsAway =
         !pods.stream().allMatch(Pods::isReady)
@@ -63,6 +68,24 @@ final class VolumeHosts {
             .flatMap(List::stream)
             .anyMatch(pod -> Pods.isReady(pod) && Pods.image(pod.getSpec()).equals(image));
     return image.equals(Pods.image(set.getSpec().getTemplate().getSpec())) || (oneIsAway && works);
+  }
+
+  /** An image without TLS can't start with a certificate, so an MDS must try that first. */
+  private static boolean getsUnprovenTls(Reconciliation reconciliation, DaemonSet set) {
+    PodSpec wanted =
+        reconciliation
+            .client()
+            .getKubernetesSerialization()
+            .convertValue(
+                reconciliation.manifests().daemonSet(PodRole.VOLUME_HOST).at("/spec/template/spec"),
+                PodSpec.class);
+    return TlsMounts.hasCertificate(wanted)
+        && !TlsMounts.hasCertificate(set.getSpec().getTemplate().getSpec())
+        && reconciliation.owned().of(Pod.class, PodRole.MDS).stream()
+            .filter(Pods::isReady)
+            .map(Pod::getSpec)
+            .noneMatch(
+                mds -> TlsMounts.hasCertificate(mds) && Pods.image(mds).equals(Pods.image(wanted)));
   }
 
   /** They have the old image still when all hosts have lost it; a new one has any image at once. */

@@ -28,6 +28,12 @@ public final class Pods {
         .anyMatch(one -> one.getState().getRunning() != null);
   }
 
+  /** Such a pod never starts again. An evicted one can stay in the API server for months. */
+  public static boolean hasEnded(Pod pod) {
+    String phase = pod.getStatus().getPhase();
+    return "Succeeded".equals(phase) || "Failed".equals(phase);
+  }
+
   /** Of Kurve's own container; a patch may have added others. */
   public static String image(PodSpec pod) {
     return pod.getContainers().stream()

@@ -25,8 +25,12 @@ public final class TlsMounts {
   /** Whether the pod has the credentials of the step. One without connections always has. */
   public static boolean matches(PodSpec pod, PodRole role, TlsStep step) {
     return certificateOf(role).isEmpty()
-        || (hasVolume(pod, TLS_VOLUME) == (step != TlsStep.Disabled)
+        || (hasCertificate(pod) == (step != TlsStep.Disabled)
             && hasVolume(pod, KEY_VOLUME) == needsKey(role, step));
+  }
+
+  public static boolean hasCertificate(PodSpec pod) {
+    return hasVolume(pod, TLS_VOLUME);
   }
 
   public static boolean hasVolume(PodSpec pod, String name) {

@@ -9,6 +9,7 @@ import io.kurve.operator.cluster.Reconciliation;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
 import io.kurve.operator.kubernetes.TlsMounts;
 import java.time.Instant;
 import java.util.List;
@@ -55,6 +56,7 @@ final class Observer {
         Stream.of(PodRole.values())
             .flatMap(role ->
                 owned.of(Pod.class, role).stream()
+                    .filter(pod -> !Pods.hasEnded(pod))
                     .filter(pod -> !TlsMounts.matches(pod.getSpec(), role, step)))
             .map(pod -> "pod " + Owned.name(pod));
     Stream<String> jobs =
@@ -75,7 +77,7 @@ final class Observer {
                 .withLabel("app.kubernetes.io/name", "kurve")
                 .withLabelIn("app.kubernetes.io/component", "csi-controller", "csi-node"))
         .stream()
-        .filter(pod -> !Set.of("Succeeded", "Failed").contains(pod.getStatus().getPhase()))
+        .filter(pod -> !Pods.hasEnded(pod))
         .filter(pod -> !TlsMounts.hasVolume(pod.getSpec(), DRIVER_VOLUME))
         .map(pod -> "pod " + Owned.name(pod))
         .toList();

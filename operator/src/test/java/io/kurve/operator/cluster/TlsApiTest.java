@@ -1,10 +1,13 @@
 package io.kurve.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.security.TlsFiles;
 import io.kurve.core.security.TlsMode;
 import io.kurve.operator.api.Condition;
@@ -17,6 +20,7 @@ import io.kurve.operator.tls.ClusterTls;
 import io.kurve.pki.CertificateAuthority;
 import io.kurve.pki.CertificateFacts;
 import io.kurve.protocol.control.ClusterContact;
+import io.kurve.protocol.handshake.ClusterKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashSet;
@@ -92,6 +96,60 @@ class TlsApiTest extends WorldFixture {
     assertThat(tlsSecrets()).isEmpty();
     assertThat(nodeContact()).isEqualTo(plain);
     assertThat(texts(DriverContacts.ADMIN_SECRET)).isEmpty();
+  }
+
+  @Test
+  void anImageWithoutTlsStopsTheSwitchBeforeAnyVolumeHost() {
+    world.apply(SMALL + "tls: {mode: Disabled},");
+    world.settle();
+    List<Pod> hosts = world.pods(PodRole.VOLUME_HOST);
+    world.broken = pod -> pod.contains("-mds-");
+
+    world.change("{'tls':{'mode':'Required'}}");
+    world.passes(3);
+
+    assertThat(tlsAndKeySecretsOf(PodRole.MDS)).contains("tls-mds");
+    assertThat(world.pods(PodRole.VOLUME_HOST)).isEqualTo(hosts);
+  }
+
+  @Test
+  void anEvictedPodDoesNotHoldUpTheSwitch() {
+    world.apply(SMALL + "tls: {mode: Disabled},");
+    world.settle();
+    Pod evicted = world.pods(PodRole.MDS).getFirst();
+    evicted.setMetadata(
+        new ObjectMetaBuilder()
+            .withName("evicted")
+            .withNamespace(world.name)
+            .withLabels(Map.of(Owned.CLUSTER, world.name, Owned.ROLE, PodRole.METASERVER.label()))
+            .build());
+
+    world.change("{'tls':{'mode':'Optional'}}");
+    for (int i = 0; i < MAX_RECONCILIATIONS && step() != TlsStep.Dialing; i++) {
+      // It deletes the pods that no workload has.
+      world.kubernetesActs();
+      Pod stored = world.admin.resource(evicted).create();
+      stored.getStatus().setPhase("Failed");
+      world.admin.resource(stored).updateStatus();
+      world.later = world.later.plusMinutes(3);
+      var _ = world.reconciliation();
+    }
+
+    assertThat(step()).isEqualTo(TlsStep.Dialing);
+  }
+
+  @Test
+  void theControllerKeepsItsCertificateUntilItHasTheClusterKey() {
+    world.apply(SMALL);
+    world.passes(1);
+    ClusterContact plain =
+        new ClusterContact(nodeContact().cluster(), ClusterKey.draw(), nodeContact().mds());
+    world.forbidden = request -> request.matches("PATCH .*/" + DriverContacts.SECRET);
+
+    assertThatThrownBy(() -> DriverContacts.tell(world.context, world.name, plain, plain))
+        .isInstanceOf(KubernetesClientException.class);
+
+    assertThat(texts(DriverContacts.ADMIN_SECRET)).hasSize(1);
   }
 
   @Test
