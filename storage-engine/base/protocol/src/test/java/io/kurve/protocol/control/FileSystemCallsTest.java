@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
 import io.kurve.core.failure.BucketFault;
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.FileSystems;
@@ -209,6 +210,24 @@ class FileSystemCallsTest extends ControlFixture {
     assertThat(FileSystemMessages.fileSystem(FileSystemMessages.fileSystem(record)))
         .isEqualTo(record);
     assertThat(FileSystemMessages.unwrapped(FileSystemMessages.unwrapped(key))).isEqualTo(key);
+  }
+
+  @Test
+  void aFileSystemThatAnOlderMdsHasCreatedPlainIsAnError() throws Exception {
+    FileSystems files = client(identity(Role.CLIENT), mds()).fileSystems();
+    assertAnswers(SERVED, () -> files.createFileSystem("r", WANTED));
+    NewFileSystem encrypted =
+        new NewFileSystem(
+            WANTED.name(),
+            WANTED.quotaBytes(),
+            WANTED.bucket(),
+            WANTED.cacheMode(),
+            WANTED.retention(),
+            WANTED.pool(),
+            Optional.of(new MasterKeyName("default")));
+
+    assertThat(failure(files.createFileSystem("r", encrypted)).code())
+        .isEqualTo(ErrorCode.UNSUPPORTED);
   }
 
   @Test
