@@ -86,7 +86,7 @@
     <zstd.version>1.5.7-28</zstd.version>
 
     <!-- Flags every Kurve JVM runs with; the launcher passes the same ones. -->
-    <!-- Of what serves metrics: seconds for a request and an answer, connections, bytes of a header. -->
+    <!-- The dashboard's limits: seconds for a request and an answer, connections, and bytes of a header. -->
     <kurve.http.limits>-Dsun.net.httpserver.maxReqTime=5 -Dsun.net.httpserver.maxRspTime=30 -Djdk.httpserver.maxConnections=64 -Dsun.net.httpserver.maxReqHeaderSize=16384</kurve.http.limits>
     <kurve.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dsofa.middleware.log.disable=true -Dcom.google.protobuf.use_unsafe_pre22_gencode=true -Dio.netty.jfr.enabled=false ${kurve.http.limits}</kurve.jvm.flags>
     <!-- -Dkurve.test.args="-Dkurve.simulation.seeds=5000" reaches the test JVM -->

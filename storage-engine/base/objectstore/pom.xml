@@ -10,7 +10,7 @@
   <artifactId>kurve-objectstore</artifactId>
   <name>kurve :: objectstore</name>
   <properties>
-    <!-- The limits are for the metrics server. Here they would cut off the tests' slow uploads. -->
+    <!-- The limits are for the dashboard. Here they would cut off the tests' slow uploads. -->
     <kurve.http.limits />
   </properties>
   <dependencies>
