@@ -15,7 +15,6 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetaserverRegistry;
-import io.kurve.core.metadata.OpenRequest;
 import io.kurve.core.metadata.Pools;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Scrubbing;
@@ -88,14 +87,6 @@ final class OneVolumeMds implements MetadataService {
 
   Map<String, AttachmentId> holders() {
     return Map.copyOf(holders);
-  }
-
-  /** As for an encrypted volume. */
-  @Override
-  public CompletionStage<Opened> open(OpenRequest request) {
-    return request.supportsEncryption()
-        ? MetadataService.super.open(request)
-        : refused(ErrorCode.UNSUPPORTED);
   }
 
   @Override
