@@ -184,9 +184,10 @@ class DisksApiTest extends WorldFixture {
     Pod chunkserver = world.pods(PodRole.CHUNKSERVER).getFirst();
     assertThat(chunkserver.getSpec().getNodeSelector())
         .containsEntry("kubernetes.io/hostname", world.node(1));
-    assertThat(
-            chunkserver.getSpec().getVolumes().getLast().getPersistentVolumeClaim().getClaimName())
-        .isEqualTo(claim);
+    assertThat(chunkserver.getSpec().getVolumes())
+        .filteredOn(volume -> volume.getPersistentVolumeClaim() != null)
+        .extracting(volume -> volume.getPersistentVolumeClaim().getClaimName())
+        .containsExactly(claim);
 
     world.admin.resource(world.cluster()).delete();
     world.settle();
