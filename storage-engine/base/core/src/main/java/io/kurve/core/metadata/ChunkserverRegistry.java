@@ -134,6 +134,28 @@ public interface ChunkserverRegistry {
     /** A member's control area is full, so nothing may enlarge the copyset's layers. */
     public static final int CONTROL_FULL = -1;
 
+    /** Without metadata reserves. Released clients link against this form. */
+    public HeartbeatReply(
+        ChunkserverCommands.Authority authority,
+        Map<CopysetKey, Membership> founding,
+        List<CopysetPlacement> placements,
+        Map<CopysetKey, ReplicaId> successors,
+        boolean caughtUp,
+        int format,
+        Map<CopysetKey, Integer> spareSlots,
+        long rebuildBytesPerSecond) {
+      this(
+          authority,
+          founding,
+          placements,
+          successors,
+          caughtUp,
+          format,
+          spareSlots,
+          rebuildBytesPerSecond,
+          Map.of());
+    }
+
     /** Of a cluster of format 1. */
     public HeartbeatReply(
         ChunkserverCommands.Authority authority,

@@ -90,6 +90,11 @@ public interface MetaserverRegistry {
       pinOrders = List.copyOf(pinOrders);
     }
 
+    /** Without pin orders. Released clients link against this form. */
+    public Assignment(long epoch, SharedFileSystem fileSystem) {
+      this(epoch, fileSystem, List.of());
+    }
+
     public AssignmentId id() {
       return new AssignmentId(fileSystem.id(), epoch);
     }

@@ -60,6 +60,41 @@ public record SharedFileSystem(
   /** Beyond a quarter of the quota: for uncommitted slices and for compaction. */
   public static final long DATA_SLACK_BYTES = 64L << 20;
 
+  /** Of format 1. Released clients link against this form. */
+  public SharedFileSystem(
+      long id,
+      UUID uuid,
+      String name,
+      long quotaBytes,
+      Optional<Bucket> bucket,
+      CacheMode cacheMode,
+      BackingVolume metadataVolume,
+      Optional<BackingVolume> dataVolume,
+      State state,
+      Instant created,
+      Optional<VolumeAdmin.InBin> bin,
+      Optional<Metaserver> metaserver,
+      Optional<Report> report,
+      String pool) {
+    this(
+        id,
+        uuid,
+        name,
+        quotaBytes,
+        bucket,
+        cacheMode,
+        metadataVolume,
+        dataVolume,
+        state,
+        created,
+        bin,
+        metaserver,
+        report,
+        pool,
+        FIRST_FORMAT,
+        Ancestry.NONE);
+  }
+
   /** Not encrypted. */
   public SharedFileSystem(
       long id,
