@@ -10,7 +10,7 @@ FROM ${MAVEN_IMAGE} AS jars
 WORKDIR /src
 COPY . .
 # The image does not run as root, and a clone made with a strict umask is readable only by its owner.
-RUN mvn -B -ntp -Dmaven.test.skip=true -Dspotless.check.skip=true -Djacoco.skip=true -pl dist -am package \
+RUN mvn -B -ntp -Dmaven.test.skip=true -Dspotless.check.skip=true -Djacoco.skip=true -Dkurve.lint.skip -pl dist -am package \
     && chmod -R a+rX dist/src/image dist/target/kurve
 
 FROM ${ETCD_IMAGE} AS etcd

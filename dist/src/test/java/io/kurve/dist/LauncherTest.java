@@ -235,6 +235,16 @@ final class LauncherTest {
   }
 
   @Test
+  void theBuildRunsTheLintersOnlyWhereCheckReusesItsClasses() throws Exception {
+    Files.setLastModifiedTime(folder.resolve("pom.xml"), FileTime.from(Instant.now()));
+    program(folder.resolve("mvn"), "echo \"$*\"; exit 1");
+    assertThat(run().err()).contains("-Dkurve.lint.skip");
+
+    Files.createFile(Files.createDirectories(folder.resolve("target")).resolve("linted"));
+    assertThat(run().err()).contains("-am package").doesNotContain("-Dkurve.lint.skip");
+  }
+
+  @Test
   void commandsLearnHowTheyWereCalledAndThatNamesAreUtf8() throws Exception {
     assertThat(run().exit()).isZero();
     assertThat(calls().getLast())
