@@ -114,6 +114,35 @@ class FileSystemSnapshotIT {
     Deadline.await("no prefix is left", () -> prefixes() == 0);
   }
 
+  @Test
+  void f28TheFirstPointAfterARollbackReleasesTheReplacedFileSystems() throws Exception {
+    playground.json("fs", "create", "twice", "--size", "64MiB", "--s3", url);
+    Path path = mount("twice", "host-1");
+    Files.write(path.resolve("file"), content(1));
+    unmount(path);
+    playground.json("fs", "snapshot", "create", "twice@cut");
+    playground.json("fs", "rollback", "twice@cut");
+    playground.json("fs", "recovery-point", "create", "twice");
+    playground.json("fs", "rollback", "twice@cut");
+    assertImportHasFile("before");
+
+    playground.json("fs", "recovery-point", "create", "twice");
+    playground.json("fs", "snapshot", "delete", "twice@cut");
+    Deadline.await("only one prefix is left", () -> prefixes() == 1);
+    assertImportHasFile("after");
+    playground.json("fs", "delete", "twice");
+    Deadline.await("no prefix is left", () -> prefixes() == 0);
+  }
+
+  private void assertImportHasFile(String name) throws Exception {
+    playground.json("fs", "import", "twice", "--s3", url, "--as", name);
+    playground.json("fs", "check", name, "--data");
+    Path path = mount(name, "host-2");
+    assertThat(path.resolve("file")).hasBinaryContent(content(1));
+    unmount(path);
+    playground.json("fs", "delete", name);
+  }
+
   private void snapshotCloneAndRollBack(String name) throws Exception {
     String snapshot = name + "@cut";
     String clone = name + "-clone";

@@ -265,6 +265,47 @@ class FileSystemSnapshotsTest {
   }
 
   @Test
+  void f28ASecondRollbackKeepsTheRecoveryPointsUntilANewerOneIsComplete() {
+    FileSystemSnapshot snapshot = snapshot(create("web", BUCKET), "s");
+    SharedFileSystem second = persist(() -> files().rollbackFileSystem("one", snapshot.id()));
+    SnapshotId point = beginPoint(second, "p");
+    SharedFileSystem third = persist(() -> files().rollbackFileSystem("two", snapshot.id()));
+    cluster.await(files().deleteFileSystemSnapshot(snapshot.id()));
+    var _ = beginPoint(third, "q");
+    cluster.run(A_WHILE);
+    assertThat(server.emptied).isEmpty();
+
+    // The metaserver does this once the newer point is in the bucket.
+    cluster.await(files().dropBlockSnapshots(point));
+    eventually(() -> all().size() == 1);
+    assertThat(server.emptied).containsExactly(second.id(), snapshot.fileSystem());
+  }
+
+  @Test
+  void f28OlderRecoveryPointsStayUntilASuccessorWithoutAnyIsPurged() {
+    SharedFileSystem old = create("web", BUCKET);
+    FileSystemSnapshot snapshot = snapshot(old, "s");
+    cluster.await(files().dropBlockSnapshots(beginPoint(old, "p")));
+    long now = persist(() -> files().rollbackFileSystem("back", snapshot.id())).id();
+    cluster.await(files().deleteFileSystemSnapshot(snapshot.id()));
+    eventually(() -> cluster.await(files().fileSystemById(now)).ancestry().origin().isEmpty());
+    persist(() -> files().deleteFileSystem(now, Optional.of(Duration.ofDays(1)), false));
+    cluster.run(A_WHILE);
+    assertThat(server.emptied).isEmpty();
+
+    cluster.await(files().purgeFileSystem(now, false));
+    assertNothingIsLeft();
+  }
+
+  private SnapshotId beginPoint(SharedFileSystem of, String name) {
+    NewSnapshots point = NewSnapshots.of(of.id(), name, Kind.RECOVERY_POINT);
+    return persist(() -> files().createFileSystemSnapshots(name, point))
+        .fileSystems()
+        .getFirst()
+        .id();
+  }
+
+  @Test
   void aFileSystemThatIsTooDamagedToOpenCanBeRolledBack() {
     FileSystemSnapshot snapshot = snapshot(create("home", Optional.empty()), "s");
     server.damage = Optional.of("no superblock can be read");
@@ -310,15 +351,7 @@ class FileSystemSnapshotsTest {
   void aRecoveryPointKeepsItsPinWithoutBlockSnapshotsAndGoesWithItsFileSystem() {
     SharedFileSystem web = create("web", BUCKET);
     SnapshotId user = snapshot(web, "s").id();
-    SnapshotId point =
-        cluster
-            .await(
-                files()
-                    .createFileSystemSnapshots(
-                        "p", NewSnapshots.of(web.id(), "p", Kind.RECOVERY_POINT)))
-            .fileSystems()
-            .getFirst()
-            .id();
+    SnapshotId point = beginPoint(web, "p");
     assertThat(code(files().dropBlockSnapshots(user))).isEqualTo(ErrorCode.INVALID_ARGUMENT);
     cluster.await(files().deleteFileSystemSnapshot(user));
     cluster.await(files().dropBlockSnapshots(point));

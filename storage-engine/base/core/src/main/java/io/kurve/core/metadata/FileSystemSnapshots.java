@@ -46,7 +46,8 @@ public interface FileSystemSnapshots {
 
   /**
    * Deletes the block snapshots of a recovery point and keeps its pin; it can't be cloned any more.
-   * Does not wait for the metaserver. INVALID_ARGUMENT for a user's snapshot.
+   * Does not wait for the metaserver. INVALID_ARGUMENT for a user's snapshot. Call it only once a
+   * newer point is complete: it lets the MDS purge a file system that a rollback has replaced.
    */
   CompletionStage<Void> dropBlockSnapshots(SnapshotId recoveryPoint);
 

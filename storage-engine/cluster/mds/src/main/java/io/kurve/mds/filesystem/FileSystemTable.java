@@ -161,6 +161,27 @@ public final class FileSystemTable implements Table {
     return hasUserSnapshots(record.id()) || heirs(record).findAny().isPresent();
   }
 
+  /**
+   * Whether a file system that a rollback has replaced may have the newest complete recovery point
+   * of its successor (rule F28). The MDS does not see the bucket, but a point loses its block
+   * snapshots only once a newer one is complete.
+   */
+  boolean hasNewestPoint(FileSystemRecord replaced) {
+    return current(replaced.id())
+        .filter(
+            successor -> successor.phase().hasName() || successor.phase() instanceof Phase.Deleted)
+        .filter(successor ->
+            pointsOf(replaced)
+                .anyMatch(point ->
+                    !point.content().blocks().isEmpty() || pointsOf(successor).findAny().isEmpty()))
+        .isPresent();
+  }
+
+  private Stream<FileSystemSnapshotRecord> pointsOf(FileSystemRecord record) {
+    return snapshotsOf(record.id())
+        .filter(one -> one.isListed() && one.request().purpose() == Purpose.RECOVERY_POINT);
+  }
+
   FileSystemRecord purging(FileSystemRecord record, boolean keepObjects) {
     return !(record.phase() instanceof Phase.Emptying) && isNeeded(record)
         ? record.in(new Phase.Retained(keepObjects))

@@ -118,7 +118,7 @@ public final class SnapshotSweep {
 
   private List<Change> step(FileSystemRecord fileSystem) {
     if (fileSystem.phase() instanceof Phase.Retained(boolean keepObjects)) {
-      return table.isNeeded(fileSystem)
+      return table.isNeeded(fileSystem) || table.hasNewestPoint(fileSystem)
           ? releaseData(fileSystem)
           : List.of(new Change.Put(fileSystem.purging(keepObjects)));
     }
