@@ -114,7 +114,10 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
     this.points = points;
     this.confirmOwner = confirmOwner;
     this.record = record;
-    this.schedule = new PointSchedule(clock, record.created());
+    this.schedule =
+        record.ancestry().cloned()
+            ? PointSchedule.ofClone(clock, record.created())
+            : new PointSchedule(clock, record.created());
   }
 
   /** Answers requests for a point, and notes which of the others change files. */

@@ -13,6 +13,9 @@ final class PointSchedule {
   static final Duration INTERVAL = Duration.ofHours(1);
   static final Duration RETRY = Duration.ofMinutes(5);
 
+  /** Long enough for the operator to announce the claim, by which a restore finds the point. */
+  private static final Duration FIRST_POINT_OF_CLONE = Duration.ofMinutes(5);
+
   private final InstantSource clock;
   private Instant lastPoint;
   private Instant nextTry = Instant.MIN;
@@ -30,6 +33,11 @@ final class PointSchedule {
     this.clock = clock;
     this.lastPoint = created;
     this.unsavedSince = Optional.of(clock.instant());
+  }
+
+  /** For a file system that began with files, and so needs its first point sooner. */
+  static PointSchedule ofClone(InstantSource clock, Instant created) {
+    return new PointSchedule(clock, created.plus(FIRST_POINT_OF_CLONE).minus(INTERVAL));
   }
 
   /** Call it once the change is durable. */

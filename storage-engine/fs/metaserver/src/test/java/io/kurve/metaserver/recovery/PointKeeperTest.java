@@ -67,15 +67,18 @@ final class PointKeeperTest {
         }
       };
 
-  private final PointKeeper keeper =
-      new PointKeeper(
-          maker,
-          new RecoveryPoints(
-              new Repository(bucket, "", Runnable::run, () -> now, new Random(1)), PREFIX),
-          this::confirmOwner,
-          record(2),
-          () -> now,
-          tasks::add);
+  private final PointKeeper keeper = keeperOf(record(2));
+
+  private PointKeeper keeperOf(SharedFileSystem record) {
+    return new PointKeeper(
+        maker,
+        new RecoveryPoints(
+            new Repository(bucket, "", Runnable::run, () -> now, new Random(1)), PREFIX),
+        this::confirmOwner,
+        record,
+        () -> now,
+        tasks::add);
+  }
 
   private void confirmOwner() {
     if (!owner) {
@@ -145,6 +148,22 @@ final class PointKeeperTest {
     var _ = finish(call(change));
     heartbeatAfter(0, 2);
     assertThat(made).isEqualTo(2);
+  }
+
+  @Test
+  void onlyAFileSystemThatBeginsWithFilesGetsAPointAfterFiveMinutes() {
+    SharedFileSystem restored =
+        record(2, new Ancestry(true, Optional.empty(), List.of(), false, List.of()));
+    PointKeeper ofRestored = keeperOf(restored);
+    ofRestored.update(restored);
+    runTasks();
+    heartbeatAfter(5, 2);
+    assertThat(made).isZero();
+
+    ofRestored.update(restored);
+    assertThat(ofRestored.overdue()).isEmpty();
+    runTasks();
+    assertThat(made).isEqualTo(1);
   }
 
   @Test
