@@ -164,9 +164,9 @@ public final class RecoveryPoints {
     if (!kept.isEmpty()) {
       throw new KurveException(
           ErrorCode.IN_USE,
-          "another file system still reads its objects, and has left the keep mark "
+          "another file system or an unfinished import may need its objects, and has left the keep mark "
               + kept.getFirst(),
-          "flatten or purge the file system whose cluster and UUID end the mark's name; if that one is gone, delete the mark from the bucket");
+          "flatten or purge the file system whose cluster and UUID end the mark's name; if that one is gone, or its import or KurveRestore was given up, delete the mark from the bucket");
     }
     // A purge goes by key, and would delete a tombstone before the manifest that it cancels.
     catalog.entries().forEach(catalog::remove);

@@ -2,6 +2,7 @@ package io.kurve.backup;
 
 import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -286,6 +287,24 @@ final class RecoveryPointsTest {
       assertThat(target.cluster.volumeNames()).isEmpty();
       rig.put(key, intact);
     }
+  }
+
+  @Test
+  void aPurgeNamesTheMarkOfAnAbandonedImportAndProceedsWithoutIt() {
+    source.addPoint(rig.bucket, 24);
+    target.refusal = Optional.of(ErrorCode.UNAVAILABLE);
+    Rig.assertFails(ErrorCode.UNAVAILABLE, "refused", () -> importPoint(rig.bucket, NEWEST));
+    String mark = rig.keys(MARK).getFirst();
+
+    assertThatThrownBy(source.points(rig.bucket)::retireAll)
+        .isInstanceOfSatisfying(
+            KurveException.class,
+            blocked ->
+                assertThat(blocked.oneLine())
+                    .contains(mark, "unfinished import", "given up", "delete the mark"));
+
+    await(rig.bucket.delete(mark));
+    assertThat(mayPurge()).isTrue();
   }
 
   @Test
