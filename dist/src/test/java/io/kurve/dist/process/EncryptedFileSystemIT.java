@@ -189,13 +189,14 @@ final class EncryptedFileSystemIT {
   private void importsWithOnlyTheNewMasterKey(TestPlayground playground, byte[] masterKey)
       throws Exception {
     assertThatThrownBy(() -> playground.json("fs", "import", "web", "--s3", url))
-        .hasMessageContaining("KEY_UNAVAILABLE");
+        .hasMessageContainingAll("KEY_UNAVAILABLE", "old.2, and replace no key");
     assertThat(playground.json("fs", "list").get("file_systems")).isEmpty();
-    Files.write(masterKeys(playground).file(DEFAULT, 2), masterKey);
+    Path copy = Files.write(masterKeys(playground).file(new MasterKeyName("old"), 2), masterKey);
 
     assertThat(playground.json("fs", "import", "web", "--s3", url).get("master_key").asText())
         .isEqualTo("default");
 
+    Files.delete(copy);
     assertHasFiles(playground, "web");
   }
 

@@ -40,6 +40,7 @@ import io.kurve.mds.filesystem.FileSystemSnapshotRecord;
 import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.VolumeKeyRecord;
 import io.kurve.mds.volume.VolumeRecord;
+import io.kurve.testkit.security.FakeMasterKeys;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -600,6 +601,21 @@ class FileSystemSnapshotsTest {
     assertNothingIsLeft();
     assertThat(records(VolumeKeyRecord.class)).isEmpty();
     assertThat(cluster.await(files().unwrapKey(key))).isEqualTo(unwrapped);
+  }
+
+  @Test
+  void anotherClustersKeyIsUnwrappedByItsMasterKeyUnderAnyName() {
+    FakeMasterKeys other = new FakeMasterKeys();
+    other.put(MASTER_KEY, 1, "theirs");
+    WrappedKey key = cluster.await(other.generate(MASTER_KEY));
+    for (String name : List.of("a", MASTER_KEY.value(), "z")) {
+      cluster.masterKeys.put(new MasterKeyName(name), 1, "ours");
+    }
+    assertThat(code(files().unwrapKey(key))).isEqualTo(ErrorCode.KEY_UNAVAILABLE);
+
+    cluster.masterKeys.put(new MasterKeyName("old"), 1, "theirs");
+
+    assertThat(cluster.await(files().unwrapKey(key))).isEqualTo(cluster.await(other.unwrap(key)));
   }
 
   @Test

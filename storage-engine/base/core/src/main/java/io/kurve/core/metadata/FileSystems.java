@@ -84,7 +84,8 @@ public interface FileSystems extends FileSystemSnapshots {
 
   /**
    * Unwraps the key in a recovery point or in a node's uncommitted data. Its file system may be
-   * gone, or of another cluster. KEY_UNAVAILABLE without that version of the master key.
+   * gone, or of another cluster. KEY_UNAVAILABLE without that version of the master key, which may
+   * have any name.
    */
   default CompletionStage<DataKey> unwrapKey(WrappedKey key) {
     return CompletableFuture.failedStage(

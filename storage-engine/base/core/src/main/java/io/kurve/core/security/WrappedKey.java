@@ -71,6 +71,11 @@ public record WrappedKey(MasterKeyName masterKey, int version, UUID id, Bytes ci
     return bytes;
   }
 
+  /** The same key, for a copy of its master key that has another name. */
+  public WrappedKey under(MasterKeyName otherName) {
+    return new WrappedKey(otherName, version, id, ciphertext);
+  }
+
   /** One word, for labels and text files. */
   public String toText() {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(toBytes());

@@ -88,7 +88,7 @@ public final class FileSystemService implements FileSystems {
 
   @Override
   public CompletionStage<DataKey> unwrapKey(WrappedKey key) {
-    return dataKeys.unwrap("the file system", key);
+    return dataKeys.unwrapUnderAnyName("the file system", key);
   }
 
   @Override

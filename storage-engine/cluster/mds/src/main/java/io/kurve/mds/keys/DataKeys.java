@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -64,6 +65,46 @@ public final class DataKeys {
           return key;
         })
         .thenCompose(_ -> ask(action, key.masterKey(), store.unwrap(key)));
+  }
+
+  /**
+   * As {@link #unwrap}, for a key that another cluster may have wrapped. The name of that cluster's
+   * master key may be taken here, so every name is tried. Wrapping is authenticated, so a wrong
+   * master key yields nothing.
+   */
+  public CompletionStage<DataKey> unwrapUnderAnyName(String subject, WrappedKey key) {
+    return ifUnavailable(
+        unwrap(subject, key),
+        refusal -> names().thenCompose(names -> tryOtherNames(subject, key, names, refusal)));
+  }
+
+  private CompletionStage<DataKey> tryOtherNames(
+      String subject, WrappedKey key, List<MasterKeyName> names, KurveException refusal) {
+    CompletionStage<DataKey> result =
+        CompletableFuture.failedStage(
+            new KurveException(
+                ErrorCode.KEY_UNAVAILABLE,
+                refusal.text(),
+                "if another cluster wrote the data, add that cluster's master key under a new name, such as the file old.%d, and replace no key; otherwise %s"
+                    .formatted(key.version(), refusal.cure()),
+                refusal));
+    for (MasterKeyName name : names) {
+      if (!name.equals(key.masterKey())) {
+        CompletionStage<DataKey> others = result;
+        result = ifUnavailable(unwrap(subject, key.under(name)), _ -> others);
+      }
+    }
+    return result;
+  }
+
+  private static CompletionStage<DataKey> ifUnavailable(
+      CompletionStage<DataKey> attempt,
+      Function<KurveException, CompletionStage<DataKey>> alternative) {
+    return attempt.exceptionallyCompose(failure ->
+        LeaderContext.cause(failure) instanceof KurveException known
+                && known.code() == ErrorCode.KEY_UNAVAILABLE
+            ? alternative.apply(known)
+            : CompletableFuture.failedStage(failure));
   }
 
   public CompletionStage<WrappedKey> rewrap(String subject, WrappedKey key) {
