@@ -5,6 +5,7 @@ import io.kurve.blockdev.keeper.KeeperMain;
 import io.kurve.chunkserver.server.ChunkserverMain;
 import io.kurve.cli.KurveCli;
 import io.kurve.core.failure.ExitCode;
+import io.kurve.core.failure.IoFailures;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.telemetry.Tracer;
 import io.kurve.csi.CsiMain;
@@ -72,7 +73,7 @@ public final class Kurve {
       System.err.println("kurve " + role + ": " + refusal.oneLine());
       System.exit(ExitCode.of(refusal.code()).number());
     } catch (IOException failed) {
-      System.err.println("kurve " + role + ": can't start: " + failed);
+      System.err.println("kurve " + role + ": can't start: " + IoFailures.oneLine(failed));
       System.exit(ExitCode.of(failed).number());
     }
   }

@@ -2,6 +2,7 @@ package io.kurve.mds;
 
 import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.FaultHandler;
+import io.kurve.core.failure.IoFailures;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metastore.MetaStore;
@@ -56,7 +57,8 @@ public final class MdsMain {
       System.err.println("kurve mds: " + refusal.oneLine());
       System.exit(ExitCode.of(refusal.code()).number());
     } catch (IOException failed) {
-      System.err.println("kurve mds: the metadata store can't be opened: " + failed.getMessage());
+      System.err.println(
+          "kurve mds: the metadata store can't be opened: " + IoFailures.oneLine(failed));
       System.exit(ExitCode.of(failed).number());
     }
   }

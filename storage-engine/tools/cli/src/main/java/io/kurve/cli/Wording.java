@@ -1,10 +1,9 @@
 package io.kurve.cli;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.IoFailures;
 import io.kurve.core.failure.KurveException;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.NoSuchFileException;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -18,26 +17,19 @@ final class Wording {
   static KurveException of(Exception e) {
     return switch (e) {
       case KurveException known -> known;
-      case AccessDeniedException denied ->
-          new KurveException(
-              ErrorCode.UNSUPPORTED,
-              "no permission for " + denied.getFile(),
-              "run the command as the file's owner, or as root",
-              denied);
-      case NoSuchFileException missing ->
-          new KurveException(
-              ErrorCode.NOT_FOUND,
-              missing.getFile() + " does not exist",
-              "check the path",
-              missing);
       case IOException full when String.valueOf(full.getMessage()).contains(NO_SPACE) ->
           new KurveException(
               ErrorCode.NO_SPACE,
               "a file could not be written: " + full.getMessage(),
               "free some disk space",
               full);
-      default -> new KurveException(ErrorCode.INTERNAL, "internal error in Kurve: " + e, "", e);
+      case IOException other -> IoFailures.explain(other).orElseGet(() -> internal(other));
+      default -> internal(e);
     };
+  }
+
+  private static KurveException internal(Exception e) {
+    return new KurveException(ErrorCode.INTERNAL, "internal error in Kurve: " + e, "", e);
   }
 
   static KurveException of(ParameterException e) {

@@ -3,6 +3,7 @@ package io.kurve.chunkserver.server;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.FaultHandler;
+import io.kurve.core.failure.IoFailures;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.ChunkserverRegistry.Addresses;
 import io.kurve.core.telemetry.Tracer;
@@ -35,7 +36,7 @@ public final class ChunkserverMain {
       System.err.println("kurve chunkserver: " + e.oneLine());
       System.exit(ExitCode.of(e.code()).number());
     } catch (IOException e) {
-      System.err.println("kurve chunkserver: " + e.getMessage());
+      System.err.println("kurve chunkserver: " + IoFailures.oneLine(e));
       System.exit(ExitCode.of(e).number());
     } catch (InterruptedException e) {
       System.err.println("kurve chunkserver: interrupted while it waited for the MDS");

@@ -2,6 +2,7 @@ package io.kurve.blockdev.host;
 
 import io.kurve.blockdev.keeper.RestartedBy;
 import io.kurve.core.failure.ExitCode;
+import io.kurve.core.failure.IoFailures;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.telemetry.Tracer;
 import io.kurve.linux.posix.Posix;
@@ -43,7 +44,7 @@ public final class VolumeHostMain {
       System.err.println("kurve volume-host: " + refusal.oneLine());
       System.exit(ExitCode.of(refusal.code()).number());
     } catch (IOException failed) {
-      System.err.println("kurve volume-host: can't start: " + failed);
+      System.err.println("kurve volume-host: can't start: " + IoFailures.oneLine(failed));
       System.exit(ExitCode.of(failed).number());
     }
     new CountDownLatch(1).await();

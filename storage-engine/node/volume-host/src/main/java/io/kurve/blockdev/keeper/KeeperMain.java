@@ -1,6 +1,7 @@
 package io.kurve.blockdev.keeper;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.IoFailures;
 import io.kurve.core.failure.KurveException;
 import io.kurve.linux.posix.Posix;
 import io.kurve.linux.posix.PosixException;
@@ -51,7 +52,7 @@ public final class KeeperMain {
       System.err.println("kurve keeper: " + refusal.oneLine());
       System.exit(refusal.code() == ErrorCode.INVALID_ARGUMENT ? EXIT_USAGE : EXIT_FAILED);
     } catch (IOException failed) {
-      System.err.println("kurve keeper: " + failed);
+      System.err.println("kurve keeper: " + IoFailures.oneLine(failed));
       System.exit(EXIT_FAILED);
     }
   }
