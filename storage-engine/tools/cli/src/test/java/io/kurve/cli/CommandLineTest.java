@@ -499,7 +499,17 @@ class CommandLineTest extends CommandLineFixture {
   @Test
   void attachingNeedsAPlayground() {
     assertThat(cluster("volume", "attach", "v")).isEqualTo(3);
-    assertThat(said()).contains("has no playground").contains("--socket");
+    assertThat(said()).contains("is not a playground").contains("--socket");
+  }
+
+  @Test
+  void formattingWarnsOfATinyDiskAndNamesTheOptionForAMissingFile() {
+    String disk = folder.resolve("tiny").toString();
+    String id = "--cluster-id=8d5b0c1e-0000-4000-8000-000000000001";
+    assertThat(run("store", "format", disk, id)).isEqualTo(3);
+    assertThat(said()).contains("add --size");
+    assertThat(run("store", "format", disk, id, "--size", "100Mi")).isZero();
+    assertThat(said()).contains("has only 100 MiB", "at least 512 MiB");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.kurve.playground;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Geometry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,7 +11,6 @@ import java.nio.file.Path;
 /** The free space for a new playground, and the disks that fit in it. */
 record DiskSpace(Path folder, long freeBytes) {
   static final long DEFAULT_DISK_BYTES = 8L << 30;
-  static final long MIN_DISK_BYTES = 512L << 20;
 
   /** For metadata and logs. */
   private static final long SPARE_BYTES = 256L << 20;
@@ -32,7 +32,7 @@ record DiskSpace(Path folder, long freeBytes) {
   /** The largest size up to the default that fits. If none fits, the minimum. */
   long fittingDiskBytes(int disks) {
     long share = (freeBytes - MARGIN_BYTES) / disks;
-    return Math.clamp(share - (share % STEP_BYTES), MIN_DISK_BYTES, DEFAULT_DISK_BYTES);
+    return Math.clamp(share - (share % STEP_BYTES), Geometry.MIN_DISK_BYTES, DEFAULT_DISK_BYTES);
   }
 
   void require(int disks, long diskBytes) {
@@ -47,7 +47,7 @@ record DiskSpace(Path folder, long freeBytes) {
                   new ByteSize(needed).toHuman(),
                   folder,
                   new ByteSize(freeBytes).toHuman()),
-          diskBytes > MIN_DISK_BYTES
+          diskBytes > Geometry.MIN_DISK_BYTES
               ? "give a smaller --disk-size, or another --dir"
               : "free some space, or give another --dir");
     }

@@ -225,11 +225,11 @@ public final class PlaygroundMaker {
             wanted.grace().map(PlaygroundMaker::seconds).orElse(Settings.Shape.USUAL_GRACE_SECONDS),
             Topology.checked(wanted.zones(), wanted.pools(), disks));
     long diskBytes = wanted.diskBytes().orElseGet(() -> fittingDiskBytes(space, shape.allDisks()));
-    if (diskBytes < DiskSpace.MIN_DISK_BYTES || diskBytes > MAXIMUM_DISK_BYTES) {
+    if (diskBytes < Geometry.MIN_DISK_BYTES || diskBytes > MAXIMUM_DISK_BYTES) {
       throw invalid(
           "--disk-size is " + new ByteSize(diskBytes).toHuman(),
           "give at least "
-              + new ByteSize(DiskSpace.MIN_DISK_BYTES).toHuman()
+              + new ByteSize(Geometry.MIN_DISK_BYTES).toHuman()
               + " and at most "
               + new ByteSize(MAXIMUM_DISK_BYTES).toHuman());
     }

@@ -16,5 +16,8 @@ public final class Geometry {
   /** The longest payload of one data request. */
   public static final int MAX_REQUEST_BYTES = 1 << 20;
 
+  /** A smaller disk has little or no space left after its log and its spare chunks. */
+  public static final long MIN_DISK_BYTES = 512L << 20;
+
   private Geometry() {}
 }

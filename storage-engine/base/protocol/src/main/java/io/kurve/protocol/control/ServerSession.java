@@ -74,7 +74,8 @@ final class ServerSession {
 
   private ServerSession(Identity self, Attributes connection, Semaphore places) {
     this.self = self;
-    this.remote = String.valueOf(connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    String address = String.valueOf(connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    this.remote = address.isEmpty() ? "a Unix socket" : address;
     this.transport = GrpcTransports.of(connection);
     this.onProof = GrpcTransports.onProof(connection);
     this.places = places;

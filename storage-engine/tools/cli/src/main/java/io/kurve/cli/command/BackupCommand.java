@@ -204,7 +204,8 @@ public final class BackupCommand {
           options.output,
           stored.list(checkedName("volume", volume), labels.labels()),
           time,
-          stored::requireNoUnknownAfter);
+          stored::requireNoUnknownAfter,
+          "for backups of file systems, run `kurve fs backup list`");
     }
   }
 

@@ -38,10 +38,14 @@ record BackupOutput(Console console) {
       OutputOption output,
       List<Backup> all,
       BackupTimeOptions time,
-      BiConsumer<String, BackupId> requireNewest) {
+      BiConsumer<String, BackupId> requireNewest,
+      String otherKindHint) {
     List<BackupView> backups = time.select(views(all));
     if (time.newest) {
       backups.forEach(chosen -> requireNewest.accept(chosen.volume(), new BackupId(chosen.id())));
+    }
+    if (all.isEmpty() && !output.json()) {
+      console.progress(otherKindHint);
     }
     return show(
         output,

@@ -84,8 +84,10 @@ public final class ClusterOptions {
             .orElseThrow(() ->
                 new KurveException(
                     ErrorCode.NOT_FOUND,
-                    playgroundDirectory() + " has no playground",
-                    "name its folder with --dir, or a volume host's socket with --socket"));
+                    "no volume host is named, and the cluster of "
+                        + file()
+                        + " is not a playground",
+                    "add --socket with the api.sock in the volume host's --run-dir, or name a playground's folder with --dir"));
     return new Playground(
         new Layout(playgroundDirectory().toAbsolutePath().normalize()),
         settings,

@@ -164,7 +164,8 @@ final class FsBackupCommand {
           options.output,
           stored.list(fileSystemName(name), labels.labels()),
           time,
-          stored::requireNoUnknownAfter);
+          stored::requireNoUnknownAfter,
+          "for backups of volumes, run `kurve backup list`; for recovery points, `kurve fs recovery-point list`");
     }
   }
 

@@ -19,6 +19,7 @@ import io.kurve.core.id.StoreId;
 import io.kurve.core.text.Table;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Count;
+import io.kurve.core.unit.Geometry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -97,7 +98,7 @@ public final class StoreCommand {
               names = "--size",
               paramLabel = "SIZE",
               converter = SizeConverter.class,
-              description = "first create a new file of this size")
+              description = "first create a new file of this size; use at least 512MiB")
           @Nullable ByteSize size,
       @Mixin OutputOption output)
       throws IOException {
@@ -110,6 +111,11 @@ public final class StoreCommand {
             "omit --size to format the existing file, or name a new file");
       }
       new Preallocation().createFile(path, size);
+    } else if (Files.notExists(path)) {
+      throw new KurveException(
+          ErrorCode.NOT_FOUND,
+          path + " does not exist",
+          "correct the path, or add --size to create a file");
     }
     requireFileOrBlockDevice(path);
     StoreIdentity identity =
@@ -117,6 +123,17 @@ public final class StoreCommand {
             id, new StoreId(UUID.randomUUID()), Instant.now().truncatedTo(ChronoUnit.MILLIS));
     try (Disk disk = FileDisk.open(path)) {
       StoreCreation.format(disk, FormatRequest.of(identity));
+      // Only a warning, because released versions accept such disks.
+      if (disk.sizeBytes() < Geometry.MIN_DISK_BYTES) {
+        session
+            .console()
+            .progress(
+                "warning: %s has only %s, so it will hold little or no data — use a disk of at least %s"
+                    .formatted(
+                        path,
+                        new ByteSize(disk.sizeBytes()).toHuman(),
+                        new ByteSize(Geometry.MIN_DISK_BYTES).toHuman()));
+      }
       session
           .console()
           .result(
