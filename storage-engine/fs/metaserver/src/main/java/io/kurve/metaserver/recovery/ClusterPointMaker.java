@@ -12,6 +12,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.Ancestry;
+import io.kurve.core.metadata.Claim;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.TakeOver;
@@ -91,16 +92,19 @@ public final class ClusterPointMaker implements PointMaker, ClusterAccess {
         mds.fileSystems(),
         fileSystem,
         ancestors,
-        claimLabels(fileSystem),
+        claimLabels(
+            await(mds.provisioning().claims()).claims(),
+            fileSystem.id(),
+            fileSystem.ancestry().formerIds()),
         key(),
         keep,
         warnings);
   }
 
-  private Map<String, String> claimLabels(SharedFileSystem fileSystem) {
-    return await(mds.provisioning().claims()).claims().stream()
-        .filter(claim ->
-            List.of(fileSystem.firstId(), fileSystem.id()).contains(claim.volume().value()))
+  /** Just after a rollback, the operator still announces the claim under a former id. */
+  static Map<String, String> claimLabels(List<Claim> claims, long id, List<Long> formerIds) {
+    return claims.stream()
+        .filter(claim -> claim.volume().value() == id || formerIds.contains(claim.volume().value()))
         .findFirst()
         .map(claim ->
             Map.of("kurve.io/namespace", claim.namespace(), "kurve.io/claim", claim.name()))
