@@ -85,7 +85,7 @@ public final class DataKeys {
             new KurveException(
                 ErrorCode.KEY_UNAVAILABLE,
                 refusal.text(),
-                "if another cluster wrote the data, add that cluster's master key under a new name, such as the file old.%d, and replace no key; otherwise %s"
+                "if another cluster wrote the data, add that cluster's master key under a new name, such as the file old.%d, and replace no key, then import with --master-key and a key of this cluster; otherwise %s"
                     .formatted(key.version(), refusal.cure()),
                 refusal));
     for (MasterKeyName name : names) {
