@@ -18,13 +18,10 @@ import io.kurve.core.metadata.FileSystemSnapshots.NewClone;
 import io.kurve.core.metadata.FileSystemSnapshots.NewSnapshots;
 import io.kurve.core.metadata.FileSystemSnapshots.Source;
 import io.kurve.core.metadata.FileSystemSnapshots.Taken;
-import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.FileSystems.NewFileSystem;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.MetaserverRegistry.PinOrder.Step;
-import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.SharedFileSystem;
-import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.metadata.SharedFileSystem.Session;
 import io.kurve.core.metadata.SharedFileSystem.State;
@@ -32,40 +29,25 @@ import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.object.Bucket;
-import io.kurve.core.security.DataKey;
-import io.kurve.core.security.MasterKeyName;
-import io.kurve.core.security.WrappedKey;
 import io.kurve.mds.backup.MetadataCopy;
 import io.kurve.mds.filesystem.FileSystemSnapshotRecord;
 import io.kurve.mds.volume.SnapshotRecord;
-import io.kurve.mds.volume.VolumeKeyRecord;
 import io.kurve.mds.volume.VolumeRecord;
-import io.kurve.testkit.security.FakeMasterKeys;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Snapshots, clones and rollback of shared file systems at the MDS. */
-class FileSystemSnapshotsTest {
+class FileSystemSnapshotsTest extends FileSystemFixture {
   private static final Optional<Bucket> BUCKET = Optional.of(Bucket.parse("http://s3.example/b"));
-  private static final MasterKeyName MASTER_KEY = new MasterKeyName("default");
   private static final Duration A_WHILE = Duration.ofSeconds(10);
-  private static final Set<ErrorCode> ASK_AGAIN =
-      Set.of(ErrorCode.UNAVAILABLE, ErrorCode.NOT_LEADER, ErrorCode.UNKNOWN_OUTCOME);
-
-  private TestCluster cluster = TestCluster.started(3, 4);
-  private FakeMetaserver server = new FakeMetaserver(cluster, "m-1");
 
   @Test
   void f24AGroupCutsAllVolumesTogetherAndListsOnlyWhatUsersNamed() {
@@ -536,6 +518,17 @@ class FileSystemSnapshotsTest {
     assertThat(records(VolumeRecord.class)).hasSize(2);
   }
 
+  @Test
+  void aSnapshotOfTheOtherKindIsRefusedWithTheRightCommands() {
+    snapshot(create("home", Optional.empty()), "s");
+    cluster.create("disk", 64 * MIB);
+
+    assertThat(cluster.refusal(blocks().snapshotByName("home", "s")).cure())
+        .contains("`kurve fs backup`");
+    assertThat(cluster.refusal(files().fileSystemSnapshotByName("disk", "s")).cure())
+        .contains("`kurve backup`");
+  }
+
   /** The leader dies after each 400 ms of the whole story in turn. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
@@ -567,122 +560,6 @@ class FileSystemSnapshotsTest {
     }
   }
 
-  private static NewFileSystem encrypted(String name, MasterKeyName masterKey) {
-    return new NewFileSystem(
-        name,
-        64 * MIB,
-        Optional.empty(),
-        CacheMode.THROUGH,
-        Optional.empty(),
-        Pool.DEFAULT,
-        Optional.of(masterKey));
-  }
-
-  @Test
-  void ruleS13ClonesAndRollbacksKeepTheKeyOfBothVolumes() {
-    cluster.masterKeys.put(MASTER_KEY, 1, "first");
-    SharedFileSystem home =
-        persist(() -> files().createFileSystem("r", encrypted("home", MASTER_KEY)));
-    WrappedKey key = home.wrappedKey().orElseThrow();
-    FileSystemSnapshot snapshot = snapshot(home, "s");
-
-    SharedFileSystem copy = cloneOf(snapshot, "copy");
-    SharedFileSystem back = persist(() -> files().rollbackFileSystem("back", snapshot.id()));
-
-    assertThat(List.of(snapshot.source(), copy, back))
-        .allMatch(one -> one.wrappedKey().equals(Optional.of(key)));
-    assertThat(records(VolumeKeyRecord.class))
-        .hasSameSizeAs(records(VolumeRecord.class))
-        .allMatch(one -> one.wrapped().equals(key));
-    DataKey unwrapped = cluster.await(files().unwrapKey(key));
-    persist(() -> files().deleteFileSystemSnapshot(snapshot.id()));
-    delete(copy);
-    delete(back);
-    assertNothingIsLeft();
-    assertThat(records(VolumeKeyRecord.class)).isEmpty();
-    assertThat(cluster.await(files().unwrapKey(key))).isEqualTo(unwrapped);
-  }
-
-  @Test
-  void anotherClustersKeyIsUnwrappedByItsMasterKeyUnderAnyName() {
-    FakeMasterKeys other = new FakeMasterKeys();
-    other.put(MASTER_KEY, 1, "theirs");
-    WrappedKey key = cluster.await(other.generate(MASTER_KEY));
-    for (String name : List.of("a", MASTER_KEY.value(), "z")) {
-      cluster.masterKeys.put(new MasterKeyName(name), 1, "ours");
-    }
-    assertThat(code(files().unwrapKey(key))).isEqualTo(ErrorCode.KEY_UNAVAILABLE);
-
-    cluster.masterKeys.put(new MasterKeyName("old"), 1, "theirs");
-
-    assertThat(cluster.await(files().unwrapKey(key))).isEqualTo(cluster.await(other.unwrap(key)));
-  }
-
-  @Test
-  void ruleS13AFileSystemIsEncryptedAsRequestedOrNotCreated() {
-    assertThat(code(files().createFileSystem("home", encrypted("home", MASTER_KEY))))
-        .isEqualTo(ErrorCode.KEY_UNAVAILABLE);
-    assertThat(all()).isEmpty();
-    cluster.masterKeys.put(MASTER_KEY, 1, "first");
-    Adoption ofPlainVolumes =
-        new Adoption(
-            encrypted("home", MASTER_KEY),
-            new UUID(1, 2),
-            cluster.create("m", 64 * MIB).id(),
-            Optional.of(cluster.create("d", 64 * MIB).id()),
-            List.of());
-    assertThat(code(files().adoptFileSystem("r", ofPlainVolumes)))
-        .isEqualTo(ErrorCode.INVALID_ARGUMENT);
-
-    assertThat(create("home", Optional.empty()).masterKey()).isEmpty();
-
-    assertThat(code(files().createFileSystem("home", encrypted("home", MASTER_KEY))))
-        .isEqualTo(ErrorCode.ALREADY_EXISTS);
-  }
-
-  private void assertNothingIsLeft() {
-    eventually(() ->
-        records(VolumeRecord.class).isEmpty() && records(FileSystemSnapshotRecord.class).isEmpty());
-    assertThat(all()).isEmpty();
-    assertThat(records(SnapshotRecord.class)).isEmpty();
-  }
-
-  private SharedFileSystem create(String name, Optional<Bucket> bucket) {
-    return persist(() -> files().createFileSystem(name, wanted(name, bucket)));
-  }
-
-  private static NewFileSystem wanted(String name, Optional<Bucket> bucket) {
-    return new NewFileSystem(name, 64 * MIB, bucket, CacheMode.THROUGH, Optional.empty());
-  }
-
-  private CompletionStage<Taken> startSnapshot(String requestId, SharedFileSystem of, String name) {
-    return files().createFileSystemSnapshots(requestId, NewSnapshots.of(of.id(), name, Kind.USER));
-  }
-
-  private FileSystemSnapshot snapshot(SharedFileSystem of, String name) {
-    return persist(() -> startSnapshot(of.id() + name, of, name)).fileSystems().getFirst();
-  }
-
-  private SharedFileSystem cloneOf(FileSystemSnapshot snapshot, String name) {
-    return cloneOf(new Source.OfSnapshot(snapshot.id()), name);
-  }
-
-  private SharedFileSystem cloneOf(Source source, String name) {
-    return persist(() -> files().cloneFileSystem("clone-" + name, newClone(source, name)));
-  }
-
-  private static NewClone newClone(Source source, String name) {
-    return new NewClone(name, source, Optional.empty(), Optional.empty(), Optional.empty());
-  }
-
-  private void delete(SharedFileSystem fileSystem) {
-    persist(() -> files().deleteFileSystem(fileSystem.id(), Optional.of(Duration.ZERO), false));
-  }
-
-  private List<SharedFileSystem> all() {
-    return persist(() -> files().listFileSystems());
-  }
-
   private List<FileSystemSnapshot> snapshots() {
     return persist(() -> files().listFileSystemSnapshots(Optional.empty()));
   }
@@ -693,49 +570,6 @@ class FileSystemSnapshotsTest {
 
   private List<Reason> reasons() {
     return cluster.await(cluster.mds.services().inspection().status()).reasons();
-  }
-
-  private <R> List<R> records(Class<R> type) {
-    return cluster.exportMetadata().records().stream()
-        .filter(type::isInstance)
-        .map(type::cast)
-        .toList();
-  }
-
-  private void eventually(BooleanSupplier condition) {
-    for (int seconds = 0; seconds < 120 && !condition.getAsBoolean(); seconds++) {
-      cluster.run(Duration.ofSeconds(1));
-    }
-    assertThat(condition.getAsBoolean()).as(() -> "with " + all()).isTrue();
-  }
-
-  /** Repeats a call as a client does. */
-  private <T extends @Nullable Object> T persist(Supplier<CompletionStage<T>> call) {
-    for (int attempt = 0; ; attempt++) {
-      CompletableFuture<T> result = call.get().toCompletableFuture();
-      for (int waits = 0; waits < 200 && !result.isDone(); waits++) {
-        cluster.run(Duration.ofMillis(50));
-      }
-      boolean again =
-          !result.isDone()
-              || (result.isCompletedExceptionally()
-                  && TestCluster.code(result.exceptionNow())
-                      .filter(ASK_AGAIN::contains)
-                      .isPresent());
-      if (!again || attempt == 100) {
-        assertThat(result).isDone();
-        return result.join();
-      }
-      cluster.run(Duration.ofMillis(500));
-    }
-  }
-
-  private ErrorCode code(CompletionStage<?> refused) {
-    return cluster.refusal(refused).code();
-  }
-
-  private FileSystems files() {
-    return cluster.mds.services().fileSystems();
   }
 
   private Snapshots blocks() {

@@ -82,7 +82,8 @@ record SnapshotCatalog(FileSystemTable table, FileSystemViews views, BackingSnap
     return new KurveException(
         ErrorCode.NOT_FOUND,
         what + " does not exist",
-        "list the snapshots with `kurve fs snapshot list`");
+        "list the snapshots with `kurve fs snapshot list`; for a block volume, use"
+            + " `kurve snapshot` and `kurve backup`");
   }
 
   /** The file system that was cut. */
