@@ -343,7 +343,7 @@ public final class MdsCommands implements ChunkserverCommands {
           Optional.of(
               new KurveException(
                   ErrorCode.UNAVAILABLE,
-                  self + " has restarted since this command was issued",
+                  self + " had not finished starting when this command was issued",
                   "issue the command again"));
     }
     return refusal;
