@@ -12,6 +12,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -79,16 +80,16 @@ final class ServerProcess {
     if (!words.contains(MAIN_CLASS) && (words.isEmpty() || !EtcdServer.isEtcd(words))) {
       return false;
     }
-    int mark = words.indexOf(words.contains(MAIN_CLASS) ? READY_FILE : EtcdServer.DATA_OPTION) + 1;
-    if (mark == 0 || mark == words.size()) {
+    String option = words.contains(MAIN_CLASS) ? READY_FILE : EtcdServer.DATA_OPTION;
+    Optional<Path> folder = pathOf(handle, option).map(Path::getParent);
+    if (folder.isEmpty()) {
       return false;
     }
-    Path root = Path.of("/proc", Long.toString(handle.pid()), "root");
-    Path folder = Path.of("/").relativize(Path.of(words.get(mark))).getParent();
     try {
-      return folder != null && Files.isSameFile(root.resolve(folder), layout.process(name));
+      return Files.isSameFile(
+          folderOf(handle).resolve("root" + folder.get()), layout.process(name));
     } catch (AccessDeniedException othersProcess) {
-      return folder != null && Path.of("/").resolve(folder).equals(layout.process(name));
+      return folder.get().equals(layout.process(name));
     } catch (IOException e) {
       return false; // it ended, or the folder is not there
     }
@@ -108,9 +109,7 @@ final class ServerProcess {
   private static Optional<Long> living(Layout layout, String role) {
     return ProcessHandle.allProcesses()
         .filter(handle ->
-            runOf(commandLine(handle), role)
-                .filter(run -> run.startsWith(layout.directory()))
-                .isPresent())
+            runOf(handle, role).filter(run -> run.startsWith(layout.directory())).isPresent())
         .findFirst()
         .map(ProcessHandle::pid);
   }
@@ -119,9 +118,8 @@ final class ServerProcess {
   static List<Path> playgroundsOfRoot() {
     return ProcessHandle.allProcesses()
         .filter(ServerProcess::isOfRootHere)
-        .map(ServerProcess::commandLine)
-        .filter(words -> words.contains(MAIN_CLASS))
-        .flatMap(words -> valueOf(words, READY_FILE).stream())
+        .filter(handle -> commandLine(handle).contains(MAIN_CLASS))
+        .flatMap(handle -> pathOf(handle, READY_FILE).stream())
         .map(ready -> real(ready.resolve("../..").normalize()))
         .filter(folder -> Files.exists(Settings.file(folder)))
         .distinct()
@@ -168,7 +166,7 @@ final class ServerProcess {
   /** The run folders of all volume hosts of this machine. */
   static List<Path> livingHostRuns() {
     return ProcessHandle.allProcesses()
-        .flatMap(handle -> runOf(commandLine(handle), Roles.VOLUME_HOST).stream())
+        .flatMap(handle -> runOf(handle, Roles.VOLUME_HOST).stream())
         .distinct()
         .map(ServerProcess::real)
         .toList();
@@ -183,18 +181,31 @@ final class ServerProcess {
     }
   }
 
-  private static Optional<Path> runOf(List<String> words, String wanted) {
+  private static Optional<Path> runOf(ProcessHandle handle, String wanted) {
+    List<String> words = commandLine(handle);
     int role = words.indexOf(MAIN_CLASS) + 1;
     return role > 0 && role < words.size() && words.get(role).equals(wanted)
-        ? valueOf(words, "--run-dir")
+        ? pathOf(handle, "--run-dir")
         : Optional.empty();
   }
 
-  private static Optional<Path> valueOf(List<String> words, String option) {
+  /** The absolute path that an option names. A server started by hand may have a relative one. */
+  private static Optional<Path> pathOf(ProcessHandle handle, String option) {
+    List<String> words = commandLine(handle);
     int value = words.indexOf(option) + 1;
-    return value > 0 && value < words.size()
-        ? Optional.of(Path.of(words.get(value)))
-        : Optional.empty();
+    if (value == 0 || value == words.size()) {
+      return Optional.empty();
+    }
+    try {
+      Path path = Path.of(words.get(value));
+      return Optional.of(
+          path.isAbsolute()
+              ? path
+              : Files.readSymbolicLink(folderOf(handle).resolve("cwd")).resolve(path));
+    } catch (IOException | InvalidPathException unreadable) {
+      // The process has ended, belongs to another user, or uses another character set.
+      return Optional.empty();
+    }
   }
 
   private static List<String> commandLine(ProcessHandle handle) {

@@ -96,6 +96,39 @@ class ServerProcessTest {
   }
 
   @Test
+  void serversWithRelativePathsAreNotTakenForThePlaygrounds() throws Exception {
+    Layout layout = layout("original");
+    for (String path : List.of(NAME + "/data", "data", "")) {
+      startInParent("etcd", "--data-dir", path);
+      startInParent("java", "io.kurve.dist.Kurve", "mds", "--ready-file", path);
+    }
+    assertThat(new ServerProcess(layout, NAME).find()).isEmpty();
+
+    Process server = start(layout);
+
+    assertThat(new ServerProcess(layout, NAME).find()).contains(server.toHandle());
+  }
+
+  @Test
+  void aRelativeRunFolderIsInTheWorkingDirectoryOfItsHost() throws Exception {
+    Path run = Files.createDirectory(parent.resolve("run")).toRealPath();
+
+    startInParent("java", "io.kurve.dist.Kurve", "volume-host", "--run-dir", "./run");
+
+    assertThat(ServerProcess.livingHostRuns()).contains(run);
+  }
+
+  /** Starts a shell that waits, under the program's name. */
+  private void startInParent(String program, String... arguments) throws IOException {
+    String script = "exec -a $0 sh -c 'echo ready && read -r line' \"$@\"";
+    List<String> command = new ArrayList<>(List.of("bash", "-c", script, program));
+    command.addAll(List.of(arguments));
+    Process process = new ProcessBuilder(command).directory(parent.toFile()).start();
+    started.add(process);
+    assertThat(process.inputReader().readLine()).isEqualTo("ready");
+  }
+
+  @Test
   void aPlaygroundOfThisMachineIsKnownByItsFirstProcess() throws Exception {
     Layout layout = layout("original");
     Path folder = layout.directory().toRealPath();
