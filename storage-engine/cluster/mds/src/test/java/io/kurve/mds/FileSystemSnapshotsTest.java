@@ -524,9 +524,9 @@ class FileSystemSnapshotsTest extends FileSystemFixture {
     cluster.create("disk", 64 * MIB);
 
     assertThat(cluster.refusal(blocks().snapshotByName("home", "s")).cure())
-        .contains("`kurve fs backup`");
+        .contains("`kurve fs --help`");
     assertThat(cluster.refusal(files().fileSystemSnapshotByName("disk", "s")).cure())
-        .contains("`kurve backup`");
+        .contains("`kurve backup --help`");
   }
 
   /** The leader dies after each 400 ms of the whole story in turn. */

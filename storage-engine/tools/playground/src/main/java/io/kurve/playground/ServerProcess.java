@@ -81,7 +81,9 @@ final class ServerProcess {
       return false;
     }
     String option = words.contains(MAIN_CLASS) ? READY_FILE : EtcdServer.DATA_OPTION;
-    Optional<Path> folder = pathOf(handle, option).map(Path::getParent);
+    // A playground gives its servers only absolute paths.
+    Optional<Path> folder =
+        valueOf(words, option).filter(Path::isAbsolute).map(path -> path.normalize().getParent());
     if (folder.isEmpty()) {
       return false;
     }
@@ -118,8 +120,10 @@ final class ServerProcess {
   static List<Path> playgroundsOfRoot() {
     return ProcessHandle.allProcesses()
         .filter(ServerProcess::isOfRootHere)
-        .filter(handle -> commandLine(handle).contains(MAIN_CLASS))
-        .flatMap(handle -> pathOf(handle, READY_FILE).stream())
+        .map(ServerProcess::commandLine)
+        .filter(words -> words.contains(MAIN_CLASS))
+        .flatMap(words -> valueOf(words, READY_FILE).stream())
+        .filter(Path::isAbsolute)
         .map(ready -> real(ready.resolve("../..").normalize()))
         .filter(folder -> Files.exists(Settings.file(folder)))
         .distinct()
@@ -185,26 +189,30 @@ final class ServerProcess {
     List<String> words = commandLine(handle);
     int role = words.indexOf(MAIN_CLASS) + 1;
     return role > 0 && role < words.size() && words.get(role).equals(wanted)
-        ? pathOf(handle, "--run-dir")
+        ? valueOf(words, "--run-dir").flatMap(run -> absolute(handle, run))
         : Optional.empty();
   }
 
-  /** The absolute path that an option names. A server started by hand may have a relative one. */
-  private static Optional<Path> pathOf(ProcessHandle handle, String option) {
-    List<String> words = commandLine(handle);
-    int value = words.indexOf(option) + 1;
-    if (value == 0 || value == words.size()) {
-      return Optional.empty();
+  private static Optional<Path> absolute(ProcessHandle handle, Path path) {
+    if (path.isAbsolute()) {
+      return Optional.of(path);
     }
     try {
-      Path path = Path.of(words.get(value));
-      return Optional.of(
-          path.isAbsolute()
-              ? path
-              : Files.readSymbolicLink(folderOf(handle).resolve("cwd")).resolve(path));
-    } catch (IOException | InvalidPathException unreadable) {
-      // The process has ended, belongs to another user, or uses another character set.
-      return Optional.empty();
+      Path workingDirectory = Files.readSymbolicLink(folderOf(handle).resolve("cwd"));
+      return Optional.of(workingDirectory.resolve(path).normalize());
+    } catch (IOException e) {
+      return Optional.empty(); // the process has ended, or belongs to another user
+    }
+  }
+
+  private static Optional<Path> valueOf(List<String> words, String option) {
+    int value = words.indexOf(option) + 1;
+    try {
+      return value > 0 && value < words.size()
+          ? Optional.of(Path.of(words.get(value)))
+          : Optional.empty();
+    } catch (InvalidPathException e) {
+      return Optional.empty(); // this locale can't name the path, so it is not in this playground
     }
   }
 

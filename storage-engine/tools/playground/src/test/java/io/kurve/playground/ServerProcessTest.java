@@ -98,7 +98,7 @@ class ServerProcessTest {
   @Test
   void serversWithRelativePathsAreNotTakenForThePlaygrounds() throws Exception {
     Layout layout = layout("original");
-    for (String path : List.of(NAME + "/data", "data", "")) {
+    for (String path : List.of("original/" + NAME + "/copy", "data", "")) {
       startInParent("etcd", "--data-dir", path);
       startInParent("java", "io.kurve.dist.Kurve", "mds", "--ready-file", path);
     }

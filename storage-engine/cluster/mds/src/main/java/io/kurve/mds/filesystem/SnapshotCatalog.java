@@ -82,8 +82,8 @@ record SnapshotCatalog(FileSystemTable table, FileSystemViews views, BackingSnap
     return new KurveException(
         ErrorCode.NOT_FOUND,
         what + " does not exist",
-        "list the snapshots with `kurve fs snapshot list`; for a block volume, use"
-            + " `kurve snapshot` and `kurve backup`");
+        "list the snapshots with `kurve fs snapshot list`; for a block volume, see"
+            + " `kurve snapshot --help` and `kurve backup --help`");
   }
 
   /** The file system that was cut. */

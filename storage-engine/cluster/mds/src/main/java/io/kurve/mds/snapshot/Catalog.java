@@ -102,8 +102,8 @@ final class Catalog {
     return new KurveException(
         ErrorCode.NOT_FOUND,
         what + " does not exist",
-        "list the snapshots with `kurve snapshot list`; for a shared file system, use"
-            + " `kurve fs snapshot` and `kurve fs backup`");
+        "list the snapshots with `kurve snapshot list`; for a shared file system, see"
+            + " `kurve fs --help`");
   }
 
   /**
