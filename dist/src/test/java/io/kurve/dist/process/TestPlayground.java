@@ -323,6 +323,7 @@ final class TestPlayground implements AutoCloseable {
     if (Files.exists(directory.resolve("playground.properties"))) {
       Result destroyed = kurve("playground", "destroy", "--yes");
       assertThat(destroyed.exit()).as(destroyed.err()).isZero();
+      assertThat(destroyed.err()).doesNotContain("TLS files");
     }
     assertNothingLeft();
   }

@@ -32,6 +32,7 @@ import java.util.concurrent.TimeoutException;
 public interface Connections extends AutoCloseable {
   Cluster cluster(ClusterFile file);
 
+  /** Closes the connections made so far, and stops reading their files. May be called again. */
   @Override
   void close();
 

@@ -30,6 +30,7 @@ import io.kurve.protocol.control.VolumeHostClient;
 import io.kurve.protocol.handshake.Credentials;
 import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
+import io.kurve.protocol.tls.TlsCredentials;
 import io.prometheus.client.CollectorRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,6 +60,7 @@ final class GrpcConnections implements Connections {
   @Override
   public void close() {
     clusters.values().forEach(GrpcCluster::close);
+    clusters.clear();
   }
 
   private static final class GrpcCluster implements Cluster {
@@ -199,6 +201,7 @@ final class GrpcConnections implements Connections {
       }
       hosts.values().forEach(VolumeHostClient::close);
       mds.close();
+      credentials.tls().ifPresent(TlsCredentials::stopReloading);
     }
   }
 

@@ -444,6 +444,8 @@ public final class Playground {
   public void destroy() throws IOException, InterruptedException {
     try (PlaygroundLock _ = PlaygroundLock.take(layout)) {
       downAlone(false);
+      // An open connection would warn that its TLS files have disappeared.
+      connections.close();
       PlaygroundMaker.remove(layout);
     }
   }

@@ -10,9 +10,11 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.playground.PlaygroundStatus.VolumeStatus;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Supplier;
@@ -24,7 +26,7 @@ class PlaygroundTest {
   @TempDir Path folder = Path.of("/");
 
   /** Nobody may be asked. */
-  private static final class Nobody implements Connections {
+  private static class Nobody implements Connections {
     @Override
     public Cluster cluster(ClusterFile file) {
       throw new AssertionError("nothing runs");
@@ -34,17 +36,39 @@ class PlaygroundTest {
     public void close() {}
   }
 
+  private static Settings settings() {
+    return new Settings(
+        ClusterId.parse("00000000-0000-0000-0000-000000000001"),
+        4L << 30,
+        8L << 30,
+        new Settings.Shape(3, 1, 1, false, 600, Topology.PLAIN),
+        16,
+        21_000);
+  }
+
+  @Test
+  void destroyClosesTheConnectionsBeforeItRemovesTheirFiles() throws Exception {
+    Layout layout = new Layout(folder.resolve("playground"));
+    Files.createDirectories(layout.tls());
+    List<Boolean> existedAtClose = new ArrayList<>();
+    Connections connections =
+        new Nobody() {
+          @Override
+          public void close() {
+            existedAtClose.add(Files.exists(layout.tls()));
+          }
+        };
+
+    new Playground(layout, settings(), connections, line -> {}).destroy();
+
+    assertThat(existedAtClose).containsExactly(true);
+    assertThat(layout.directory()).doesNotExist();
+  }
+
   @Test
   void withoutAnMdsTheVolumeIsAsItWasMade() {
-    Settings settings =
-        new Settings(
-            ClusterId.parse("00000000-0000-0000-0000-000000000001"),
-            4L << 30,
-            8L << 30,
-            new Settings.Shape(3, 1, 1, false, 600, Topology.PLAIN),
-            16,
-            21_000);
-    Playground playground = new Playground(new Layout(folder), settings, new Nobody(), line -> {});
+    Playground playground =
+        new Playground(new Layout(folder), settings(), new Nobody(), line -> {});
     assertThat(playground.status().volume()).isEqualTo(new VolumeStatus("demo", 4L << 30, null));
     assertThat(playground.status().device()).isNull();
   }

@@ -34,6 +34,7 @@ public final class TlsCredentials {
   private final String origin;
   private final SslProvider provider;
   private volatile TlsContext current;
+  private volatile boolean stopped;
 
   /** Guarded by this. */
   private String loggedProblem = "";
@@ -59,7 +60,8 @@ public final class TlsCredentials {
   }
 
   /**
-   * Reads a role's TLS folder, and again every second for as long as the result is referenced.
+   * Reads a role's TLS folder, and again every second until {@link #stopReloading} or until the
+   * result is no longer referenced.
    *
    * @throws KurveException as {@link #of} and {@link TlsMaterial#read}
    */
@@ -80,23 +82,31 @@ public final class TlsCredentials {
     try {
       do {
         Thread.sleep(POLL_INTERVAL);
-      } while (reloadIfReferenced(watched));
+      } while (reloadIfInUse(watched));
     } catch (InterruptedException interrupted) {
       log.warn("TLS files are no longer reloaded: the thread was interrupted");
     }
   }
 
-  private static boolean reloadIfReferenced(WeakReference<TlsCredentials> watched)
+  private static boolean reloadIfInUse(WeakReference<TlsCredentials> watched)
       throws InterruptedException {
     TlsCredentials credentials = watched.get();
     if (credentials != null) {
       credentials.reload();
     }
-    return credentials != null;
+    return credentials != null && !credentials.stopped;
+  }
+
+  /** Keeps the current certificate for good. Once this returns, the files are not read again. */
+  public synchronized void stopReloading() {
+    stopped = true;
   }
 
   /** Takes over changed files now. If they are not a valid set, logs why and keeps the last one. */
   public synchronized void reload() throws InterruptedException {
+    if (stopped) {
+      return;
+    }
     try {
       TlsMaterial read = source.get();
       if (!read.equals(current.material())) {

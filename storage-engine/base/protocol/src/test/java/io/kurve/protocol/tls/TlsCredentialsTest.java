@@ -155,6 +155,18 @@ final class TlsCredentialsTest {
   }
 
   @Test
+  void stoppedCredentialsIgnoreChangedFiles() throws Exception {
+    TestAuthority.write(folder, valid);
+    TlsCredentials tls = TlsCredentials.watch(CLUSTER, folder);
+
+    tls.stopReloading();
+    TestAuthority.write(folder, authority.issue(CertificateRole.MDS, TlsMode.REQUIRED));
+    tls.reload();
+
+    assertThat(tls.mode()).isEqualTo(TlsMode.OPTIONAL);
+  }
+
+  @Test
   void withoutAModeFileTlsIsRequiredAndOtherFilesMustExist() throws Exception {
     TestAuthority.write(folder, valid);
     Files.writeString(folder.resolve(TlsFiles.MODE), "off");
