@@ -1,0 +1,26 @@
+package io.kurve.dist.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The launcher loads its AOT cache where the JVM would choose a very small initial heap. */
+final class SmallMemoryIT {
+  @ParameterizedTest
+  @ValueSource(strings = {"volume", "backup", "keeper"})
+  void aCommandStartsWith256MiB(String command) throws Exception {
+    // A pending training run must not get the small memory.
+    Shell.kurve("--version").ok();
+
+    Shell.Result help =
+        Shell.run(
+            "env",
+            "JDK_JAVA_OPTIONS=-XX:MaxRAM=256m -XX:AOTMode=on",
+            Shell.ROOT.resolve("kurve").toString(),
+            command,
+            "--help");
+
+    assertThat(help.ok().out()).contains("kurve " + command);
+  }
+}
