@@ -442,6 +442,10 @@ spec:
                 x-kubernetes-validations:
                 - message: "each master key needs a name of its own"
                   rule: "self.all(one, self.exists_one(other, other.name == one.name))"
+                - message: "a master key can't move between secret and vault, so add\
+                    \ a key with a new name"
+                  rule: "self.all(one, oldSelf.all(old, old.name != one.name || has(old.secret)\
+                    \ == has(one.secret)))"
               mds:
                 default:
                   replicas: 3
@@ -1368,6 +1372,10 @@ spec:
                     - "Required"
                     type: "string"
                 type: "object"
+                x-kubernetes-validations:
+                - message: "remove caGeneration: with caSecret, only a new CA in that\
+                    \ Secret revokes certificates"
+                  rule: "!has(self.caSecret) || !has(self.caGeneration)"
               tracing:
                 description: "OpenTelemetry traces. A change restarts no pod."
                 properties:

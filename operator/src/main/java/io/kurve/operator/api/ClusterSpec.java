@@ -132,6 +132,11 @@ public record ClusterSpec(
         @ValidationRule(
             value = "self.all(one, self.exists_one(other, other.name == one.name))",
             message = "each master key needs a name of its own")
+        @ValidationRule(
+            value =
+                "self.all(one, oldSelf.all(old, old.name != one.name || has(old.secret) == has(one.secret)))",
+            message =
+                "a master key can't move between secret and vault, so add a key with a new name")
         @Nullable List<MasterKeySpec> masterKeys,
     @JsonPropertyDescription(
             "The HTTP proxy for S3. A change restarts the MDS, the metaservers and the volume hosts.")

@@ -4,10 +4,15 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyDescription;
 import io.fabric8.generator.annotation.Min;
 import io.fabric8.generator.annotation.Pattern;
+import io.fabric8.generator.annotation.ValidationRule;
 import org.jspecify.annotations.Nullable;
 
 /** Mutual TLS between a cluster's processes. */
 @JsonInclude(JsonInclude.Include.NON_NULL)
+@ValidationRule(
+    value = "!has(self.caSecret) || !has(self.caGeneration)",
+    message =
+        "remove caGeneration: with caSecret, only a new CA in that Secret revokes certificates")
 public record TlsSpec(
     @JsonPropertyDescription(
             "Optional uses TLS, but still admits plain clients that have the cluster key. Required"

@@ -12,6 +12,7 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -75,6 +76,22 @@ class MasterKeysApiTest extends RestoreFixture {
     world.change(KEYS);
     world.backupPass();
     assertThat(arguments(job("restore"))).contains("--master-key=a");
+  }
+
+  @Test
+  void aKeyCannotMoveBetweenASecretAndVault() {
+    world.change(KEYS);
+    String vault = "'vault':{'address':'https://other.test','role':'kurve'}";
+
+    for (String moved : List.of("'name':'a'," + vault, "'name':'v','secret':'keys-of-v'")) {
+      assertThatThrownBy(() -> world.change("{'masterKeys':[{%s}]}".formatted(moved)))
+          .hasMessageContaining("add a key with a new name");
+    }
+
+    world.change(
+        "{'masterKeys':[{'name':'b',%s},{'name':'v',%s},{'name':'a','secret':'copy'}]}"
+            .formatted(vault, vault));
+    assertThat(world.cluster().getSpec().masterKeys()).hasSize(3);
   }
 
   @Test

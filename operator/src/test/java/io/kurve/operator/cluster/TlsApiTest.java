@@ -168,6 +168,9 @@ class TlsApiTest extends WorldFixture {
     assertThat(own.signed(certificate("mds"))).isTrue();
     assertThat(texts(world.name + "-tls-state")).doesNotContainKey("ca.key");
 
+    assertThatThrownBy(() -> world.change("{'tls':{'caGeneration':1}}"))
+        .hasMessageContaining("only a new CA in that Secret revokes");
+
     world.change("{'tls':{'caSecret':null}}");
     assertThat(stepsUntilSettled()).containsExactly(TlsStep.Required);
     assertThat(own.signed(certificate("mds"))).isFalse();
