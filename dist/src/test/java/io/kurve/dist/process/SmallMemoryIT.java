@@ -2,6 +2,9 @@ package io.kurve.dist.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -22,5 +25,23 @@ final class SmallMemoryIT {
             "--help");
 
     assertThat(help.ok().out()).contains("kurve " + command);
+  }
+
+  @Test
+  void thePlaygroundsServersStartWith512MiB(@TempDir Path folder) throws Exception {
+    try (TestPlayground playground =
+        TestPlayground.upWithFlags(
+            folder,
+            "-XX:MaxRAM=512m",
+            "--size",
+            "64MiB",
+            "--disk-size",
+            "1GiB",
+            "--copysets",
+            "4")) {
+      playground.json("fs", "create", "files", "--size", "64MiB");
+
+      playground.awaitWhole();
+    }
   }
 }
