@@ -102,7 +102,8 @@ public final class MasterKeyCommand {
       name = "rotate",
       description = {
         "Adds a version to a master key. The MDS then rewraps the data keys; no data is rewritten.",
-        "The old versions stay, because older exports of the metadata and recovery points need them."
+        "The old versions stay, because older exports of the metadata and recovery points need them.",
+        "The leading MDS uses a new version within 10 s. Run this on a copy of the folder, save the new file, and give it to the standbys first."
       },
       mixinStandardHelpOptions = true)
   int rotate(
@@ -161,7 +162,7 @@ public final class MasterKeyCommand {
             output.json(),
             view,
             () ->
-                "version %d of master key %s is in %s\ncopy this file to every MDS, and keep a copy outside the cluster: without it, the data is lost"
+                "version %d of master key %s is in %s\nkeep a copy outside the cluster: without it, the data is lost\nthen copy this file to every MDS, the standbys first"
                     .formatted(version, key, view.file()));
     return 0;
   }
