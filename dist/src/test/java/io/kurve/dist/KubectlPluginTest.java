@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The script kubectl-kurve, with stand-ins for kubectl and for the launcher in the pod. */
@@ -271,11 +272,37 @@ final class KubectlPluginTest {
     assertThat(fake.resolve("b.tar.gz")).doesNotExist();
   }
 
+  /** A process that is left keeps the plugin's output open, so that {@code run} never returns. */
+  @ParameterizedTest
+  @CsvSource({
+    "support-bundle, silent, keeper, save_pod, 1",
+    "support-bundle, silent, keeper, save_pod, 2",
+    "support-bundle, silent, mds, ask_mds, 0",
+    "why, silent, operator, start, 0",
+    "preflight, silent, operator, kubectl_within preflight, 1",
+    "dashboard, mds-0, mds, start, 1",
+    "dashboard, mds-0, mds, start, 0"
+  })
+  void aSignalRightAfterABackgroundJobStartsLeavesNoProcess(
+      String command, String pod, String role, String function, String depth) throws Exception {
+    shell = "bash";
+    write("pods", "%s|%s|kurve|then|True|||kurve sidecar|\n".formatted(pod, role));
+    variables.put("BASH_ENV", STAND_INS.resolveSibling("interrupt.bash").toString());
+    variables.put("INTERRUPT_FUNCTION", function);
+    variables.put("INTERRUPT_DEPTH", depth);
+
+    assertThat(run(command).exit()).isEqualTo(143);
+  }
+
   @Test
   void aReaderThatHasGoneLeavesNoCopyOfTheMetadata() throws Exception {
     write("metadata", "records");
+    // The plugin waits at this pipe until its reader has gone.
+    Files.delete(fake.resolve("pods"));
+    assertThat(finish(start(List.of("mkfifo", "pods"))).exit()).isZero();
     Process plugin = start(List.of(shell, PLUGIN.toString(), "metadata", "export", "copy"));
     plugin.getInputStream().close();
+    write("pods", MDS);
 
     assertThat(plugin.waitFor()).isEqualTo(141);
     assertThat(fake.resolve("copy")).hasContent("records");
