@@ -14,7 +14,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,6 +35,8 @@ final class LauncherTest {
   private String launcher = "./kurve";
 
   private record Ended(int exit, String out, String err) {}
+
+  private final Map<String, String> variables = new HashMap<>();
 
   /** A tree that is built, and has had no training run. */
   @BeforeEach
@@ -111,6 +115,7 @@ final class LauncherTest {
     builder.environment().keySet().removeIf(name -> name.startsWith("LC_") || name.equals("LANG"));
     builder.environment().put("JAVA_HOME", folder.resolve("jdk").toString());
     builder.environment().merge("PATH", folder + ":", (path, first) -> first + path);
+    builder.environment().putAll(variables);
     return builder.start();
   }
 
@@ -155,6 +160,22 @@ final class LauncherTest {
       assertThat(folders()).containsExactly(".build-lock", "kurve");
       assertThat(home.resolve("kurve.aot")).doesNotExist();
     }
+  }
+
+  @Test
+  void aSignalRightAfterTheTrainingRunStartsLeavesNoFolderAndNoLock() throws Exception {
+    java("exec sleep 600", "true");
+    variables.put(
+        "BASH_ENV",
+        ROOT.resolve("dist/src/test/resources/interrupt.bash").toAbsolutePath().toString());
+    variables.put("INTERRUPT_FUNCTION", "training_run");
+    variables.put("INTERRUPT_DEPTH", "0");
+
+    assertThat(run().exit()).isEqualTo(143);
+    assertThat(folders()).containsExactly(".build-lock", "kurve");
+    String lock = folder.resolve("dist/target/.build-lock").toString();
+    assertThat(new ProcessBuilder("flock", "--wait", "60", lock, "true").start().waitFor())
+        .isZero();
   }
 
   @Test
