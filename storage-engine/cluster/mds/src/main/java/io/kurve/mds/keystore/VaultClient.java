@@ -36,6 +36,12 @@ final class VaultClient {
   /** Below the MDS's deadline, so that the caller learns which address does not answer. */
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
+  /**
+   * A request outlives its caller's wait, because canceling closes the connection. On a busy
+   * machine, no TLS handshake would otherwise finish.
+   */
+  private static final Duration CANCEL_DELAY = Duration.ofSeconds(10);
+
   private static final int MAX_REPLY_BYTES = 1 << 20;
   private static final int MAX_ERROR_CHARACTERS = 200;
   private static final int OK = 200;
@@ -58,7 +64,7 @@ final class VaultClient {
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
             .proxy(HttpClient.Builder.NO_PROXY)
-            .connectTimeout(TIMEOUT);
+            .connectTimeout(TIMEOUT.plus(CANCEL_DELAY));
     settings.authorities().map(this::trusting).ifPresent(builder::sslContext);
     this.http = builder.build();
   }
@@ -170,13 +176,14 @@ final class VaultClient {
           : unavailable(
               "can't be reached: " + failed.getCause(), "start Vault, or correct the address");
     } catch (TimeoutException late) {
+      CompletableFuture.delayedExecutor(CANCEL_DELAY.toMillis(), TimeUnit.MILLISECONDS)
+          .execute(() -> response.cancel(true));
       throw unavailable(
           "did not answer in " + TIMEOUT.toSeconds() + " s", "check Vault and the network");
     } catch (InterruptedException stopped) {
+      response.cancel(true);
       Thread.currentThread().interrupt();
       throw unavailable("was not waited for, because the MDS is stopping", "try again");
-    } finally {
-      response.cancel(true);
     }
   }
 

@@ -5,9 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.security.WrappedKey;
 import io.kurve.mds.keystore.FakeVault.Answer;
+import io.kurve.testkit.network.SlowRelay;
 import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -90,6 +95,24 @@ class TransitTest extends KeyStoreFixture {
     assertThat(refusal(store.unwrap(key)))
         .contains("master key prod", vault.address(), expected)
         .doesNotContain("secret");
+  }
+
+  @Test
+  @Tag("slow")
+  void aConnectionMayTakeLongerThanACall() throws IOException {
+    int port = URI.create(vault.address()).getPort();
+    try (SlowRelay relay = new SlowRelay(port, Duration.ofSeconds(4))) {
+      write("prod.token", "token-1");
+      write("prod.vault", "address=http://" + relay.address() + "\ntoken-file=prod.token");
+
+      assertThat(
+              Stream.generate(() -> store.newestVersion(NAME).toCompletableFuture())
+                  .limit(8)
+                  .filter(call -> !call.isCompletedExceptionally())
+                  .map(KeyStoreFixture::await)
+                  .findFirst())
+          .contains(1);
+    }
   }
 
   @Test

@@ -47,6 +47,10 @@ import org.slf4j.LoggerFactory;
  * <p>A jetcd client talks to one member, and is replaced after a failure instead of being reused.
  * The new client resolves the name, connects and logs in at once, whereas the old client would wait
  * for gRPC's reconnect backoff, which grows to two minutes and which jetcd cannot reset.
+ *
+ * <p>On a busy machine, a TLS handshake can take longer than a call may. Replacing the client after
+ * every timeout would then never let a handshake finish, so after a round of timeouts each new
+ * client gets more time than the last.
  */
 final class EtcdMembers implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EtcdMembers.class);
@@ -57,7 +61,13 @@ final class EtcdMembers implements AutoCloseable {
 
   /** gRPC may report UNKNOWN when a proxy accepts a connection for a dead member and closes it. */
   private static final Set<Status.Code> MEMBER_FAILED =
-      Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.UNKNOWN);
+      Set.of(Status.Code.UNAVAILABLE, Status.Code.UNKNOWN);
+
+  /** A single address may be a load balancer, behind which one member is unresponsive. */
+  private static final int MIN_TIMEOUTS_PER_ROUND = 3;
+
+  /** Also the longest that an unresponsive member can delay recovery from an outage of all. */
+  private static final int MAX_CALL_TIMEOUTS_TO_CONNECT = 6;
 
   /** Never shut down: it has no idle threads, and calls that close() ends must still complete. */
   private final ExecutorService threads =
@@ -71,10 +81,14 @@ final class EtcdMembers implements AutoCloseable {
   private Connection current;
   private boolean closed;
 
+  /** How many connections have been replaced for a timeout since the last response. */
+  private int timeouts;
+
   /** A client of one member. A replaced client stays open until its last call or watch ends. */
   static final class Connection {
     private final int member;
     private final Client client;
+    private final long createdAtNanos = System.nanoTime();
     private int users;
 
     private Connection(int member, Client client) {
@@ -168,14 +182,21 @@ final class EtcdMembers implements AutoCloseable {
                 replace(connection, connection.member);
                 return send(request, deadline, false);
               }
-              if (MEMBER_FAILED.contains(status.getCode())) {
+              if (isTimeout(thrown)) {
+                timedOut(connection);
+              } else if (MEMBER_FAILED.contains(status.getCode())) {
                 failOver(connection);
               }
               return CompletableFuture.failedFuture(
                   failure(status, access.members().get(connection.member)));
             },
             threads)
-        .whenComplete((_, _) -> release(connection));
+        .whenComplete((_, thrown) -> {
+          if (thrown == null) {
+            responded();
+          }
+          release(connection);
+        });
   }
 
   /** Adds the cause, because gRPC describes a refused connection or TLS error as "io exception". */
@@ -206,6 +227,10 @@ final class EtcdMembers implements AutoCloseable {
     return ofLogin == null ? status : Status.fromThrowable(ofLogin);
   }
 
+  static boolean isTimeout(Throwable thrown) {
+    return status(thrown).getCode() == Status.Code.DEADLINE_EXCEEDED;
+  }
+
   /** etcd checks the token before it runs a request, so the request has had no effect. */
   private static boolean isTokenRefused(Status status) {
     return status.getCode() == Status.Code.UNAUTHENTICATED || Errors.isAlwaysSafeToRetry(status);
@@ -230,6 +255,21 @@ final class EtcdMembers implements AutoCloseable {
       }
     }
     connection.client.close();
+  }
+
+  private synchronized void responded() {
+    timeouts = 0;
+  }
+
+  /** As {@link #failOver}, unless the connection may still be in a slow handshake. */
+  synchronized void timedOut(Connection connection) {
+    int round = Math.max(MIN_TIMEOUTS_PER_ROUND, targets.size());
+    int allowed = Math.clamp(2L * (timeouts - round + 1), 0, MAX_CALL_TIMEOUTS_TO_CONNECT);
+    long ageNanos = System.nanoTime() - connection.createdAtNanos;
+    if (connection.equals(current) && ageNanos >= access.callTimeout().toNanos() * allowed) {
+      timeouts++;
+      failOver(connection);
+    }
   }
 
   /** Sends later calls to the next member. The caller has not yet released the connection. */

@@ -91,6 +91,10 @@ final class EtcdWatch implements Watch {
     switch (end) {
       case End.Closed _ -> {}
       case End.Canceled(String why) -> lost(why);
+      case End.TimedOut _ -> {
+        members.timedOut(connection);
+        resume("etcd did not confirm the watch in time");
+      }
       case End.Broken(String why) -> {
         members.failOver(connection);
         resume(why);
@@ -169,6 +173,9 @@ final class EtcdWatch implements Watch {
     /** etcd refused the watch, and would refuse it again. */
     record Canceled(String why) implements End {}
 
+    /** The member is unresponsive, or the connection is not open yet. */
+    record TimedOut() implements End {}
+
     /** The connection or the member failed. */
     record Broken(String why) implements End {}
   }
@@ -208,7 +215,7 @@ final class EtcdWatch implements Watch {
               .completeOnTimeout(false, createTimeout.toNanos(), TimeUnit.NANOSECONDS)
               .thenAccept(inTime -> {
                 if (!inTime) {
-                  end.complete(new End.Broken("etcd did not confirm the watch in time"));
+                  end.complete(new End.TimedOut());
                 }
               });
       // On another thread, because jetcd holds a lock while it reports the end of a stream.
@@ -242,6 +249,10 @@ final class EtcdWatch implements Watch {
                     "the watch starts before revision "
                         + compacted.getCompactedRevision()
                         + ", the oldest that is not compacted");
+            // The deadline of the watch's login.
+            case EtcdException etcd
+                when etcd.getCause() instanceof Exception cause && EtcdMembers.isTimeout(cause) ->
+                new End.TimedOut();
             case EtcdException etcd when etcd.getErrorCode() == ErrorCode.ABORTED ->
                 new End.Broken(String.valueOf(etcd.getMessage()));
             default -> new End.Canceled("etcd canceled the watch: " + thrown.getMessage());

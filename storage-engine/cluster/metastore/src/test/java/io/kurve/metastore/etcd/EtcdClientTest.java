@@ -22,6 +22,7 @@ import io.kurve.core.time.SystemRandom;
 import io.kurve.metastore.etcd.EtcdAccess.Login;
 import io.kurve.metastore.etcd.EtcdAccess.Tls;
 import io.kurve.metastore.etcd.ScriptedEtcd.WatchStream;
+import io.kurve.testkit.network.SlowRelay;
 import java.net.InetSocketAddress;
 import java.net.ProxySelector;
 import java.net.URI;
@@ -35,17 +36,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The defaults of jetcd and gRPC that would break the store's contract are off (ADR 025). */
 @Tag("slow")
 final class EtcdClientTest {
   private static final Duration GENEROUS = Duration.ofSeconds(30);
+  private static final Duration SHORT = Duration.ofMillis(500);
   private static final Optional<Login> LOGIN = Optional.of(new Login("kurve", "secret"));
   private static final Status EXPIRED_TOKEN =
       Status.UNAUTHENTICATED.withDescription("etcdserver: invalid auth token");
@@ -89,6 +93,43 @@ final class EtcdClientTest {
 
     assertThat(first.transactions).hasValue(1);
     assertThat(second.transactions).hasValue(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+  void aConnectionMayTakeLongerThanACall(boolean watching, boolean withLogin) throws Exception {
+    ScriptedEtcd etcd = scripted();
+    HostAndPort slow = delayed(etcd, SHORT.multipliedBy(3));
+    MetaStore store =
+        store(SHORT, Optional.empty(), LOGIN.filter(_ -> withLogin), slow, slow, slow);
+    if (watching) {
+      open.add(store.watch("", 5, new Events()));
+      assertThat(etcd.nextWatch().startRevision()).isEqualTo(5);
+    }
+
+    assertThat(respondsEventually(store)).isTrue();
+  }
+
+  @Test
+  void anUnresponsiveMemberIsSkippedEvenAfterAllHaveTimedOut() throws Exception {
+    ScriptedEtcd etcd = scripted();
+    HostAndPort frozen = delayed(etcd, Duration.ofHours(1));
+    HostAndPort slow = delayed(etcd, SHORT.multipliedBy(3));
+    MetaStore store = store(SHORT, Optional.empty(), Optional.empty(), frozen, slow, slow);
+
+    assertThat(respondsEventually(store)).isTrue();
+  }
+
+  private HostAndPort delayed(ScriptedEtcd etcd, Duration delay) throws Exception {
+    SlowRelay relay = new SlowRelay(etcd.address().port(), delay);
+    open.add(relay);
+    return relay.address();
+  }
+
+  private static boolean respondsEventually(MetaStore store) {
+    return Stream.generate(() -> store.get("a").handle((_, failure) -> failure == null))
+        .limit(60)
+        .anyMatch(responded -> responded.toCompletableFuture().join());
   }
 
   @Test
