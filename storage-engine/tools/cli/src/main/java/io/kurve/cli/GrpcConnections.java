@@ -50,7 +50,22 @@ final class GrpcConnections implements Connections {
   /** One that is just being started again may take that long. */
   private static final Duration AWAY_LIMIT = Duration.ofMillis(1200);
 
+  /** Less than most commands wait for a call, so that the error names the unresponsive MDS. */
+  private static final Duration MAX_CALL_TIMEOUT = Duration.ofSeconds(28);
+
   private final Map<ClusterFile, GrpcCluster> clusters = new HashMap<>();
+  private final long startedAtNanos;
+
+  GrpcConnections() {
+    this(System.nanoTime());
+  }
+
+  /**
+   * @param startedAtNanos when the command started
+   */
+  GrpcConnections(long startedAtNanos) {
+    this.startedAtNanos = startedAtNanos;
+  }
 
   @Override
   public Cluster cluster(ClusterFile file) {
@@ -63,7 +78,19 @@ final class GrpcConnections implements Connections {
     clusters.clear();
   }
 
-  private static final class GrpcCluster implements Cluster {
+  /**
+   * The first call loads the classes of gRPC and TLS. A command that was slow to start is short of
+   * CPU, and would spend the usual timeout on that alone.
+   */
+  private Duration callTimeout() {
+    return Duration.ofNanos(
+        Math.clamp(
+            System.nanoTime() - startedAtNanos,
+            MdsClientConfig.defaults().callTimeout().toNanos(),
+            MAX_CALL_TIMEOUT.toNanos()));
+  }
+
+  private final class GrpcCluster implements Cluster {
     private final ClusterFile file;
     private final Credentials credentials;
     private final MdsClient mds;
@@ -73,7 +100,9 @@ final class GrpcConnections implements Connections {
     GrpcCluster(ClusterFile file) {
       this.file = file;
       this.credentials = file.credentials().load(file.cluster());
-      this.mds = new MdsClient(file.mds(), identity(Role.CLI), config(file));
+      this.mds =
+          new MdsClient(
+              file.mds(), identity(Role.CLI), config(file).withCallTimeout(callTimeout()));
     }
 
     private static MdsClientConfig config(ClusterFile file) {

@@ -10,13 +10,25 @@ import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.protocol.control.ControlServer;
+import io.kurve.protocol.control.MdsMethods;
+import io.kurve.protocol.control.MdsServices;
+import io.kurve.protocol.control.Precondition;
 import io.kurve.protocol.handshake.ClusterKey;
+import io.kurve.protocol.handshake.Identity;
+import io.kurve.protocol.handshake.Role;
+import io.kurve.testkit.network.SlowRelay;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -53,6 +65,35 @@ class ConnectionsTest {
   }
 
   @Test
+  @Tag("slow")
+  void aCommandThatWasSlowToStartMayBeSlowToConnect() throws IOException {
+    ClusterId cluster = new ClusterId(new UUID(1, 2));
+    Path key = folder.resolve("cluster.key");
+    long startedAtNanos = System.nanoTime() - Duration.ofMinutes(1).toNanos();
+    try (ControlServer mds =
+            ControlServer.start(
+                new HostAndPort("127.0.0.1", 0),
+                Identity.of(cluster, ClusterKey.create(key), Role.MDS),
+                MdsMethods.guard(new EmptyLists()));
+        SlowRelay relay = new SlowRelay(mds.address().port(), Duration.ofSeconds(11));
+        GrpcConnections connections = new GrpcConnections(startedAtNanos)) {
+      ClusterFile file = new ClusterFile(List.of(relay.address()), cluster, key);
+
+      assertThat(connections.cluster(file).inspection().disks().toCompletableFuture().join())
+          .isEmpty();
+    }
+  }
+
+  private static final class EmptyLists implements MdsMethods.Guard {
+    @Override
+    @SuppressWarnings("unchecked") // Only lists are requested.
+    public <T> CompletionStage<T> serve(
+        String method, Precondition precondition, Function<MdsServices, CompletionStage<T>> call) {
+      return CompletableFuture.completedStage((T) List.of());
+    }
+  }
+
+  @Test
   void exitCodesAreThoseOfTheDocument() throws IOException {
     String document = Files.readString(Path.of("..", "..", "..", "docs", "reference", "CLI.md"));
     for (ExitCode code : ExitCode.values()) {
@@ -65,11 +106,8 @@ class ConnectionsTest {
 
   @Test
   void anAnswerThatDoesNotComeIsAnErrorThatNamesWhom() {
-    assertThatThrownBy(() ->
-            Connections.await(
-                new java.util.concurrent.CompletableFuture<>(),
-                java.time.Duration.ofMillis(20),
-                "host-1"))
+    assertThatThrownBy(
+            () -> Connections.await(new CompletableFuture<>(), Duration.ofMillis(20), "host-1"))
         .isInstanceOf(KurveException.class)
         .hasMessageContaining("host-1");
   }
