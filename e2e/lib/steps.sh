@@ -18,7 +18,7 @@ is() {
 says() {
   local said
   said=$("${@:2}" 2>&1) || true
-  grep -Eq -- "$1" <<<"$said" || { echo "nothing like '$1' in: ${said: -600}" && return 1; }
+  grep -Eq -- "$1" <<<"$said" || { echo "nothing like '$1' in: $(tail -c 600 <<<"$said")" && return 1; }
 }
 
 # expect WHAT COMMAND...: now, without waiting.
