@@ -48,7 +48,7 @@
 
   <properties>
     <!-- Kurve's version. Change it with build/version, which copies it to the chart. -->
-    <revision>0.5.0</revision>
+    <revision>0.6.0</revision>
 
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -93,7 +93,7 @@
     <kurve.test.args />
     <!-- The process tests are killed after this time. It only detects a hang. -->
     <kurve.test.seconds>9000</kurve.test.seconds>
-    <!-- Tests that only `./check long` runs. -->
+    <!-- Tests that only the parts of build/parts run. -->
     <excludedGroups>long</excludedGroups>
     <!-- Tests live for seconds: optimizing them costs more than it brings. -->
     <kurve.test.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</kurve.test.jvm>
