@@ -12,6 +12,10 @@ imagePullSecrets: []
 # The proxy for S3 does not belong here: set cluster.spec.proxy.
 env: []
 
+# How long each step of a TLS change waits for the kubelets to refresh mounted Secrets: 10 to 3600, or 0 for 120.
+# Use at least one and a half times the kubelets' syncFrequency, plus 15 s.
+kubeletDelaySeconds: 0
+
 # The operator, which runs the KurveClusters.
 operator:
   # The number of operators. They run on different nodes, if there are several.
@@ -19,7 +23,7 @@ operator:
   # The container's requests and limits.
   resources:
     # The CPU and memory that the scheduler reserves.
-    requests: {cpu: 50m, memory: 200Mi}
+    requests: {cpu: 50m, memory: 160Mi}
   # More environment variables, such as [{name: KURVE_JAVA_FLAGS, value: -Xmx512m}].
   env: []
   # The pods' priority class.
@@ -48,7 +52,7 @@ csi:
     # The container's requests and limits.
     resources:
       # The CPU and memory that the scheduler reserves.
-      requests: {cpu: 50m, memory: 150Mi}
+      requests: {cpu: 50m, memory: 96Mi}
     # More environment variables, as in a container.
     env: []
     # The pods' priority class.
@@ -68,7 +72,7 @@ csi:
     # The container's requests and limits.
     resources:
       # After a reboot, all volumes wait for the plug-in to start. This request sets its CPU share.
-      requests: {cpu: 100m, memory: 120Mi}
+      requests: {cpu: 100m, memory: 96Mi}
     # More environment variables, as in a container.
     env: []
     # The pods' priority class.

@@ -1,4 +1,5 @@
-# The chart as the test cluster has it: no registry.
+# The chart as the test cluster has it: no registry, and quick kubelets.
+kubeletDelaySeconds: 45 # the kubelets sync every 20 s
 csi:
   sidecars:
     provisioner: kurve-e2e/tools:1

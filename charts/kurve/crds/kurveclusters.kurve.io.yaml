@@ -294,8 +294,9 @@ spec:
                     - message: "the format can't be lowered"
                       rule: "self >= oldSelf"
                   metaservers:
-                    description: "The number of metaservers. Defaults to 2, or to\
-                      \ 1 if the cluster has only one MDS."
+                    description: "The number of metaservers. If set, they start at\
+                      \ once. Otherwise two start with the first file system, or one\
+                      \ if the cluster has only one MDS."
                     maximum: 32.0
                     minimum: 1.0
                     type: "integer"

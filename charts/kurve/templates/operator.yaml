@@ -96,6 +96,10 @@ spec:
             - {{ include "kurve.image" . | quote }}
             - --metrics
             - 0.0.0.0:7440
+            {{- with .Values.kubeletDelaySeconds }}
+            - --kubelet-delay
+            - {{ . | quote }}
+            {{- end }}
             {{- with .Values.mesh }}
             - --mesh
             - {{ . }}

@@ -58,6 +58,16 @@ public final class OperatorMain {
           "MODE",
           "the operator's service mesh, which clusters must match: Sidecar or Ambient",
           OperatorMain::parseMesh);
+
+  /** A kubelet refreshes a mounted Secret within 90 s by default. */
+  private static final Option<Integer> KUBELET_DELAY =
+      Option.number(
+              "--kubelet-delay",
+              10,
+              3600,
+              "the seconds that each step of a TLS change leaves the kubelets to refresh Secrets")
+          .withDefault("120");
+
   private static final Option<HostAndPort> METRICS = Option.metrics();
 
   private static final Syntax SYNTAX =
@@ -67,7 +77,7 @@ public final class OperatorMain {
           Reconciles Kurve's resources in the Kubernetes cluster that it runs in.
           If several operators run, they elect a leader.
           """,
-          List.of(NAMESPACE, IMAGE, PULL_SECRETS, MESH, METRICS));
+          List.of(NAMESPACE, IMAGE, PULL_SECRETS, MESH, KUBELET_DELAY, METRICS));
 
   private static final int PASSES_AT_ONCE = 4;
   private static final Duration FAILOVER_PAUSE = Duration.ofSeconds(2);
@@ -107,6 +117,7 @@ public final class OperatorMain {
             image,
             pullSecrets,
             line.find(MESH),
+            Duration.ofSeconds(line.get(KUBELET_DELAY)),
             new RemoteEngines(),
             InstantSource.system(),
             new Statuses(client, InstantSource.system()));

@@ -6,6 +6,8 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kurve.core.failure.KurveException;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,5 +57,11 @@ public final class Calls {
           "the caller has given up on this call for volume " + volume,
           "retry the call");
     }
+  }
+
+  /** Whether the caller will wait at least this much longer. */
+  public static boolean isAwaitedFor(Duration time) {
+    Deadline deadline = Context.current().getDeadline();
+    return deadline == null || deadline.timeRemaining(TimeUnit.MILLISECONDS) >= time.toMillis();
   }
 }

@@ -22,11 +22,13 @@ import io.kurve.csi.tool.MountOptions;
 import io.kurve.csi.v1.CreateVolumeRequest;
 import io.kurve.csi.v1.Volume;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /**
  * Makes a shared file system once, however often it is asked for. A creation that takes longer than
@@ -34,6 +36,10 @@ import java.util.function.LongFunction;
  * the reason for the failure.
  */
 final class SharedCreations {
+  /** Each attempt waits ten seconds for a metaserver. */
+  private static final int MAX_ATTEMPTS = 9;
+
+  private static final Duration ATTEMPT_TIME = Duration.ofSeconds(15);
 
   private SharedCreations() {}
 
@@ -190,9 +196,8 @@ final class SharedCreations {
         .filter(one -> one.state() != State.CREATING && one.state() != State.READY)
         .forEach(one -> predecessors.add(one.id()));
     for (long after : predecessors) {
-      Calls.requireAwaited(wanted.name());
       try {
-        return Stages.await(callAfter.apply(after));
+        return awaitFirstMetaserver(cluster, wanted.name(), () -> callAfter.apply(after));
       } catch (KurveException e) {
         if (e.code() != ErrorCode.NOT_FOUND && e.code() != ErrorCode.ALREADY_EXISTS) {
           throw explained(cluster, wanted.pool(), e);
@@ -206,6 +211,32 @@ final class SharedCreations {
                 Status.Code.ABORTED,
                 "another request is creating or deleting a file system named " + wanted.name(),
                 "retry the call"));
+  }
+
+  /**
+   * The operator starts the metaservers for a cluster's first file system. That is no failure, so
+   * the call waits for them. It ends before its deadline, so that the claim's event has the cause.
+   */
+  private static SharedFileSystem awaitFirstMetaserver(
+      Cluster cluster, String name, Supplier<CompletionStage<SharedFileSystem>> call) {
+    for (int attempt = 1; ; attempt++) {
+      Calls.requireAwaited(name);
+      try {
+        return Stages.await(call.get());
+      } catch (KurveException e) {
+        if (e.code() != ErrorCode.UNAVAILABLE
+            || attempt == MAX_ATTEMPTS
+            || !Calls.isAwaitedFor(ATTEMPT_TIME)
+            || !hasOnlyUnfinished(cluster)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static boolean hasOnlyUnfinished(Cluster cluster) {
+    List<SharedFileSystem> all = Stages.await(cluster.shared().mds().listFileSystems());
+    return !all.isEmpty() && all.stream().allMatch(one -> one.state() == State.CREATING);
   }
 
   private static CsiException explained(Cluster cluster, String pool, KurveException failure) {

@@ -121,11 +121,20 @@ class SharedControllerTest {
   }
 
   @Test
-  void aCreationThatOutlastsItsCallIsFinishedByTheNext() {
+  void theFirstCreationWaitsUntilTheMetaserversHaveStarted() {
     cluster.fail("createFileSystem", ErrorCode.UNAVAILABLE, "the MDS is waiting for a metaserver");
-    create(_ -> {}).is(Code.UNAVAILABLE, "waiting for a metaserver");
+
     assertThat(create()).isEqualTo(HANDLE);
     assertThat(cluster.made).hasSize(1);
+  }
+
+  @Test
+  void aLaterCreationThatOutlastsItsCallIsFinishedByTheNext() {
+    create(request -> request.setName("earlier")).ok();
+    cluster.fail("createFileSystem", ErrorCode.UNAVAILABLE, "the MDS is waiting for a metaserver");
+    create(_ -> {}).is(Code.UNAVAILABLE, "waiting for a metaserver");
+    create(_ -> {}).ok();
+    assertThat(cluster.made).map(made -> made.state).containsExactly(State.READY, State.READY);
   }
 
   @Test

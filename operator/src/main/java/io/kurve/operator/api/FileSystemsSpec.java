@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record FileSystemsSpec(
     @JsonPropertyDescription(
-            "The number of metaservers. Defaults to 2, or to 1 if the cluster has only one MDS.")
+            "The number of metaservers. If set, they start at once. Otherwise two start with the first file system, or one if the cluster has only one MDS.")
         @Min(1)
         @Max(32)
         @Nullable Integer metaservers,
@@ -59,6 +59,10 @@ public record FileSystemsSpec(
     return Optional.ofNullable(spec.fileSystems())
         .map(FileSystemsSpec::metaservers)
         .orElse(Math.min(2, spec.mds().replicas()));
+  }
+
+  public static boolean hasMetaserverCount(ClusterSpec spec) {
+    return Optional.ofNullable(spec.fileSystems()).map(FileSystemsSpec::metaservers).isPresent();
   }
 
   public static String cacheSizeOf(ClusterSpec spec) {

@@ -315,8 +315,8 @@ public final class Clusters {
     }
     Optional<Answer<List<SharedFileSystem>>> fileSystems =
         status.map(_ -> Answer.of(reconciliation.engine().fileSystems().listFileSystems()));
-    Finding metaservers = new Metaservers(reconciliation, fileSystems).apply();
-    report.find(Metaservers.CONDITION, metaservers);
+    Optional<Finding> metaservers = new Metaservers(reconciliation, fileSystems).apply();
+    metaservers.ifPresent(finding -> report.find(Metaservers.CONDITION, finding));
     Optional<List<DiskInfo>> registered =
         status.flatMap(_ -> Answer.of(reconciliation.engine().inspection().disks()).value());
     Optional<Answer<Integer>> format = status.map(_ -> Formats.ask(reconciliation.engine()));

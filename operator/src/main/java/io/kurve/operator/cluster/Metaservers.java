@@ -20,9 +20,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * A cluster's metaservers. They get an image only after every running MDS has it and has answered a
- * call about file systems: that shows that the image works and has a metaserver (ADR 093).
- * Kubernetes replaces them, one at a time.
+ * A cluster's metaservers. They start with the first file system, and then stay. They get an image
+ * only after every running MDS has it and has answered a call about file systems: that shows that
+ * the image works and has a metaserver (ADR 093). Kubernetes replaces them, one at a time.
  */
 public final class Metaservers {
   public static final String CONDITION = "MetaserversReady";
@@ -31,6 +31,7 @@ public final class Metaservers {
   private final Owned owned;
   private final boolean mdsSupports;
   private final boolean mdsRefuses;
+  private final boolean hasNoFileSystem;
 
   /**
    * @param fileSystems what the MDS has answered in this pass; empty if it was not asked
@@ -40,10 +41,25 @@ public final class Metaservers {
     this.owned = reconciliation.owned();
     this.mdsSupports = fileSystems.flatMap(Answer::value).isPresent();
     this.mdsRefuses = fileSystems.filter(Answer::isUnsupported).isPresent();
+    // The list includes file systems that are being created, deleted or purged.
+    this.hasNoFileSystem = fileSystems.flatMap(Answer::value).filter(List::isEmpty).isPresent();
   }
 
-  /** Holds when a metaserver can serve file systems. */
-  Finding apply() {
+  /**
+   * Holds when a metaserver can serve file systems, or none is needed yet. Empty if only the MDS,
+   * which has not answered, could tell.
+   */
+  Optional<Finding> apply() {
+    if (deployment().isEmpty() && !FileSystemsSpec.hasMetaserverCount(reconciliation.spec())) {
+      if (hasNoFileSystem) {
+        // Left by a user who has deleted the idle Deployment.
+        owned.of(PodDisruptionBudget.class, PodRole.METASERVER).forEach(owned::delete);
+        return Optional.of(Finding.good("the metaservers start with the first shared file system"));
+      }
+      if (!mdsSupports && !mdsRefuses) {
+        return Optional.empty();
+      }
+    }
     Manifests manifests = reconciliation.manifests();
     ObjectNode wanted = manifests.metaservers();
     boolean keepsImage =
@@ -58,7 +74,7 @@ public final class Metaservers {
           PodDisruptionBudget.class, manifests.budget(PodRole.METASERVER, count() - 1, true));
       owned.apply(Deployment.class, wanted);
     }
-    return state();
+    return Optional.of(state());
   }
 
   private boolean mdsIsUpToDate() {

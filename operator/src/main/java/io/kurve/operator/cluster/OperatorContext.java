@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.operator.api.Mesh;
 import io.kurve.operator.kubernetes.Statuses;
 import io.kurve.protocol.control.ClusterContact;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -16,6 +17,7 @@ import java.util.function.Function;
  * @param image for clusters that name none
  * @param pullSecrets the names of the image pull Secrets of all pods
  * @param mesh that the operator and the CSI driver are in
+ * @param kubeletDelay within which every kubelet refreshes a mounted Secret
  */
 public record OperatorContext(
     KubernetesClient client,
@@ -23,6 +25,7 @@ public record OperatorContext(
     String image,
     List<String> pullSecrets,
     Optional<Mesh> mesh,
+    Duration kubeletDelay,
     Function<ClusterContact, Engine> engines,
     InstantSource clock,
     Statuses statuses) {}

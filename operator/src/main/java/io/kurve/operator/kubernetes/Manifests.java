@@ -35,9 +35,6 @@ import org.jspecify.annotations.Nullable;
 
 /** What one cluster runs on, from its spec. Pure: the same spec gives the same objects. */
 public final class Manifests {
-  /** What a chunkserver requests beyond its heap. */
-  private static final int JVM_MIB = 128;
-
   public static final int MDS_PORT = 7400;
   public static final int AGENT_PORT = 7420;
 
@@ -292,7 +289,7 @@ public final class Manifests {
             "node",
             disk.getSpec().node(),
             "memory",
-            ((ChunkserverHeap.bytesFor(diskBytes) >> 20) + JVM_MIB) + "Mi",
+            (ChunkserverHeap.bytesFor(diskBytes) >> 20) + "Mi",
             "storeId",
             claim.storeId(),
             "domain",

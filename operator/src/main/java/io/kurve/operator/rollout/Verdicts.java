@@ -72,7 +72,7 @@ public final class Verdicts {
   public static Finding healthy(
       Reconciliation reconciliation,
       Finding ready,
-      Finding metaservers,
+      Optional<Finding> metaservers,
       Optional<ClusterStatus> status,
       List<KurveDisk> disks) {
     for (KurveDisk disk : disks) {
@@ -93,7 +93,7 @@ public final class Verdicts {
             notReady(reconciliation.owned().all(Pod.class))
                 .map(why -> Finding.not(Reason.PodNotReady, why)))
         .or(() ->
-            Optional.of(metaservers)
+            metaservers
                 .filter(finding -> finding.reason() == Reason.MetaserversStarting)
                 .map(finding -> Finding.not(Reason.PodNotReady, finding.message())))
         .orElse(Finding.good("no problems found"));

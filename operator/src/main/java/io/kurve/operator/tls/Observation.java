@@ -3,6 +3,7 @@ package io.kurve.operator.tls;
 import io.kurve.core.security.CertificateRole;
 import io.kurve.core.security.TlsStatus;
 import io.kurve.operator.cluster.Answer;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +11,7 @@ import java.util.Map;
 /**
  * What a reconciliation has found out for the {@link TlsPlanner}.
  *
+ * @param kubeletDelay within which every kubelet refreshes a mounted Secret
  * @param expiries of the certificates in the roles' Secrets
  * @param outdatedPods the pods and Jobs that do not mount the credentials of the current step
  * @param outdatedDrivers the CSI driver's pods from a chart without TLS
@@ -17,6 +19,7 @@ import java.util.Map;
  */
 record Observation(
     Instant now,
+    Duration kubeletDelay,
     Answer<TlsStatus> status,
     Map<CertificateRole, Instant> expiries,
     List<String> outdatedPods,

@@ -34,6 +34,7 @@ final class Observer {
   Observation observe(TlsPlan plan, Map<CertificateRole, Instant> expiries) {
     return new Observation(
         reconciliation.context().clock().instant(),
+        reconciliation.context().kubeletDelay(),
         Answer.of(reconciliation.engine().tlsStatus()),
         expiries,
         outdatedPods(plan.step()),

@@ -11,7 +11,6 @@ import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.tls.TlsPlan.Delivery;
 import io.kurve.operator.tls.TlsPlan.Rotation;
 import io.kurve.pki.CertificateFacts;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -34,9 +33,6 @@ import java.util.stream.Stream;
  * kubelets have had time to deliver it to the others.
  */
 final class TlsPlanner {
-  /** A kubelet refreshes a mounted Secret within 90 s by default. */
-  static final Duration KUBELET_DELAY = Duration.ofMinutes(2);
-
   private static final int MAX_NAMES = 10;
 
   /** How far a cluster is in its life. */
@@ -227,7 +223,7 @@ final class TlsPlanner {
       case Delivery.Confirmed _ -> Optional.empty();
       case Delivery.Recorded _ -> Optional.of("the Secrets are being written");
       case Delivery.Published published ->
-          Optional.of(published.at().plus(KUBELET_DELAY))
+          Optional.of(published.at().plus(seen.kubeletDelay()))
               .filter(seen.now()::isBefore)
               .map(end -> "the kubelets have until " + end + " to deliver the last change");
     };

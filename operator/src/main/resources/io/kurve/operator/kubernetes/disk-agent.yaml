@@ -16,7 +16,7 @@ spec:
             tcpSocket: {port: control}
             periodSeconds: 3
           resources:
-            requests: {cpu: 20m, memory: 96Mi}
+            requests: {cpu: 20m, memory: 64Mi}
           volumeMounts:
             - {name: devices, mountPath: /dev}
       volumes:

@@ -45,7 +45,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 3
           resources:
-            requests: {cpu: 100m, memory: 640Mi}
+            requests: {cpu: 100m, memory: 256Mi}
           volumeMounts:
             - {name: devices, mountPath: /dev}
             # A container's /sys is read only; here a device's share of the dirty pages is limited.

@@ -17,7 +17,7 @@ class AccountsApiTest extends WorldFixture {
 
   @Test
   void onlyTheAccountForDevicesNeedsPrivileges() {
-    world.apply();
+    world.apply("fileSystems: {metaservers: 1},");
     world.patch(KurveCluster.class, world.name, "{'spec':{'chunkservers':{'nonRoot':true}}}");
     world.settle();
     world.patch(

@@ -15,14 +15,31 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MetaserversApiTest extends WorldFixture {
   private static final String SMALL = "etcd: {members: 1}, mds: {replicas: 1},";
 
   @Test
-  void theyGetTheSettingsOfRecoveryPoints() {
+  void theyStartWithTheFirstFileSystemHaveTheSettingsOfRecoveryPointsAndStay() {
     world.apply(SMALL + "fileSystems: {recoveryPoints: 6, recoveryPointKeySecret: points},");
+    world.settle();
+    assertThat(world.owned().all(Deployment.class)).isEmpty();
+    assertThat(world.owned().of(PodDisruptionBudget.class, PodRole.METASERVER)).isEmpty();
+    BooleanSupplier mdsRuns = world.engine.mdsRuns;
+    world.engine.mdsRuns = () -> false;
+    world.reconciliation();
+    assertThat(world.condition(Metaservers.CONDITION).holds())
+        .as("also while the MDS is down")
+        .isTrue();
+    world.engine.mdsRuns = mdsRuns;
+
+    world.engine.fileSystems.put(
+        7L, FileSystemFixture.of(7, SharedFileSystem.State.CREATING, Optional.empty(), List.of()));
+    world.settle();
+    assertThat(images(PodRole.METASERVER)).containsExactly("kurve:1");
+    world.engine.fileSystems.clear();
     world.settle();
 
     PodSpec pod =
@@ -45,6 +62,7 @@ class MetaserversApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void theyFollowTheMdsToAnImageThatHasThemAndBack() {
     world.engine.mdsIsOld = () -> images(PodRole.MDS).contains("kurve:old");
     world.apply(SMALL + "image: 'kurve:old', fileSystems: {metaservers: 2},");
@@ -69,8 +87,9 @@ class MetaserversApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aBrokenOneIsReportedAndAMountHoldsUpTheDeletionButADeadNodesCacheDoesNot() {
-    world.apply(SMALL);
+    world.apply(SMALL + "fileSystems: {metaservers: 1},");
     world.settle();
     world.broken = pod -> pod.matches(".*(metaserver-|cache-cleaner-3).*");
     world.patch(

@@ -39,6 +39,7 @@ import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
 import io.kurve.operator.kubernetes.Statuses;
 import io.kurve.operator.volume.UserVolumes;
+import io.kurve.testkit.TestCosts;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -114,6 +115,7 @@ final class World implements AutoCloseable {
         "kurve:1",
         List.of("registry"),
         mesh,
+        Duration.ofMinutes(2),
         _ -> engine,
         () -> Instant.now().plus(later),
         new Statuses(mortal, InstantSource.system()));
@@ -136,6 +138,7 @@ final class World implements AutoCloseable {
   }
 
   World() {
+    TestCosts.WORLDS.count(1);
     create("{apiVersion: v1, kind: Namespace, metadata: {name: %s}}".formatted(name));
     for (String account : List.of("default", "kurve-server", "kurve-mds", "kurve-devices")) {
       create(

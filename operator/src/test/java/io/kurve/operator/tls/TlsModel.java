@@ -212,6 +212,7 @@ final class TlsModel {
             .toList();
     return new Observation(
         now,
+        Duration.ofMinutes(2),
         new Answer<>(Optional.of(new TlsStatus(servers, List.of())), Optional.empty()),
         expiries,
         processes.stream()

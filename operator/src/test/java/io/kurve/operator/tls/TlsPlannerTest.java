@@ -216,7 +216,8 @@ class TlsPlannerTest {
 
   private Observation observation() {
     return new Observation(
-        START.plus(TlsPlanner.KUBELET_DELAY),
+        START.plusSeconds(120),
+        Duration.ofSeconds(120),
         status,
         Map.of(),
         List.of(),

@@ -15,11 +15,17 @@ import java.util.function.Function;
 /**
  * Repeats a request that makes a file system, under one request id. Trying a bucket that is slow or
  * unreachable takes longer than one call to the MDS may.
+ *
+ * @param onKubernetes where the operator starts the metaservers for the first file system
  */
-record FileSystemCreation(FileSystems mds, Console console) {
+record FileSystemCreation(FileSystems mds, Console console, boolean onKubernetes) {
   private static final Duration CREATE_LIMIT = Duration.ofMinutes(3);
   private static final Set<ErrorCode> UNFINISHED =
       Set.of(ErrorCode.UNKNOWN_OUTCOME, ErrorCode.UNAVAILABLE, ErrorCode.DEADLINE_EXCEEDED);
+
+  FileSystemCreation(FileSystems mds, Console console) {
+    this(mds, console, System.getenv("KUBERNETES_SERVICE_HOST") != null);
+  }
 
   SharedFileSystem await(String name, Function<String, CompletionStage<SharedFileSystem>> attempt) {
     String request = UUID.randomUUID().toString();
@@ -28,20 +34,34 @@ record FileSystemCreation(FileSystems mds, Console console) {
       try {
         return VolumeCommand.call(attempt.apply(request));
       } catch (KurveException e) {
-        if (!UNFINISHED.contains(e.code()) || System.nanoTime() - begin > CREATE_LIMIT.toNanos()) {
+        if (!UNFINISHED.contains(e.code())) {
           throw e;
         }
-        if (VolumeCommand.call(mds.listFileSystems()).stream()
-            .filter(one -> one.name().equals(name) && one.state() == State.CREATING)
-            .anyMatch(one -> one.metaserver().isEmpty())) {
+        boolean overdue = System.nanoTime() - begin > CREATE_LIMIT.toNanos();
+        boolean unassigned = lacksMetaserver(name);
+        if (unassigned && (overdue || !onKubernetes)) {
           throw new KurveException(
               ErrorCode.UNAVAILABLE,
               "file system " + name + " waits for a metaserver, which then completes it",
-              "start a metaserver; see `kurve cluster status`",
+              onKubernetes
+                  ? "see the KurveCluster's condition MetaserversReady"
+                  : "start a metaserver; see `kurve cluster status`",
               e);
         }
-        console.progress("waiting for file system " + name + " ...");
+        if (overdue) {
+          throw e;
+        }
+        console.progress(
+            unassigned
+                ? "waiting for the operator to start a metaserver ..."
+                : "waiting for file system " + name + " ...");
       }
     }
+  }
+
+  private boolean lacksMetaserver(String name) {
+    return VolumeCommand.call(mds.listFileSystems()).stream()
+        .filter(one -> one.name().equals(name) && one.state() == State.CREATING)
+        .anyMatch(one -> one.metaserver().isEmpty());
   }
 }
