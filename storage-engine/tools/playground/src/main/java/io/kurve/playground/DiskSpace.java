@@ -10,7 +10,8 @@ import java.nio.file.Path;
 
 /** The free space for a new playground, and the disks that fit in it. */
 record DiskSpace(Path folder, long freeBytes) {
-  static final long DEFAULT_DISK_BYTES = 8L << 30;
+  /** Three such disks, the metadata and the logs fit into 8 GiB. */
+  static final long DEFAULT_DISK_BYTES = 2560L << 20;
 
   /** For metadata and logs. */
   private static final long SPARE_BYTES = 256L << 20;
@@ -18,7 +19,7 @@ record DiskSpace(Path folder, long freeBytes) {
   /** Disks whose size the user did not choose leave this much free. */
   private static final long MARGIN_BYTES = 1L << 30;
 
-  private static final long STEP_BYTES = 256L << 20;
+  static final long STEP_BYTES = 256L << 20;
 
   /** Measures at the nearest folder that exists. */
   static DiskSpace at(Path directory) throws IOException {
@@ -29,10 +30,10 @@ record DiskSpace(Path folder, long freeBytes) {
     return new DiskSpace(existing, Files.getFileStore(existing).getUsableSpace());
   }
 
-  /** The largest size up to the default that fits. If none fits, the minimum. */
-  long fittingDiskBytes(int disks) {
+  /** The largest size up to the preferred one that fits. If none fits, the minimum. */
+  long fittingDiskBytes(int disks, long preferredBytes) {
     long share = (freeBytes - MARGIN_BYTES) / disks;
-    return Math.clamp(share - (share % STEP_BYTES), Geometry.MIN_DISK_BYTES, DEFAULT_DISK_BYTES);
+    return Math.clamp(share - (share % STEP_BYTES), Geometry.MIN_DISK_BYTES, preferredBytes);
   }
 
   void require(int disks, long diskBytes) {

@@ -32,10 +32,16 @@ import java.util.stream.Stream;
  * Makes a playground's folder, or finds what one was made with. Checks before it makes anything.
  */
 public final class PlaygroundMaker {
-  private static final long DEFAULT_VOLUME_BYTES = 4L << 30;
+  private static final long DEFAULT_VOLUME_BYTES = 512L << 20;
+
+  /** The default on disks that can hold it. */
+  private static final long LARGE_VOLUME_BYTES = 4L << 30;
+
+  /** Larger disks are made only with --disk-size. */
+  private static final long MAX_CHOSEN_DISK_BYTES = 8L << 30;
 
   /** A measurement's own volume: the usual one leaves room for it. */
-  private static final long MEASUREMENT_BYTES = 1L << 30;
+  static final long MEASUREMENT_BYTES = 1L << 30;
 
   private static final int DEFAULT_DISKS = 3;
   private static final int DEFAULT_COPYSETS = 16;
@@ -224,7 +230,10 @@ public final class PlaygroundMaker {
             wanted.metadata().etcd(),
             wanted.grace().map(PlaygroundMaker::seconds).orElse(Settings.Shape.USUAL_GRACE_SECONDS),
             Topology.checked(wanted.zones(), wanted.pools(), disks));
-    long diskBytes = wanted.diskBytes().orElseGet(() -> fittingDiskBytes(space, shape.allDisks()));
+    long diskBytes =
+        wanted
+            .diskBytes()
+            .orElseGet(() -> fittingDiskBytes(space, shape.allDisks(), wanted.volumeBytes()));
     if (diskBytes < Geometry.MIN_DISK_BYTES || diskBytes > MAXIMUM_DISK_BYTES) {
       throw invalid(
           "--disk-size is " + new ByteSize(diskBytes).toHuman(),
@@ -249,10 +258,26 @@ public final class PlaygroundMaker {
     return new Settings(cluster, volumeBytes, diskBytes, shape, copysets, basePort);
   }
 
-  private long fittingDiskBytes(DiskSpace space, int disks) {
-    long bytes = space.fittingDiskBytes(disks);
+  /** Large enough for the volume, a clone of the volume, and a measurement. */
+  static long preferredDiskBytes(long volumeBytes) {
+    long bytes = DiskSpace.DEFAULT_DISK_BYTES;
+    while (bytes < MAX_CHOSEN_DISK_BYTES
+        && (usableBytes(bytes) - MEASUREMENT_BYTES) / 2 < volumeBytes) {
+      bytes += DiskSpace.STEP_BYTES;
+    }
+    return bytes;
+  }
+
+  /** What one disk holds of volumes. */
+  static long usableBytes(long diskBytes) {
+    return capacity(new ByteSize(diskBytes), Topology.REPLICAS, Topology.REPLICAS).bytes();
+  }
+
+  private long fittingDiskBytes(DiskSpace space, int disks, Optional<Long> volumeBytes) {
+    long preferred = preferredDiskBytes(volumeBytes.orElse(DEFAULT_VOLUME_BYTES));
+    long bytes = space.fittingDiskBytes(disks, preferred);
     space.require(disks, bytes);
-    if (bytes < DiskSpace.DEFAULT_DISK_BYTES) {
+    if (bytes < preferred) {
       progress.accept(
           "each disk gets %s, to fit into %s of free space; use --disk-size for another size"
               .formatted(new ByteSize(bytes).toExact(), new ByteSize(space.freeBytes()).toHuman()));
@@ -284,12 +309,14 @@ public final class PlaygroundMaker {
   }
 
   /**
-   * As wanted, if the disks hold it; else the usual one, if they hold a measurement's too; else
-   * half of what they hold.
+   * As wanted, if the disks hold it. Without a wish: the default size on default disks, 4 GiB if
+   * that leaves space for a measurement, and otherwise half of the capacity.
    */
   private long volumeBytes(Optional<Long> wanted, ByteSize disk, Settings.Shape shape) {
     int disks = shape.disks();
-    long volume = rounded(wanted.orElse(DEFAULT_VOLUME_BYTES), "--size");
+    long usual =
+        disk.bytes() == DiskSpace.DEFAULT_DISK_BYTES ? DEFAULT_VOLUME_BYTES : LARGE_VOLUME_BYTES;
+    long volume = rounded(wanted.orElse(usual), "--size");
     if (volume == 0) {
       throw invalid("--size is 0", "give at least 16MiB");
     }

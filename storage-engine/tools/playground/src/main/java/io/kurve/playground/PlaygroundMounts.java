@@ -30,6 +30,9 @@ public final class PlaygroundMounts {
   /** With less free space on each disk, a new playground gets no file system. */
   private static final long SPACE_TO_SPARE = 3L << 30;
 
+  /** The example's two volumes. */
+  private static final long EXAMPLE_VOLUME_BYTES = 448L << 20;
+
   private final Layout layout;
 
   /** By the URL-encoded path: the host, the file system, and ro or rw. */
@@ -92,10 +95,18 @@ public final class PlaygroundMounts {
         .orElseThrow(() -> notMounted("at or above " + path));
   }
 
+  /** On disks whose size the playground has chosen, it is enough that a measurement still fits. */
+  static boolean fitsExample(long diskBytes, long volumeBytes) {
+    return diskBytes == PlaygroundMaker.preferredDiskBytes(volumeBytes)
+        ? PlaygroundMaker.usableBytes(diskBytes) - volumeBytes
+            >= EXAMPLE_VOLUME_BYTES + PlaygroundMaker.MEASUREMENT_BYTES
+        : diskBytes - volumeBytes >= SPACE_TO_SPARE;
+  }
+
   /** A failure is reported, and does not keep the playground from starting. */
   void createExample(FileSystems mds, Settings settings) throws IOException {
     if (Machine.noDevices().isPresent()
-        || settings.diskBytes() - settings.volumeBytes() < SPACE_TO_SPARE) {
+        || !fitsExample(settings.diskBytes(), settings.volumeBytes())) {
       return;
     }
     String host = servers.roles().hosts().getFirst().name();

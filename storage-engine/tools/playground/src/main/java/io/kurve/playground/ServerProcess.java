@@ -321,6 +321,7 @@ final class ServerProcess {
             flag.startsWith("--")
                 || flag.startsWith("-D")
                 || flag.startsWith("-XX:AOTCache=")
+                || flag.startsWith("-XX:SharedArchiveFile=")
                 || flag.startsWith("-XX:MinHeapSize=")
                 || flag.startsWith("-Xlog:"))
         .filter(flag -> !flag.startsWith("-DKURVE_LOG") && !flag.startsWith("-Dkurve.command="))

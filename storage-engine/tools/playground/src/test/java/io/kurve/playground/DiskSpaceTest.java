@@ -16,7 +16,7 @@ final class DiskSpaceTest {
   void theDisksShrinkToTheFreeSpace(long freeMib, int disks, long diskMib) {
     DiskSpace space = new DiskSpace(Path.of("/data"), freeMib << 20);
 
-    assertThat(space.fittingDiskBytes(disks)).isEqualTo(diskMib << 20);
+    assertThat(space.fittingDiskBytes(disks, 8L << 30)).isEqualTo(diskMib << 20);
     space.require(disks, diskMib << 20);
   }
 
@@ -24,7 +24,7 @@ final class DiskSpaceTest {
   void tooLittleSpaceForTheSmallestDisksIsRefused() {
     DiskSpace space = new DiskSpace(Path.of("/data"), 100L << 20);
 
-    assertThatThrownBy(() -> space.require(3, space.fittingDiskBytes(3)))
+    assertThatThrownBy(() -> space.require(3, space.fittingDiskBytes(3, 8L << 30)))
         .isInstanceOfSatisfying(
             KurveException.class,
             refused -> {

@@ -27,6 +27,8 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Everything is checked before anything is made; what a killed command left is gone on with. */
 class PlaygroundMakerTest {
@@ -138,6 +140,29 @@ class PlaygroundMakerTest {
     Settings made = make(wanted(null, 512 * MIB));
     assertThat(made.volumeBytes()).isEqualTo(192 * MIB);
     assertThat(make(wanted(null, null))).isEqualTo(made);
+  }
+
+  @Test
+  void theDefaultPlaygroundFitsInto8GibWithItsFileSystemAndAMeasurement() {
+    long disk = PlaygroundMaker.preferredDiskBytes(512 * MIB);
+
+    new DiskSpace(parent, 8192 * MIB).require(3, disk);
+    assertThat(PlaygroundMounts.fitsExample(disk, 512 * MIB)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {16, 1024, 2048})
+  void theDisksGrowToHoldAGivenVolumeAndItsClone(long mib) {
+    long disk = PlaygroundMaker.preferredDiskBytes(mib * MIB);
+
+    assertThat(PlaygroundMaker.usableBytes(disk)).isGreaterThanOrEqualTo((2 * mib + 1024) * MIB);
+    assertThat(PlaygroundMounts.fitsExample(disk, mib * MIB)).isTrue();
+  }
+
+  @Test
+  void withoutADiskSizeNoDiskExceeds8Gib() {
+    assertThat(PlaygroundMaker.preferredDiskBytes(4096 * MIB)).isEqualTo(8192 * MIB);
+    assertThat(PlaygroundMaker.preferredDiskBytes(Long.MAX_VALUE)).isEqualTo(8192 * MIB);
   }
 
   @Test

@@ -72,8 +72,8 @@ public final class PlaygroundCommand implements Callable<Integer> {
         converter = SizeConverter.class,
         description =
             "size of the volume demo, such as 64MiB; without a unit: bytes (default:"
-                + " 4GiB, or half of the disks' capacity if 4GiB would leave less than 1GiB"
-                + " free)")
+                + " 512MiB; on disks of another size, 4GiB if that leaves 1GiB free, or else"
+                + " half of their capacity)")
     @Nullable ByteSize size;
 
     @Option(
@@ -81,7 +81,7 @@ public final class PlaygroundCommand implements Callable<Integer> {
         paramLabel = "SIZE",
         converter = SizeConverter.class,
         description =
-            "size of each chunkserver's disk (default: 8GiB, or less to fit the free space; at least 512MiB)")
+            "size of each chunkserver's disk (default: 2560MiB, up to 8GiB for a larger --size, or less to fit the free space; at least 512MiB)")
     @Nullable ByteSize diskSize;
 
     @Option(
