@@ -334,6 +334,26 @@ final class KubectlPluginTest {
     assertThat(run("why", "node/n").exit()).isEqualTo(2);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void whyAsksTheMdsInOneProcessUnlessItsImageIsTooOld(boolean old) throws Exception {
+    write("pods", MDS + "operator-1|operator||then|True||||\n");
+    if (old) {
+      write("old-image", "");
+    }
+
+    assertThat(run("why").exit()).isZero();
+
+    assertThat(lines("commands"))
+        .filteredOn(line -> !line.startsWith("why "))
+        .containsExactly(
+            "batch cluster status -o json disk list -o json volume list --limited -o json fs list -o json",
+            "cluster status -o json",
+            "disk list -o json",
+            "volume list --limited -o json",
+            "fs list -o json");
+  }
+
   /** The stand-in has no definition of KurveSchedule, like a cluster of the first release. */
   @Test
   void whyWorksWhileOnlyTheChartIsUpgraded() throws Exception {

@@ -3,6 +3,7 @@ package io.kurve.cli;
 import io.kurve.admin.ClusterFile;
 import io.kurve.admin.Connections;
 import io.kurve.cli.command.BackupCommand;
+import io.kurve.cli.command.BatchCommand;
 import io.kurve.cli.command.BenchCommand;
 import io.kurve.cli.command.ClusterCommand;
 import io.kurve.cli.command.ClusterOptions;
@@ -129,7 +130,8 @@ public final class KurveCli {
             new MetadataCommand(session),
             new RecoverCommand(session),
             new BenchCommand(session),
-            new WhyCommand(session));
+            new WhyCommand(session),
+            new BatchCommand(one -> commandLine(session, one).execute(one)));
     String first = words.length == 0 ? "" : words[0];
     List<Object> named =
         all.stream()
