@@ -11,13 +11,19 @@ WORKDIR /src
 COPY . .
 # The image does not run as root, and a clone made with a strict umask is readable only by its owner.
 RUN mvn -B -ntp -Dmaven.test.skip=true -Dspotless.check.skip=true -Djacoco.skip=true -Dkurve.lint.skip -pl dist -am package \
-    && chmod -R a+rX dist/src/image dist/target/kurve
+    && chmod -R a+rX dist/src/image
 
 FROM ${ETCD_IMAGE} AS etcd
 
 FROM ${JDK_IMAGE} AS runtime
 COPY build/runtime /tmp/runtime
 RUN sh /tmp/runtime /opt/java
+
+FROM ${JDK_IMAGE} AS classes
+COPY --from=runtime /opt/java /opt/java
+COPY --from=jars /src/dist/target/kurve/ /opt/kurve/
+COPY build/class-archive build/classes.txt /tmp/
+RUN sh /tmp/class-archive /opt/java /opt/kurve && chmod -R a+rX /opt/kurve
 
 FROM ${BASE_IMAGE}
 RUN apt-get update \
@@ -26,7 +32,7 @@ RUN apt-get update \
 COPY --from=runtime /opt/java /opt/java
 COPY --from=etcd /usr/local/bin/etcd /usr/local/bin/etcdctl /usr/local/bin/
 COPY --from=jars /src/dist/src/image/ /usr/local/bin/
-COPY --from=jars /src/dist/target/kurve/ /opt/kurve/
+COPY --from=classes /opt/kurve/ /opt/kurve/
 ENV PATH=/usr/local/bin:/opt/java/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8 MALLOC_ARENA_MAX=2
 WORKDIR /tmp
 USER 65532:65532

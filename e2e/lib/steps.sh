@@ -294,3 +294,16 @@ memory() {
   text=${text/csi --node/node plug-in}
   figure "resident MiB, $1: ${text%, }"
 }
+
+# Every server has mapped the image's class archive, at the address at which its pages can be shared.
+classes_are_shared() {
+  local node
+  for node in $nodes; do
+    # shellcheck disable=SC2016 # for the node's shell
+    expect "the JVMs on node $node share the class archive" is "" on "$node" sh -ec '
+      servers=$(pgrep --full "^java .* io.kurve.dist.Kurve (operator|csi|volume-host|keeper|disk-agent|mds|metaserver|chunkserver) ")
+      for pid in $servers; do
+        grep -q "^80000....-.*/opt/kurve/kurve.jsa" "/proc/$pid/maps" || ps --no-headers -o args "$pid"
+      done'
+  done
+}

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,13 @@ final class ImageIT {
         .ok();
 
     assertThat(inImage("kurve --version")).startsWith("kurve ");
+    // With this flag, a JVM that can't use the archive does not start.
+    for (String role :
+        List.of("keeper", "volume-host", "chunkserver", "operator", "backup", "volume")) {
+      assertThat(
+              inImage("KURVE_JAVA_FLAGS='-Xshare:on -Xlog:class+load' kurve " + role + " --help"))
+          .contains("io.kurve.dist.Kurve source: shared objects file");
+    }
     assertThat(inImage("etcd --version; etcdctl version"))
         .contains("etcd Version: 3.5.", "etcdctl version: 3.5.");
     assertThat(inImage("ls /opt/kurve/lib"))

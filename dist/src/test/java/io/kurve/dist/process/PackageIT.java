@@ -153,6 +153,10 @@ final class PackageIT {
             .startsWith(installed + "/runtime/bin/java")
             .contains("-Xmx", "-XX:+ExitOnOutOfMemoryError")
             .doesNotContain(Shell.ROOT + "/dist");
+        assertThat(Files.readAllLines(Path.of("/proc", process.get("pid").asText(), "maps")))
+            .as("the class archive of %s, at its fixed address", process.get("name"))
+            .anyMatch(
+                line -> line.matches("80000....-.*") && line.endsWith(installed + "/kurve.jsa"));
       }
       bash(
           "head -c 8M /dev/urandom >\"$1\"; dd if=\"$1\" of=/dev/kurve/demo bs=1M conv=nocreat,fsync",
