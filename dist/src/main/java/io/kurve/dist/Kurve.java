@@ -52,7 +52,8 @@ public final class Kurve {
         serve(role, (words, _) -> NodeProbeMain.run(words), rest);
         System.exit(ExitCode.OK.number());
       }
-      case "rehearse" -> System.exit(TrainingRun.run(Path.of(rest[0])));
+      // In one JVM, the servers' shutdown hooks would wait for each other until they time out.
+      case "rehearse" -> Runtime.getRuntime().halt(TrainingRun.run(Path.of(rest[0])));
       default -> System.exit(KurveCli.run(arguments));
     }
   }
