@@ -21,7 +21,7 @@ final class CommandTour {
   record Step(String command, int exit, String printed) {}
 
   /** The keys that are null until a metaserver's next heartbeat. */
-  private static final String REPORTED_LATER = "fs .*/(used_bytes|inodes|metaserver)";
+  private static final String REPORTED_LATER = "fs .*/(used_bytes|inodes|metaserver|held_bytes)";
 
   /** The commands of every release. */
   static final List<Step> VOLUMES =

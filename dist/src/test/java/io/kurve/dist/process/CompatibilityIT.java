@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -22,8 +23,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * What a {@link Release} offered keeps working: its stored data, its metadata exports, its command
@@ -32,8 +31,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("long")
 @Timeout(value = 1, unit = TimeUnit.HOURS) // the first test builds the release
 final class CompatibilityIT {
-  private static final String RELEASES = "io.kurve.dist.process.Release#all";
-  private static final String LATER_RELEASES = "io.kurve.dist.process.Release#afterTheFirst";
   private static final int MIB = 1 << 20;
   private static final List<String> CHUNKSERVERS =
       List.of("chunkserver-1", "chunkserver-2", "chunkserver-3");
@@ -45,8 +42,7 @@ final class CompatibilityIT {
   /** Has the playground, and for each volume a file of the same name with its expected bytes. */
   @TempDir Path folder = Path.of("");
 
-  @ParameterizedTest
-  @MethodSource(RELEASES)
+  @ForEachRelease
   void everyPublicMemberOfTheEmbeddedClientStillExists(Release release) throws Exception {
     Set<String> removed = new TreeSet<>(ClientApi.of(release.build()));
     assertThat(removed)
@@ -64,27 +60,31 @@ final class CompatibilityIT {
         .hasMessageContaining("commit 0123456789abcdef is not in the git history");
   }
 
-  @ParameterizedTest
-  @MethodSource(RELEASES)
+  @Test
+  void aPrefixThatMatchesNoReleaseIsAnError() {
+    assertThatThrownBy(() -> Release.withPrefix("0123456789abcdef"))
+        .hasMessageContaining("matches 0 releases");
+  }
+
+  @ForEachRelease
   void aClusterWithEmbeddedMetadataIsUpgraded(Release release) throws Exception {
     upgrade(release.build(), "mds-1/metadata");
   }
 
-  @ParameterizedTest
-  @MethodSource(RELEASES)
+  @ForEachRelease
   void aClusterWithMetadataInEtcdIsUpgraded(Release release) throws Exception {
     upgrade(release.build(), "etcd-1/data", "--etcd");
   }
 
-  @ParameterizedTest
-  @MethodSource(LATER_RELEASES)
+  @ForEachRelease(since = Release.SECOND)
   void snapshotsClonesBackupsAndFileSystemsAreUpgradedAfterACrash(Release release)
       throws Exception {
     Path old = release.build();
     try (S3TestServer s3 = S3TestServer.start(folder);
         TestPlayground playground = upWithSpace(old)) {
       String bucket = s3.createBucket("data");
-      ReleasedSnapshots snapshots = new ReleasedSnapshots(playground, old, bucket + "/backups");
+      ReleasedSnapshots snapshots =
+          new ReleasedSnapshots(playground, release, bucket + "/backups", /* encrypted= */ false);
       ReleasedFileSystems fileSystems = new ReleasedFileSystems(playground, old);
       snapshots.create();
       fileSystems.create(bucket + "/files");
@@ -104,8 +104,59 @@ final class CompatibilityIT {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource(LATER_RELEASES)
+  @ForEachRelease(since = Release.THIRD)
+  void encryptedDataAndFileSystemSnapshotsAreUpgradedAfterACrashWithTlsRequired(Release release)
+      throws Exception {
+    Path old = release.build();
+    try (S3TestServer s3 = S3TestServer.start(folder);
+        TestPlayground playground =
+            TestPlayground.upWithBuild(
+                old, folder, "--tls=required", "--size=16MiB", "--disk-size=3GiB", "--hosts=2")) {
+      // The clones and restores reserve far more than they write.
+      playground.kurveOf(old, "cluster", "policy", "--overcommit", "2").ok();
+      String backups = s3.createBucket("backups");
+      ReleasedSnapshots volume =
+          new ReleasedSnapshots(playground, release, backups + "/volumes", /* encrypted= */ true);
+      volume.create();
+      List<ReleasedFileSystemSnapshots> fileSystems = new ArrayList<>();
+      Optional<String> inS3 = Optional.of(s3.createBucket("data"));
+      for (Optional<String> data : List.of(inS3, Optional.<String>empty())) {
+        for (boolean encrypted : List.of(false, true)) {
+          fileSystems.add(
+              new ReleasedFileSystemSnapshots(playground, old, data, backups, encrypted));
+          fileSystems.getLast().create();
+        }
+      }
+      playground.kurveOf(old, "playground", "down").ok();
+      playground.kurveOf(old, "playground", "up", "--yes").ok();
+      volume.changeAfterTheCheckpoint();
+      for (ReleasedFileSystemSnapshots fileSystem : fileSystems) {
+        fileSystem.changeAfterTheCheckpoint();
+      }
+      TestPlayground.kill9(playground.handles());
+
+      playground.upAgain();
+
+      playground.awaitWhole();
+      for (String server : SERVERS) {
+        assertThat(playground.metric(server, "kurve_tls_mode", "required")).as(server).isEqualTo(1);
+      }
+      volume.assertComplete();
+      for (ReleasedFileSystemSnapshots fileSystem : fileSystems) {
+        fileSystem.assertComplete();
+      }
+
+      // Raising a format has no effect if the release has the newest one.
+      playground.json("cluster", "upgrade");
+      volume.assertCompleteAndUsable();
+      for (ReleasedFileSystemSnapshots fileSystem : fileSystems) {
+        fileSystem.raiseFormat();
+        fileSystem.assertCompleteAndUsable();
+      }
+    }
+  }
+
+  @ForEachRelease(since = Release.SECOND)
   void theCommandsOfLaterFeaturesKeepTheirKeysAndExitCodes(Release release) throws Exception {
     Path old = release.build();
     try (S3TestServer s3 = S3TestServer.start(folder);
@@ -126,8 +177,7 @@ final class CompatibilityIT {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource(LATER_RELEASES)
+  @ForEachRelease(since = Release.SECOND)
   void oldAndNewMountsShareFilesThroughAnOldOrNewMetaserver(Release release) throws Exception {
     Path old = release.build();
     try (TestPlayground playground = upWithSpace(old)) {
@@ -149,8 +199,7 @@ final class CompatibilityIT {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource(LATER_RELEASES)
+  @ForEachRelease(since = Release.SECOND, before = Release.THIRD)
   void d25SnapshotsAndClonesMigrateUnderIoWithAKillAtEachStep(Release release) throws Exception {
     Path old = release.build();
     try (TestPlayground playground = upWithData(old);
@@ -223,9 +272,9 @@ final class CompatibilityIT {
         .contains(build.toRealPath() + "/dist/");
   }
 
-  @Test
-  void rule50TheOldReleaseCanBePutBackUntilTheFormatIsRaised() throws Exception {
-    Path old = Release.FIRST.build();
+  @ForEachRelease(before = Release.SECOND)
+  void rule50TheOldReleaseCanBePutBackUntilTheFormatIsRaised(Release release) throws Exception {
+    Path old = release.build();
     try (TestPlayground playground = upWithData(old);
         SteadyFio _ = SteadyFio.gentle("/dev/kurve/demo")) {
       replace(playground, Shell.ROOT, List.of("mds-1", "chunkserver-1"));
@@ -243,9 +292,10 @@ final class CompatibilityIT {
     }
   }
 
-  @Test
-  void rule50VolumesOfTheOldReleaseAreSnapshottedAfterARollingUpgradeUnderIo() throws Exception {
-    try (TestPlayground playground = upWithData(Release.FIRST.build());
+  @ForEachRelease(before = Release.SECOND)
+  void rule50VolumesOfTheOldReleaseAreSnapshottedAfterARollingUpgradeUnderIo(Release release)
+      throws Exception {
+    try (TestPlayground playground = upWithData(release.build());
         SteadyFio _ = SteadyFio.gentle("/dev/kurve/demo")) {
       replace(playground, Shell.ROOT, SERVERS);
       assertThat(playground.json("cluster", "upgrade").get("previous_format").asInt()).isEqualTo(1);
@@ -264,20 +314,21 @@ final class CompatibilityIT {
     }
   }
 
-  @Test
-  void rule50TheOldReleaseRefusesAnUpgradedClusterAndHarmsNothing() throws Exception {
-    Path old = Release.FIRST.build();
+  @ForEachRelease(before = Release.SECOND)
+  void rule50TheOldReleaseRefusesAnUpgradedClusterAndHarmsNothing(Release release)
+      throws Exception {
+    Path old = release.build();
     try (TestPlayground playground = upWithData(old)) {
       for (String server : SERVERS) {
         playground.kill9(server);
       }
       playground.upAgain();
-      playground.json("cluster", "upgrade");
+      int format = playground.json("cluster", "upgrade").get("format").asInt();
       playground.json("snapshot", "create", "data@upgraded");
       // A store learns the format from a heartbeat. Until then it opens, and the MDS refuses it.
       Deadline.await(
-          "the store has format 3",
-          () -> playground.log("chunkserver-3").contains("the store now has format 3"));
+          "the store has format " + format,
+          () -> playground.log("chunkserver-3").contains("the store now has format " + format));
 
       assertOldServerRefuses(playground, old, "chunkserver-3");
       assertOldServerRefuses(playground, old, "mds-1");
@@ -359,7 +410,7 @@ final class CompatibilityIT {
       copyDisks(folder.resolve("crashed"), playground.directory());
       Shell.run("rm", "-r", playground.directory().resolve(metadataFolder).toString()).ok();
       // An MDS refuses an empty store, but this starts the etcd, if any, that the import needs.
-      assertThat(playground.kurve("playground", "up", "--yes").exit()).isNotZero();
+      assertThat(playground.kurveOf(Shell.ROOT, "playground", "up", "--yes").exit()).isNotZero();
       playground.kurve("metadata", "import", export.toString()).ok();
       playground.upAgain();
       assertAllData(playground);
@@ -524,6 +575,8 @@ final class CompatibilityIT {
             TestPlayground.metricsAt(process.get("metrics").asText())
                 .lines()
                 .filter(line -> line.startsWith("# TYPE "))
+                // With labels, these appear only after the first event.
+                .filter(line -> !line.endsWith("_created gauge"))
                 .toList();
         assertThat(types).as(role).anyMatch(type -> type.contains(" kurve_"));
         types.forEach(type -> metrics.add(role + ": " + type));

@@ -9,33 +9,38 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code cluster status} during an upgrade from a release whose servers report no version. */
+/** {@code cluster status} during an upgrade from a release. */
 @Tag("long")
 @Timeout(value = 1, unit = TimeUnit.HOURS) // may build the release
 final class MixedVersionsIT {
-  private static final String OLD = "0.1.0";
+  /** What the status shows for the servers of {@link Release#SECOND}, which report no version. */
+  private static final String UNREPORTED = "0.1.0";
 
-  @Test
-  void theStatusFollowsARollingUpgradeAndStaysHealthy(@TempDir Path folder) throws Exception {
-    Path old = Release.afterTheFirst().getFirst().build();
+  @ForEachRelease(since = Release.SECOND)
+  void theStatusFollowsARollingUpgradeAndStaysHealthy(Release release, @TempDir Path folder)
+      throws Exception {
+    Path old = release.build();
+    String oldVersion =
+        release.isBefore(Release.THIRD)
+            ? UNREPORTED
+            : Shell.run(old.resolve("build/version").toString()).ok().out().strip();
     try (TestPlayground playground =
         TestPlayground.upWithBuild(old, folder, "--size", "32MiB", "--disk-size", "2GiB")) {
       playground.kurveOf(old, "fs", "create", "files", "--size", "128MiB").ok();
-      awaitVersions(playground, "mds", OLD);
+      awaitVersions(playground, "mds", oldVersion);
       assertThat(notices(playground)).doesNotContain("VERSIONS_DIFFER");
 
       upgrade(playground, "chunkserver-1");
-      awaitVersions(playground, "chunkserver", VERSION, OLD, OLD);
+      awaitVersions(playground, "chunkserver", VERSION, oldVersion, oldVersion);
 
       upgrade(playground, "mds-1");
       awaitVersions(playground, "mds", VERSION);
-      awaitVersions(playground, "chunkserver", VERSION, OLD, OLD);
-      awaitVersions(playground, "metaserver", OLD);
-      awaitVersions(playground, "volume-host", OLD);
+      awaitVersions(playground, "chunkserver", VERSION, oldVersion, oldVersion);
+      awaitVersions(playground, "metaserver", oldVersion);
+      awaitVersions(playground, "volume-host", oldVersion);
       assertThat(notices(playground)).contains("VERSIONS_DIFFER");
 
       // A keeper starts hosts of its own build.

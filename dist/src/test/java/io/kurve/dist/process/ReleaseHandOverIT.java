@@ -6,20 +6,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Volume hosts of this build and of a release follow each other under that release's keeper, while
- * a device and a mount are in use. A killed host of the release needs Linux 6.9.
+ * a device and a mount are in use. The hosts of {@link Release#SECOND} keep no requests in the
+ * memory file, so a killed one needs Linux 6.9.
  */
 @Tag("long")
+@Timeout(value = 1, unit = TimeUnit.HOURS) // may build the release
 final class ReleaseHandOverIT {
-  /** The last release whose hosts keep no requests in the memory file. */
-  private static final Release RELEASE = new Release("3f93b512");
-
   /** Appends and changes names while another process waits for its lock. */
   private static final String FILE_WORK =
       """
@@ -34,11 +34,12 @@ final class ReleaseHandOverIT {
 
   @TempDir Path folder;
 
-  @Test
-  void rule29HostsOfBothBuildsTakeOverFromEachOtherGracefullyAndAfterKills() throws Exception {
-    Path release = RELEASE.build();
+  @ForEachRelease(since = Release.SECOND)
+  void rule29HostsOfBothBuildsTakeOverFromEachOtherGracefullyAndAfterKills(Release release)
+      throws Exception {
+    Path old = release.build();
     try (TestPlayground playground =
-        TestPlayground.upWithBuild(release, folder, "--size", "64MiB", "--disk-size", "1GiB")) {
+        TestPlayground.upWithBuild(old, folder, "--size", "64MiB", "--disk-size", "1GiB")) {
       Path mount = folder.resolve("files");
       playground.json("fs", "create", "files", "--size", "64MiB");
       playground.json("fs", "mount", "files", mount.toString());
@@ -50,7 +51,7 @@ final class ReleaseHandOverIT {
       try (SteadyFio _ = SteadyFio.start(playground.device(), "16m");
           OverlappingWriters _ = OverlappingWriters.start(playground.device(), 32 << 20)) {
         for (String signal : List.of("KILL", "TERM")) {
-          for (Path next : List.of(Shell.ROOT, Shell.ROOT, release)) {
+          for (Path next : List.of(Shell.ROOT, Shell.ROOT, old)) {
             awaitProgress(written, work, progress);
             replaceHost(playground, signal, next);
           }

@@ -18,22 +18,27 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 1, unit = TimeUnit.HOURS) // the releases may have to be built
 final class ReleasedClientsTlsIT {
   @Test
-  void ruleS3ReleasedClientsWorkUntilTlsIsRequired(@TempDir Path folder) throws Exception {
+  void ruleS3ReleasedClientsNeedACertificateOnceTlsIsRequired(@TempDir Path folder)
+      throws Exception {
     try (TestPlayground playground =
         TestPlayground.up(folder, "--size", "64MiB", "--disk-size", "1GiB", "--copysets", "4")) {
-      Path plainFile = playground.directory().resolve("plain.yaml");
-      Files.copy(playground.directory().resolve(ClusterFile.NAME), plainFile);
+      Path currentFile = playground.directory().resolve(ClusterFile.NAME);
+      Path plainFile = Files.copy(currentFile, currentFile.resolveSibling("plain.yaml"));
 
       playground.upAgain("--tls", "optional");
-      for (Release release : Release.all()) {
+      for (Release release : Release.chosen()) {
         writeAndRead(release, plainFile).ok();
       }
 
       playground.upAgain("--tls", "required");
-      for (Release release : Release.all()) {
+      for (Release release : Release.chosen()) {
         Shell.Result refused = writeAndRead(release, plainFile);
         assertThat(refused.exit()).as(refused.err()).isEqualTo(8);
         assertThat(refused.err()).contains("TLS");
+        if (!release.isBefore(Release.THIRD)) {
+          // The playground's own file now names a certificate.
+          writeAndRead(release, currentFile).ok();
+        }
       }
     }
   }
