@@ -5,15 +5,42 @@ on:
   push:
     branches: ["**"]
   pull_request:
+  schedule:
+    - cron: "0 1 * * *"
+  workflow_dispatch:
   workflow_call:
 
 permissions:
   contents: read
 
 jobs:
-  check:
+  # A push to a branch and a pull request get CI alone. A release, the nightly run and a run by hand also get every part.
+  list:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 5
+    outputs:
+      runs: ${{ steps.list.outputs.runs }}
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - id: list
+        shell: bash # with pipefail
+        env:
+          WITH_PARTS: ${{ github.ref_type == 'tag' || (github.event_name != 'push' && github.event_name != 'pull_request') }}
+        run: |
+          runs=$({ echo ci; [ "$WITH_PARTS" = false ] || build/run-parts names; } | jq --raw-input . | jq --slurp --compact-output .)
+          echo "runs=$runs" >>"$GITHUB_OUTPUT"
+
+  check:
+    needs: list
+    name: ${{ matrix.run }}
+    strategy:
+      fail-fast: false
+      matrix:
+        run: ${{ fromJSON(needs.list.outputs.runs) }}
+    runs-on: ubuntu-24.04
+    # A runner first builds Kurve and the tests' tools.
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
         with:
@@ -22,15 +49,23 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25"}
+      - uses: actions/setup-go@v6
+        with: {go-version-file: e2e/tools/go.mod, cache: false}
       - uses: mamba-org/setup-micromamba@v2
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
       - run: build/lint-workflows
       - name: Test as root, for loop devices and mounts
+        env:
+          RUN: ${{ matrix.run }}
         run: |
           sudo modprobe --all fuse loop
-          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CI=true sh -ec './check; ./check harness'
+          if [ "$RUN" = ci ]; then set -- .ci/run; else set -- ./check part "$RUN"; fi
+          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CI=true "$@"
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: test-reports
-          path: "**/target/*-reports/"
+          name: reports-${{ matrix.run }}
+          include-hidden-files: true
+          path: |
+            **/target/*-reports/
+            e2e/.logs/

@@ -52,7 +52,7 @@ start_api_server() {
   wrapper helm nsenter --net=/run/netns/$net "$tools/helm"
   wrapper csi-sanity "$e2e/lib/csi-sanity"
 
-  daemon etcd etcd --data-dir "$run/etcd" --logger zap --log-level warn
+  daemon etcd etcd --data-dir "$run/etcd" --logger zap --log-level warn --unsafe-no-fsync
   daemon api-server "$tools/kube-apiserver" --etcd-servers http://127.0.0.1:2379 --cert-dir "$keys" \
     --bind-address $gateway --advertise-address $gateway --service-cluster-ip-range 10.96.0.0/16 \
     --token-auth-file "$keys/tokens.csv" --authorization-mode Node,RBAC --enable-admission-plugins NodeRestriction \

@@ -5,7 +5,7 @@ import java.util.regex.Pattern;
 
 /** Finds the tests that {@code ./check} runs: those that are not tagged long. */
 final class CheckedTests {
-  private static final String LONG = "@Tag(\"long\")";
+  static final String LONG = "@Tag(\"long\")";
 
   /** A method of a top-level class with its annotations, as the formatter lays them out. */
   private static final Pattern METHOD =

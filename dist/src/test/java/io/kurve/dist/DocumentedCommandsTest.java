@@ -10,7 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -89,12 +91,13 @@ final class DocumentedCommandsTest {
 
   @Test
   void eachIsUnderstood() throws Exception {
+    Map<List<String>, String> helpByPath = new HashMap<>();
     for (String command : kurveCommands()) {
       List<String> words = List.of(command.split("\\s+"));
       String help =
           CommandsPage.SERVERS.contains(words.getFirst())
               ? said(words.getFirst(), "--help")
-              : help(words);
+              : helpByPath.computeIfAbsent(path(words), DocumentedCommandsTest::help);
       assertThat(help.lines().filter(line -> line.contains(usage(words))))
           .as("help of `kurve %s`", command)
           .isNotEmpty();

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -29,8 +31,18 @@ final class RuleBugsIT {
     logs.setLevel(null);
   }
 
+  /** With {@code -Dkurve.bugs=2/3}, the second of every three. */
+  static List<RuleBug> bugs() {
+    String[] share = System.getProperty("kurve.bugs", "1/1").split("/");
+    List<RuleBug> all = RuleBug.all().toList();
+    return IntStream.range(0, all.size())
+        .filter(index -> index % Integer.parseInt(share[1]) == Integer.parseInt(share[0]) - 1)
+        .mapToObj(all::get)
+        .toList();
+  }
+
   @ParameterizedTest
-  @MethodSource("io.kurve.dist.planted.RuleBug#all")
+  @MethodSource("bugs")
   void theTestOfItsRuleFailsWithABugAndPassesWithout(RuleBug bug, @TempDir Path folder)
       throws Exception {
     Witness witness = bug.witness();

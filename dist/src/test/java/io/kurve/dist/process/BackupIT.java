@@ -40,6 +40,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backups on a real S3 server, from one playground to the next. */
+@Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class BackupIT {
   private static final String[] SIZES = {"--size", "64MiB", "--disk-size", "2GiB"};
@@ -150,7 +151,6 @@ class BackupIT {
   }
 
   @Test
-  @Tag("long")
   void rule51KilledCommandsAreFinishedByTheSameCommands() throws Exception {
     write(0, 64 * MIB);
     playground.json("snapshot", "create", "demo@a");
@@ -183,7 +183,6 @@ class BackupIT {
   }
 
   @Test
-  @Tag("long")
   void rule51BackupsFollowClonesDeletedSnapshotsAndRollbacks() throws Exception {
     write(0, 2 * MIB);
     playground.json("snapshot", "create", "demo@a");
@@ -217,7 +216,6 @@ class BackupIT {
   }
 
   @Test
-  @Tag("long")
   void scatteredWritesUploadLittleMoreThanTheirSize() throws Exception {
     write(0, 64 * MIB);
     playground.json("snapshot", "create", "demo@a");
@@ -233,7 +231,6 @@ class BackupIT {
   }
 
   @Test
-  @Tag("long")
   void d6AnEarlierReleaseDestroysNoNewBackup() throws Exception {
     Path old = Release.afterTheFirst().getFirst().build();
     write(0, 8 * MIB);
@@ -264,7 +261,6 @@ class BackupIT {
   }
 
   @Test
-  @Tag("long")
   void eachFailureIsOneErrorAndLeavesNoVolume() throws Exception {
     write(0, 2 * MIB);
     assertFails(3, "demo@a", "backup", "create", "demo@a");
@@ -304,7 +300,6 @@ class BackupIT {
   }
 
   @Test
-  @Tag("long")
   void aRestoredVolumeKeepsItsBlockSizeAndItsFileSystemRecord() throws Exception {
     playground.json("volume", "create", "db", "--size", "32MiB", "--block-size", "4096");
     Volume.Formatted xfs = new Volume.Formatted("xfs", UUID.randomUUID().toString());
@@ -333,7 +328,6 @@ class BackupIT {
   }
 
   @Test
-  @Tag("long")
   void lostMetadataIsImportedFromTheBucket() throws Exception {
     write(0, MIB);
     run("metadata", "export", key).ok();
@@ -354,7 +348,6 @@ class BackupIT {
 
   /** The steps of docs/use/shared-file-systems.md. */
   @Test
-  @Tag("long")
   void aSharedFileSystemIsBackedUpAndRestoredFileByFile() throws Exception {
     Path files = folder.resolve("files");
     Path restored = folder.resolve("restored");
@@ -419,7 +412,6 @@ class BackupIT {
   }
 
   @Test
-  @Tag("long")
   void aRestoreCompletesWhileItsBackupIsPruned() throws Exception {
     backUpTwice();
     String direct = url;

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -60,6 +61,7 @@ final class DamageIT {
   }
 
   @Test
+  @Tag("long")
   void aScrubRepairsEveryReplicaWithoutAReadAndNamesWhatIsLost(TestPlayground playground)
       throws Exception {
     playground.upAgain();

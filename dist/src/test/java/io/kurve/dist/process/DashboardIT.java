@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** {@code kurve dashboard} as a process, in Chromium, on a real cluster. */
 @ExtendWith(SharedPlayground.class)
 @Order(SharedPlayground.ORDER)
+@Tag("long")
 final class DashboardIT {
   private static final Pattern URL = Pattern.compile("http://127\\.0\\.0\\.1:\\d+/");
 
@@ -91,7 +92,6 @@ final class DashboardIT {
   }
 
   @Test
-  @Tag("long")
   void itShowsAThousandRealVolumesAndAnyHostsName() throws Exception {
     String host = "<img src=x onerror=alert(1)>";
     String overcommit = playground.json("cluster", "policy").get("overcommit").asText();

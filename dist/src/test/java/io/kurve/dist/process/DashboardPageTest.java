@@ -325,6 +325,7 @@ final class DashboardPageTest {
   }
 
   @Test
+  @Tag("long")
   void aMissingLeaderIsNamedAsTheCause() throws Exception {
     mds.answers.put(
         "status",

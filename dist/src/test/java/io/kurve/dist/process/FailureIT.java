@@ -201,6 +201,7 @@ final class FailureIT {
   }
 
   @Test
+  @Tag("long")
   void aKilledMdsStopsNoIoButToWhatIsNotMapped() throws Exception {
     playground.kurve("volume", "create", "late", "--size", "64MiB").ok();
     String late = playground.json("volume", "attach", "late").get("device").asText();

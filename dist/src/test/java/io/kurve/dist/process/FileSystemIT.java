@@ -15,20 +15,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One shared file system from its creation to its deletion, mounted on two hosts. */
 @TestInstance(Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@ExtendWith(SharedPlayground.class)
+@Order(SharedPlayground.SECURED_ORDER)
 final class FileSystemIT {
   private TestPlayground playground;
   private Path one;
   private Path two;
 
   @BeforeAll
-  void mountTwice(@TempDir Path folder) throws Exception {
-    playground =
-        TestPlayground.up(folder, "--size", "64MiB", "--disk-size", "1GiB", "--hosts", "2");
+  void mountTwice(TestPlayground shared, @TempDir Path folder) throws Exception {
+    playground = shared;
     one = folder.resolve("one");
     two = folder.resolve("two");
     playground.json("fs", "create", "files", "--size", "64MiB");
@@ -38,13 +40,11 @@ final class FileSystemIT {
 
   @AfterAll
   void checkUnmountAndDelete() throws Exception {
-    try (TestPlayground _ = playground) {
-      playground.json("fs", "unmount", one.toString());
-      playground.json("fs", "unmount", two.toString());
-      assertThat(Files.readString(Path.of("/proc/self/mounts"))).doesNotContain("kurve:files@");
-      playground.json("fs", "check", "files");
-      playground.json("fs", "delete", "files", "--retention", "0");
-    }
+    playground.json("fs", "unmount", one.toString());
+    playground.json("fs", "unmount", two.toString());
+    assertThat(Files.readString(Path.of("/proc/self/mounts"))).doesNotContain("kurve:files@");
+    playground.json("fs", "check", "files");
+    playground.json("fs", "delete", "files", "--retention", "0");
   }
 
   @Test

@@ -23,6 +23,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** ACLs, unnamed files and holes on two mounts, compared call by call with a local file system. */
 @ExtendWith(SharedPlayground.class)
 @Order(SharedPlayground.ORDER)
+@Tag("long")
 final class PosixFeaturesIT {
   private static final String NAME = "posix-features";
   private static final int ACL_CALLS = 600;

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.io.TempDir;
 
 /** File systems on a real S3 server, behind a proxy with a private CA, mounted on two hosts. */
+@Tag("long")
 @TestInstance(Lifecycle.PER_CLASS)
 class S3FileSystemIT {
   private static final int ALWAYS = Integer.MAX_VALUE;
@@ -111,7 +112,6 @@ class S3FileSystemIT {
   }
 
   @Test
-  @Tag("long")
   void f16FaultsOfS3AreRetriedOrGiveEio() throws Exception {
     Mounted files = mount("faults");
     for (Fault fault : List.of(Fault.BUSY, Fault.CUT, Fault.FLIP, Fault.NO_ANSWER)) {
@@ -143,7 +143,6 @@ class S3FileSystemIT {
     checkAndDelete(files);
   }
 
-  @Tag("long")
   @Test
   void f7InModeBackCloseDoesNotWaitForASlowUpload() throws Exception {
     Mounted files = mount("back", "--cache-mode", "back");
@@ -162,7 +161,6 @@ class S3FileSystemIT {
     checkAndDelete(files);
   }
 
-  @Tag("long")
   @Test
   void f23f33TarDoesNotWaitForTheBucketAndSmallFilesReachItLater() throws Exception {
     Path source = Files.createDirectory(folder.resolve("source"));
@@ -208,7 +206,6 @@ class S3FileSystemIT {
     assertNotCreated("http://127.0.0.1:" + closed + "/data", "Connection refused");
   }
 
-  @Tag("long")
   @Test
   void aWrongKeyOrCertificateIsReportedAndRestartsKeepTheKeys() throws Exception {
     try (FaultyS3 stranger = new FaultyS3(server.address(), folder.resolve("stranger.pem"))) {
@@ -226,7 +223,6 @@ class S3FileSystemIT {
     checkAndDelete(files);
   }
 
-  @Tag("long")
   @Test
   void f15TheStatusReportsAnOutageAndAnotherOwnerWhoseObjectsStay() throws Exception {
     Mounted files = mount("owned");
@@ -255,7 +251,6 @@ class S3FileSystemIT {
   }
 
   @Test
-  @Tag("long")
   void theStatusNamesAStalledBucketAndThenTheWritesThatAForcedUnmountLoses() throws Exception {
     Mounted files = mount("stalled", "--cache-mode", "back");
     proxy.plan("PUT" + SLICE, Fault.HOLD, ALWAYS);
@@ -280,7 +275,6 @@ class S3FileSystemIT {
   }
 
   @Test
-  @Tag("long")
   void aFullNodeDiskIsReportedAndLosesNothing() throws Exception {
     Path cache = cacheOf("host-1");
     Shell.run("mount", "-t", "tmpfs", "-o", "size=24m", "small", cache.toString()).ok();

@@ -1,5 +1,6 @@
 package io.kurve.dist.process;
 
+import io.kurve.testkit.TestCosts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -41,6 +42,9 @@ final class Shell {
   record Running(Process process, List<String> command, Path out, Path err) {}
 
   static Running start(String... command) throws IOException {
+    if (Arrays.asList(command).contains(ROOT.resolve("kurve").toString())) {
+      TestCosts.COMMANDS.count(1);
+    }
     Path out = Files.createTempFile("kurve-test", ".out");
     Path err = Files.createTempFile("kurve-test", ".err");
     Process process =

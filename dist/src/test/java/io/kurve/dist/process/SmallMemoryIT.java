@@ -3,6 +3,7 @@ package io.kurve.dist.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,16 @@ final class SmallMemoryIT {
   }
 
   @Test
+  void theTrainingRunHasCompletedAllOfItsParts() throws Exception {
+    Shell.kurve("--version").ok();
+
+    assertThat(Shell.ROOT.resolve("dist/target/kurve/rehearsal.log"))
+        .content()
+        .contains("the training run is complete");
+  }
+
+  @Test
+  @Tag("long")
   void thePlaygroundsServersStartWith512MiB(@TempDir Path folder) throws Exception {
     try (TestPlayground playground =
         TestPlayground.upWithFlags(

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kurve.cli.KurveCli;
 import io.kurve.dist.process.Shell.Result;
+import io.kurve.testkit.TestCosts;
 import io.kurve.testkit.object.S3TestServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,6 +29,11 @@ import java.util.stream.Stream;
 
 /** A playground for one test; closing it removes all of it, also after a failure. */
 final class TestPlayground implements AutoCloseable {
+  /** These commands start processes, add shutdown hooks, or read the environment. */
+  private static final Pattern NEEDS_PROCESS =
+      Pattern.compile(
+          "(?s)(playground(?! (status|logs))|bench|dashboard|backup|metadata|fs (backup|import|recover|salvage)).*|.* --s3\\b.*");
+
   private final Path directory;
   private final Path mountPoint;
 
@@ -63,6 +69,7 @@ final class TestPlayground implements AutoCloseable {
 
   private static TestPlayground make(
       Path root, Path folder, Map<String, String> variables, String... options) throws Exception {
+    TestCosts.PLAYGROUNDS.count(1);
     TestPlayground playground = new TestPlayground(folder.resolve("playground"));
     try {
       playground.runUp(root, variables, options);
@@ -96,16 +103,23 @@ final class TestPlayground implements AutoCloseable {
   }
 
   void upAgain(String... options) throws Exception {
+    TestCosts.RESTARTS.count(1);
     runUp(Shell.ROOT, Map.of(), options);
   }
 
   void upAgain(Map<String, String> variables) throws Exception {
+    TestCosts.RESTARTS.count(1);
     runUp(Shell.ROOT, variables);
   }
 
-  /** Runs a command with {@code --dir}, as people do. */
+  /**
+   * Runs a command with {@code --dir}, as people do. Where it can, the command runs in this JVM: a
+   * process takes seconds of a busy machine, which the servers need.
+   */
   Result kurve(String... arguments) throws Exception {
-    return kurveOf(Shell.ROOT, arguments);
+    return NEEDS_PROCESS.matcher(String.join(" ", arguments)).matches()
+        ? kurveOf(Shell.ROOT, arguments)
+        : inThisJvm(arguments);
   }
 
   /** The same with the command line of another built source tree. */
@@ -142,27 +156,27 @@ final class TestPlayground implements AutoCloseable {
         Stream.concat(Stream.of(kurve), Stream.of(here(arguments))).toArray(String[]::new));
   }
 
-  /**
-   * What a command that starts no process prints with {@code -o json}. It runs in this process: one
-   * of its own takes a second of a busy machine, which the servers need that are waited for.
-   */
+  /** What a command that starts no process prints with {@code -o json}. It runs in this JVM. */
   JsonNode json(String... arguments) throws Exception {
+    String[] all =
+        Stream.concat(Stream.of(arguments), Stream.of("-o", "json")).toArray(String[]::new);
+    return new ObjectMapper().readTree(inThisJvm(all).ok().out());
+  }
+
+  private Result inThisJvm(String... arguments) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
-    String[] all =
-        Stream.concat(Stream.of(here(arguments)), Stream.of("-o", "json")).toArray(String[]::new);
+    String[] all = here(arguments);
     int exit =
         KurveCli.run(
             new PrintStream(out, true, StandardCharsets.UTF_8),
             new PrintStream(err, true, StandardCharsets.UTF_8),
             all);
-    Result result =
-        new Result(
-            List.of(all),
-            exit,
-            out.toString(StandardCharsets.UTF_8),
-            err.toString(StandardCharsets.UTF_8));
-    return new ObjectMapper().readTree(result.ok().out());
+    return new Result(
+        List.of(all),
+        exit,
+        out.toString(StandardCharsets.UTF_8),
+        err.toString(StandardCharsets.UTF_8));
   }
 
   JsonNode status() throws Exception {

@@ -17,10 +17,12 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -28,6 +30,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two hosts change the same files and names, and neither loses or misses the other's changes. */
 @TestInstance(Lifecycle.PER_CLASS)
+@ExtendWith(SharedPlayground.class)
+@Order(SharedPlayground.SECURED_ORDER)
 final class TwoHostsIT {
   /** Longer than the 60 s after which a session's pending data is late. */
   private static final Duration PAUSE = Duration.ofSeconds(80);
@@ -41,14 +45,13 @@ final class TwoHostsIT {
   private Path b;
 
   @BeforeAll
-  void mountTwice(@TempDir Path folder) throws Exception {
-    playground =
-        TestPlayground.up(folder, "--size", "16MiB", "--disk-size", "1GiB", "--hosts", "2");
+  void mountTwice(TestPlayground shared, @TempDir Path folder) throws Exception {
+    playground = shared;
     firstMount = folder.resolve("one");
     secondMount = folder.resolve("two");
-    playground.json("fs", "create", "files", "--size", "384MiB");
-    playground.json("fs", "mount", "files", firstMount.toString());
-    playground.json("fs", "mount", "files", secondMount.toString(), "--host", "host-2");
+    playground.json("fs", "create", "turns", "--size", "384MiB");
+    playground.json("fs", "mount", "turns", firstMount.toString());
+    playground.json("fs", "mount", "turns", secondMount.toString(), "--host", "host-2");
   }
 
   @BeforeEach
@@ -59,8 +62,11 @@ final class TwoHostsIT {
 
   @AfterAll
   void check() throws Exception {
-    try (TestPlayground _ = playground) {
-      playground.json("fs", "check", "files");
+    try {
+      playground.json("fs", "check", "turns");
+    } finally {
+      playground.json("fs", "unmount", firstMount.toString(), "--force");
+      playground.json("fs", "unmount", secondMount.toString(), "--force");
     }
   }
 

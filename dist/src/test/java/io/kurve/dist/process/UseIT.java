@@ -44,9 +44,21 @@ final class UseIT {
 
   @BeforeAll
   void make(@TempDir Path folder) throws Exception {
+    // The JVM then chooses initial heaps that are too small for the AOT cache, unless the launcher
+    // corrects them.
+    String smallMachine = "-XX:MaxRAM=512m";
     playground =
-        TestPlayground.up(
-            folder, "--size", "128MiB", "--disk-size", "1GiB", "--hosts", "2", "--disks", "4");
+        TestPlayground.upWithFlags(
+            folder,
+            smallMachine,
+            "--size",
+            "128MiB",
+            "--disk-size",
+            "1GiB",
+            "--hosts",
+            "2",
+            "--disks",
+            "4");
   }
 
   @AfterAll

@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -96,6 +97,7 @@ class ClustersApiTest extends WorldFixture {
 
   @ParameterizedTest
   @EnumSource(names = {"FILE_SYSTEM", "MOUNTED"})
+  @Tag("long")
   void aConfirmationCountsForWhatADiskHoldsAndOnlyOnce(ObstacleKind kind) {
     String serial = world.serial(4);
     world.plug(
@@ -116,6 +118,7 @@ class ClustersApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void eachObstacleHasItsReasonAndNoneOfThemIsFormatted() {
     for (ObstacleKind kind : ObstacleKind.values()) {
       world.plug(
@@ -141,6 +144,7 @@ class ClustersApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void besideAnotherDriversVolumesOnlyWhatIsNamedIsTaken() {
     ready();
     world.create(
@@ -159,6 +163,7 @@ class ClustersApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aDiskThatIsMovedGetsItsChunkserverThereAndIsNotFormatted() {
     ready();
     world.plug(2, world.disksOf(1).removeFirst());
@@ -173,6 +178,7 @@ class ClustersApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void rule28WhatIsLostIsNamedAndNothingIsMadeAnew() {
     ready();
     String id = world.cluster().getStatus().clusterId();
@@ -203,6 +209,7 @@ class ClustersApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void nodesThatAreKeptForStorageGetItAsTheRolesSay() {
     for (int node : List.of(1, 2, 3)) {
       world.patch(
@@ -239,6 +246,7 @@ class ClustersApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void serversAreSpreadOverTheFailureDomainsAndADiskWithoutOneIsNotTaken() {
     for (int node : List.of(1, 2)) {
       world.patch(Node.class, world.node(node), "{'metadata':{'labels':{'rack':'r" + node + "'}}}");
@@ -283,6 +291,7 @@ class ClustersApiTest extends WorldFixture {
 
   @ParameterizedTest
   @EnumSource(names = {"OnePoolOnly", "NoSuchCluster"})
+  @Tag("long")
   void anotherPoolIsToldThatItIsNone(Reason why) {
     ready();
     String second = world.name + "-second";
@@ -309,6 +318,7 @@ class ClustersApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aSizeThatWasRefusedCanBeTakenBackAndADottedNameIsShownOnce() {
     ready();
     String name = world.name + ".dotted";
@@ -341,6 +351,7 @@ class ClustersApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aRetainedVolumeIsShownAgainAndCanBeTakenBack() {
     ready();
     world.create(

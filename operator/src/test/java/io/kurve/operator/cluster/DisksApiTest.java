@@ -28,9 +28,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Disks as virtual machines and laptops have them. */
+@Tag("long")
 class DisksApiTest extends WorldFixture {
 
   private static final String CLAIM_AGENT = "10.0.1.1";

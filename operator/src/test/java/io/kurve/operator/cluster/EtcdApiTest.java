@@ -10,9 +10,11 @@ import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.PodRole;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Where a cluster's metadata is kept. */
+@Tag("long")
 class EtcdApiTest extends WorldFixture {
 
   @Test

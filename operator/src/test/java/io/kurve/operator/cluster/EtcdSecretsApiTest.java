@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The Secrets with the certificates of a cluster's own etcd. */
@@ -49,6 +50,7 @@ class EtcdSecretsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void ruleS7OnlyEtcdAndTheMdsMountItsKeysAndRenewalsRestartOnlyTheMds() {
     ready();
     assertThat(rolesThatMount("-etcd-authority")).isEmpty();
@@ -74,6 +76,7 @@ class EtcdSecretsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aWrongClockChangesNoCertificateAndRestartsNoMember() {
     ready();
     List<String> names = List.of("-etcd-authority", MEMBER, CLIENT);

@@ -9,9 +9,11 @@ import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.PodRole;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A cluster whose etcd somebody else runs. */
+@Tag("long")
 class ExternalEtcdApiTest extends WorldFixture {
 
   private static final String PLAIN = "etcd: {external: {endpoints: ['a:2379']}},";

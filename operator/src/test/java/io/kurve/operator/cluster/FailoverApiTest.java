@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Node 3 fails. The test renews the other kubelets' Leases and moves the operator's clock. */
@@ -99,6 +100,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void podsThatMayNotMoveKeepTheirVolumesAndSayWhy() {
     for (String name : List.of("a", "b", "c", "d")) {
       volume(name, Attachment.State.LEASE_EXPIRED);
@@ -119,6 +121,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void nothingMovesWhileOneSignOfLifeRemains() {
     volume("a", Attachment.State.LEASE_EXPIRED);
     pod("app", OWNED, "a");
@@ -142,6 +145,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void theClusterTurnsFailoverOffOrDelaysIt() {
     volume("a", Attachment.State.LEASE_EXPIRED);
     pod("app", OWNED, "a");
@@ -161,6 +165,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aNodeThatReturnsMidwayRestartsOnlyThePodsThatWereFenced() {
     volume("a", Attachment.State.LEASE_EXPIRED);
     volume("b", Attachment.State.LEASE_EXPIRED);
@@ -183,6 +188,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aPlanIsDroppedWhenTheVolumeHostReturnsBeforeTheFence() {
     volume("a", Attachment.State.LEASE_EXPIRED);
     pod("app", OWNED, "a");
@@ -200,6 +206,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aPodWhoseDeletionIsRefusedDoesNotHoldUpTheOthers() {
     volume("a", Attachment.State.LEASE_EXPIRED);
     volume("b", Attachment.State.LEASE_EXPIRED);
@@ -218,6 +225,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aNodeThatReturnsDuringTheFenceIsNotTaintedAndStopsItsPodItself() {
     volume("a", Attachment.State.LEASE_EXPIRED);
     pod("app", OWNED, "a");
@@ -239,6 +247,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void thePlanGoesWithItsClusterAndTheTaintWithTheLastCluster() {
     volume("a", Attachment.State.LEASE_EXPIRED);
     pod("app", OWNED, "a");
@@ -262,6 +271,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aPodWithASharedFileSystemMovesWhenAMetaserverSaysThatItsSessionIsSilent() {
     world.engine.replicas = 0;
     world.engine.admitted.putAll(Map.of(world.node(2), false, world.node(3), false));
@@ -298,6 +308,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void ruleS9MalformedPlansAreDiscardedAndHoldUpNoNode() {
     volume("a", Attachment.State.LEASE_EXPIRED);
     pod("app", OWNED, "a");
@@ -327,6 +338,7 @@ class FailoverApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void ruleS9AClaimThatOnlyNamesAVolumeDoesNotHoldUpItsOwner() {
     volume("a", Attachment.State.LEASE_EXPIRED);
     pod("app", OWNED, "a");

@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Storage from a folder, beside a disk on each node. */
+@Tag("long")
 class FolderApiTest extends WorldFixture {
 
   @BeforeEach

@@ -9,9 +9,11 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.rollout.FileSystemFormats;
 import io.kurve.operator.rollout.Formats;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** When {@code spec.formatVersion} raises a cluster's format, and what the status says. */
+@Tag("long")
 class FormatsApiTest extends WorldFixture {
 
   @Test

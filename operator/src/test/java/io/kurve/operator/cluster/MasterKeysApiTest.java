@@ -14,9 +14,11 @@ import io.kurve.operator.kubernetes.PodRole;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code spec.masterKeys}, and the resources that name a key. */
+@Tag("long")
 class MasterKeysApiTest extends RestoreFixture {
   private static final String KEYS =
       "{'tls':{'mode':'Required'},'masterKeys':[{'name':'a','secret':'keys-of-a'},{'name':'v','vault':{'address':'https://vault.test','role':'kurve'}}]}";

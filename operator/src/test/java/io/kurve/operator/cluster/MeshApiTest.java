@@ -15,8 +15,10 @@ import io.kurve.operator.kubernetes.Owned;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 class MeshApiTest extends WorldFixture {
 
   /** The chart could not be installed beside a cluster of another mesh. */

@@ -10,8 +10,10 @@ import io.kurve.operator.api.Reason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 class MirrorsApiTest extends WorldFixture {
 
   @Test

@@ -10,8 +10,10 @@ import io.kurve.operator.kubernetes.Manifests;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 class ObjectStoresApiTest extends WorldFixture {
   private static final String STORE =
       "{'name':'a','endpoint':'http://s3','bucket':'b','credentialsSecret':'keys'}";

@@ -11,9 +11,11 @@ import io.kurve.operator.api.Condition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code spec.rebuild} and {@code spec.scrub}, and what the scrub finds. */
+@Tag("long")
 class PoliciesApiTest extends WorldFixture {
 
   @Test

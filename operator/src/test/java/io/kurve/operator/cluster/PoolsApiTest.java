@@ -22,9 +22,11 @@ import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.pool.PoolSetup;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code spec.pools} and {@code spec.zones}, on new and on running clusters. */
+@Tag("long")
 class PoolsApiTest extends WorldFixture {
   private static final List<Integer> NODES = List.of(1, 2, 3);
   private static final String HDD = "{'pools':[{'name':'hdd','devices':[{'byId':'ata-h*'}]}]}";

@@ -9,12 +9,14 @@ import io.kurve.operator.api.KurveRestore.Phase;
 import io.kurve.operator.backup.BackupLabels;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An application's manifests apply to its restored claim. Every backup has a volume of 112Mi. */
+@Tag("long")
 class RestoredClaimsApiTest extends RestoreFixture {
 
   private static final String SOURCE = "source: {claim: data}";

@@ -10,6 +10,7 @@ import io.kurve.operator.api.KurveRestore;
 import io.kurve.operator.api.KurveRestore.Phase;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A KurveRestore from its creation to a bound claim, and what it leaves when it ends earlier. */
@@ -58,6 +59,7 @@ class RestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  @Tag("long")
   void aRestoredVolumeGetsTheLimitsOfItsClassAfterTheCopy() {
     world.create(
         "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: %s-limited}, provisioner: csi.kurve.io, parameters: {iops: '500'}}"
@@ -74,6 +76,7 @@ class RestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  @Tag("long")
   void onlyARestoreInTheOperatorsNamespaceMayNameAnother() {
     for (String spec :
         List.of(
@@ -94,6 +97,7 @@ class RestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  @Tag("long")
   void theStatusDoesNotChooseTheBackupAndTheSpecCannotChange() {
     create(tenant, "source: {claim: data}");
     KurveRestore restore = restore(tenant);
@@ -108,6 +112,7 @@ class RestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  @Tag("long")
   void anExistingClaimIsLeftAlone() {
     world.create(
         "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: %s}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}}}"
@@ -124,6 +129,7 @@ class RestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  @Tag("long")
   void aFailureIsReportedAndLeavesNoClaim() {
     create(tenant, "source: {claim: data}");
     succeed(job("list"), "{\"backups\":[]}");
@@ -149,6 +155,7 @@ class RestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  @Tag("long")
   void aRestoreShowsItsProgressAndKeepsItsVolumeBetweenPods() {
     create(tenant, "source: {claim: data}");
     find();
@@ -181,6 +188,7 @@ class RestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  @Tag("long")
   void aDeletedRestoreIsStoppedBeforeItsPartialVolumeIsRemoved() {
     create(tenant, "source: {claim: data}");
     find();
@@ -201,6 +209,7 @@ class RestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  @Tag("long")
   void aRestoreWaitsForAClassOfKurvesBlockVolumes() {
     create(tenant, "source: {claim: data}, target: {storageClassName: %s}".formatted(tenant));
     find();
@@ -215,6 +224,7 @@ class RestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  @Tag("long")
   void aRestoreWaitsUntilItsClusterIsReady() {
     world.engine.replicas = 4;
     world.reconciliation();
@@ -230,6 +240,7 @@ class RestoresApiTest extends RestoreFixture {
   }
 
   @Test
+  @Tag("long")
   void aRestoreGoesIntoThePoolOfItsClassOnceThatHasDisks() {
     world.create(
         "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: %s}, provisioner: csi.kurve.io, parameters: {pool: hdd}}"

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Pods are replaced and nodes drained, one stop at a time. */
@@ -62,6 +63,7 @@ class RollsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void rule35ADrainGetsTheRestOfItsNodeWithThePermitAndACordonGetsNothing() {
     world.plug(2, FakeEngine.disk(world.serial(4), Optional.empty(), Optional.empty()));
     ready();
@@ -91,6 +93,7 @@ class RollsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void rule35TheBudgetNamesHowManyStayAndLetsOnlyTheDeadGoBesides() {
     ready();
     Supplier<String> budget =
@@ -136,6 +139,7 @@ class RollsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aRollReplacesAChunkserverThatNeverGetsReadyThoughTheBudgetIsClosed() {
     world.plug(2, FakeEngine.disk(world.serial(4), Optional.empty(), Optional.empty()));
     ready();
@@ -147,6 +151,7 @@ class RollsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aRollTakesNoPodFromACordonedNode() {
     ready();
     world.cordon(1);
@@ -159,6 +164,7 @@ class RollsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aDiskThatItsAgentCannotReadHasFailedOnlyIfTheMdsMissesIt() {
     ready();
     world
@@ -178,11 +184,13 @@ class RollsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aBadImageStopsAtItsFirstPodAndIsTakenBack() {
     badImage(pod -> !pod.contains("disk-agent")); // no I/O waits for that one
   }
 
   @Test
+  @Tag("long")
   void soDoesOneInWhichOnlyEtcdAndKeepersWork() {
     badImage(pod -> !pod.matches(".*(disk-agent|etcd|keeper).*"));
   }
@@ -218,6 +226,7 @@ class RollsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void volumeHostsAreReplacedLastAndOneThatIsBrokenWaitsForNobody() {
     ready();
     Supplier<List<String>> images =
@@ -248,6 +257,7 @@ class RollsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void theWayBackIsOpenWhenAllVolumeHostsAreBrokenAndNoServerCanBeReplaced() {
     ready();
     world.patch(KurveCluster.class, world.name, "{'spec':{'image':'kurve:2'}}");
@@ -266,6 +276,7 @@ class RollsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void whileTheBudgetIsClosedNoPermitKeepsADiskFromBeingRebuilt() {
     ready();
     world.engine.troubles = List.of(new ClusterInspection.Reason("COPYSET_DEGRADED", "1", "", ""));
@@ -279,6 +290,7 @@ class RollsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void aChunkserverThatGetsReadyInTheLastMomentDoesNotGoPastTheBudget() {
     ready();
     runsAndIsNotReady(chunkserversOn(2).getFirst());

@@ -79,6 +79,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void retentionKeepsTheBaseOfTheNextBackupWhileNewerBackupsFail() {
     claim("data", handle("7"), "yes");
     world.engine.snapshot(new VolumeId(7), "by-hand");
@@ -164,6 +165,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void aSlowSyncDelaysOnlyItsOwnSnapshotAndNotForEver() {
     claim("data", handle("7"), "yes");
     claim("other", handle("8"), "yes");
@@ -200,6 +202,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void skipSyncAsksNoNode() {
     claim("data", handle("7"), "yes");
     schedule("skipSync: true");
@@ -210,6 +213,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void aRunningBackupShowsItsProgress() {
     claim("data", handle("7"), "yes");
     schedule(BACKUPS);
@@ -229,6 +233,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void aSlowBackupKeepsItsSnapshotAndIsFollowedByTheNewest() {
     claim("data", handle("7"), "yes");
     schedule(BACKUPS);
@@ -251,6 +256,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void ruleS16TheExitOfAProxyIsNotTheResultOfABackup() {
     world.admission = World::injectProxy;
     claim("data", handle("7"), "yes");
@@ -271,6 +277,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void aScheduleThatSelectsNothingSaysSoUntilAPatternMatches() {
     world.create(claimText("pretender", tenant + "-data", "yes"));
     schedule("keepSnapshots: 1");
@@ -287,6 +294,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void theWarningsOfASuccessfulBackupBecomeEvents() {
     claim("data", handle("7"), "yes");
     schedule(BACKUPS);
@@ -308,6 +316,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void aBackupThatFailsItsVerificationDoesNotCountAndIsFollowedByAFullOne() {
     claim("data", handle("7"), "yes");
     schedule(
@@ -346,6 +355,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void aSharedClaimIsBackedUpAndExpiredAlsoAfterARollback() {
     world.engine.serve(3, "files", Optional.empty());
     claim("files", handle("fs:3"), "yes");
@@ -381,6 +391,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void whatCannotBeBackedUpIsReported() {
     claim("data", handle("7"), "yes");
 
@@ -404,6 +415,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void theStatusNamesWhatHoldsUpTheSchedule() {
     claim("data", handle("7"), "yes");
     schedule("suspend: true, backups: {objectStore: main}");
@@ -428,6 +440,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void anExpiredSnapshotStaysUntilItsVolumeSnapshotAndContentAreGone() {
     defineSnapshots();
     claim("data", handle("7"), "yes");
@@ -448,6 +461,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void snapshotsAreVolumeSnapshotsThatExpireAndHoldUpTheDeletionOfTheCluster() {
     defineSnapshots();
     claim("data", handle("7"), "yes");
@@ -482,6 +496,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void aPassDoesNothingWhileTheDefinitionsAreMissing() {
     withoutDefinition(
         "kurveschedules.kurve.io",
@@ -495,6 +510,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void aVolumeSnapshotThatWasNotSyncedGetsOneWarning() {
     defineSnapshots();
     claim("data", handle("7"), "yes");
@@ -528,6 +544,7 @@ class SchedulesApiTest extends BackupFixture {
   }
 
   @Test
+  @Tag("long")
   void theRoundedRestoreSizeOfAnEarlierReleaseIsCorrectedAlsoAfterARefusal() {
     VolumeSnapshots snapshots = new VolumeSnapshots(world.admin);
     snapshots.correctRestoreSizes();

@@ -8,9 +8,11 @@ import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.kurve.operator.kubernetes.JobManifests;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** KurveRestores of shared claims, from backups and from recovery points. */
+@Tag("long")
 class SharedRestoresApiTest extends RestoreFixture {
   private static final String BLOCK_TAKEN = "2030-01-30T02:00:00Z";
 

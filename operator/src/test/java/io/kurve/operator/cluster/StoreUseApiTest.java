@@ -7,12 +7,14 @@ import io.kurve.operator.api.KurveRestore.Phase;
 import io.kurve.operator.kubernetes.PodRole;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Who gets a store's keys, and who may restore from it. */
 class StoreUseApiTest extends RestoreFixture {
 
   @Test
+  @Tag("long")
   void ruleS7OnlyJobsMountTheKeysOfAStoreForBackups() {
     world.create(
         "{apiVersion: v1, kind: Secret, metadata: {name: s3, namespace: %s}, stringData: {AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: for-backups}}"
@@ -27,6 +29,7 @@ class StoreUseApiTest extends RestoreFixture {
   }
 
   @Test
+  @Tag("long")
   void aStoreLimitsWhoRestoresFromItAndWhat() {
     changeStore("'restoreNamespaces':['bank-*']");
     create(tenant, "source: {claim: data}");

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The Secrets and pods of a cluster with TLS. TlsModelTest has the processes that lag. */
@@ -70,6 +71,7 @@ class TlsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void ruleS4AClusterSwitchesOverWhileTheOperatorDiesAfterEachWriteAndBack() {
     world.apply(SMALL + "tls: {mode: Disabled},");
     world.settle();
@@ -99,6 +101,7 @@ class TlsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void anImageWithoutTlsStopsTheSwitchBeforeAnyVolumeHost() {
     world.apply(SMALL + "tls: {mode: Disabled},");
     world.settle();
@@ -113,6 +116,7 @@ class TlsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void anEvictedPodDoesNotHoldUpTheSwitch() {
     world.apply(SMALL + "tls: {mode: Disabled},");
     world.settle();
@@ -139,6 +143,7 @@ class TlsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void theControllerKeepsItsCertificateUntilItHasTheClusterKey() {
     world.apply(SMALL);
     world.passes(1);
@@ -153,6 +158,7 @@ class TlsApiTest extends WorldFixture {
   }
 
   @Test
+  @Tag("long")
   void ruleS5TheCaIsReplacedAndExpiredCertificatesAreRenewedWithoutRestartsOrAnMds() {
     CertificateAuthority own = CertificateAuthority.create("the user's", Instant.now());
     world.apply(SMALL + "tls: {mode: Required, caSecret: ca},");

@@ -7,6 +7,7 @@ import io.kurve.core.security.TlsState;
 import io.kurve.operator.api.TlsSpec.Mode;
 import io.kurve.pki.CertificateAuthority;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -48,6 +49,7 @@ class TlsModelTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
+  @Tag("long")
   void ruleS4TheModeAndTheCaCanChangeAtAnyStep(long seed) {
     TlsModel model = new TlsModel(seed);
     Random random = new Random(seed);

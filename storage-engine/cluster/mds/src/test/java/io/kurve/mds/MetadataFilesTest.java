@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class MetadataFilesTest {
-  @Tag("slow")
   @Test
+  @Tag("long")
   void anImportTriesSeveralTimesToReachEtcd(@TempDir Path folder) throws Exception {
     TestCluster cluster = TestCluster.started(3, 4);
     MetadataCopy copy =

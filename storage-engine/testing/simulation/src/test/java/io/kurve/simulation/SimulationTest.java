@@ -2,6 +2,7 @@ package io.kurve.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.testkit.TestCosts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
@@ -18,9 +19,12 @@ import org.junit.jupiter.api.Timeout;
  * -Dkurve.simulation.seed} the first of them, and that one only if nothing says how many.
  */
 class SimulationTest {
-  private static final int CHECK_SEEDS = 50;
-  private static final int SNAPSHOT_SEEDS = 20;
-  private static final int SCRUB_SEEDS = 8;
+  private static final int CHECK_SEEDS = 10;
+  private static final int SNAPSHOT_SEEDS = 5;
+  private static final int SCRUB_SEEDS = 3;
+
+  /** So many seeds with snapshots also reach the rare events. */
+  private static final int MANY_SNAPSHOT_SEEDS = 20;
 
   /** Enough for the rare steps of a replica move to occur. */
   static final int LONG_SEEDS = 500;
@@ -39,7 +43,7 @@ class SimulationTest {
   @Tag("long")
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void manySeedsWithSnapshotsMatchTheirModel() throws Exception {
-    runWithSnapshots(10 * SNAPSHOT_SEEDS);
+    runWithSnapshots(200);
   }
 
   @Test
@@ -58,12 +62,12 @@ class SimulationTest {
   @Tag("long")
   @Timeout(value = 1, unit = TimeUnit.HOURS)
   void manySeedsWithAScrubHaveNoFalseFinding() throws Exception {
-    runSeeds(10 * SCRUB_SEEDS, Simulation::runWithScrub);
+    runSeeds(80, Simulation::runWithScrub);
   }
 
   private static void runWithSnapshots(int defaultCount) throws Exception {
     List<Simulation.Trace> traces = runSeeds(defaultCount, Simulation::runWithSnapshots);
-    if (traces.size() >= SNAPSHOT_SEEDS) {
+    if (traces.size() >= MANY_SNAPSHOT_SEEDS) {
       assertThat(traces).as("migrations of extents").anyMatch(trace -> trace.migrations() > 0);
       assertThat(traces).as("repacks").anyMatch(trace -> trace.repacks() > 0);
     }
@@ -77,6 +81,7 @@ class SimulationTest {
     Long named = Long.getLong("kurve.simulation.seed");
     long first = named == null ? 1 : named;
     long count = Integer.getInteger("kurve.simulation.seeds", named == null ? defaultCount : 1);
+    TestCosts.SEEDS.count(count);
     List<Simulation.Trace> traces = new ArrayList<>();
     long events = 0;
     long entries = 0;

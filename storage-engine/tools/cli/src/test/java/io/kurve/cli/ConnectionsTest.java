@@ -65,7 +65,7 @@ class ConnectionsTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("long")
   void aCommandThatWasSlowToStartMayBeSlowToConnect() throws IOException {
     ClusterId cluster = new ClusterId(new UUID(1, 2));
     Path key = folder.resolve("cluster.key");

@@ -65,6 +65,7 @@ class SnapshotModelTest {
   }
 
   @Test
+  @Tag("long")
   void rule12PowerLossesDuringInstallsFromTwoSourcesNeverLeaveAChangedChunkSkipped()
       throws Exception {
     long skipped = 0;

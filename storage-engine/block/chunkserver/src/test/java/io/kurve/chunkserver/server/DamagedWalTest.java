@@ -37,6 +37,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class DamagedWalTest {
@@ -185,6 +186,7 @@ class DamagedWalTest {
    * nothing.
    */
   @Test
+  @Tag("long")
   void rule53APowerCutAtAnyWriteLeavesTheOldStoreOrLeadsToTheNewOne() throws IOException {
     disk.flipBit(middleOfTheLog, 3);
     VolatileDisk.Image damaged = disk.image();

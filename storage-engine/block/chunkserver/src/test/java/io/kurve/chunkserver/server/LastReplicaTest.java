@@ -42,6 +42,7 @@ class LastReplicaTest {
   }
 
   @Test
+  @Tag("long")
   void rule15TheLastReplicaGoesOnInANewGenerationAndThoseOfTheOldOneServeNobody() throws Exception {
     for (int n = 0; n < 8; n++) {
       world.write(OLD, 1 + n, 101 + n % 2, n, Samples.filled(1, n));

@@ -59,6 +59,7 @@ class LogPressureTest {
   }
 
   @Test
+  @Tag("long")
   void rule09WritesOfSeveralLogsGoOnBesideIdleCopysetsAndSurviveAKill() throws Exception {
     // All of them have something in the oldest segment; the first few never write again.
     for (int id = 1; id <= COPYSETS; id++) {

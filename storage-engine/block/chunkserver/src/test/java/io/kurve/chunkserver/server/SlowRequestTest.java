@@ -52,6 +52,7 @@ class SlowRequestTest {
   }
 
   @Test
+  @Tag("long")
   void aWriteThatWaitsForTheDisksIsLoggedByLeaderAndFollowers() {
     try (LogLines lines = LogLines.ofSlowRequests()) {
       disks.forEach(StallingDisk::stall);

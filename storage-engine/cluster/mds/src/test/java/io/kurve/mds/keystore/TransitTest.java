@@ -98,7 +98,7 @@ class TransitTest extends KeyStoreFixture {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("long")
   void aConnectionMayTakeLongerThanACall() throws IOException {
     int port = URI.create(vault.address()).getPort();
     try (SlowRelay relay = new SlowRelay(port, Duration.ofSeconds(4))) {

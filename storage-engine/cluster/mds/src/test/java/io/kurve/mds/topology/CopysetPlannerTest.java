@@ -110,7 +110,7 @@ class CopysetPlannerTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("long")
   void tenThousandCopysetsOnThreeHundredDisksAreEven() {
     List<Candidate> candidates = candidates(50, 6);
     List<Plan> plans = plan(candidates, 3, 10_000);

@@ -97,6 +97,7 @@ final class EtcdClientTest {
 
   @ParameterizedTest
   @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+  @Tag("long")
   void aConnectionMayTakeLongerThanACall(boolean watching, boolean withLogin) throws Exception {
     ScriptedEtcd etcd = scripted();
     HostAndPort slow = delayed(etcd, SHORT.multipliedBy(3));

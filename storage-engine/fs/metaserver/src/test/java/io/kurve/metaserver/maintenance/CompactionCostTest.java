@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -50,6 +51,7 @@ final class CompactionCostTest {
 
   /** The blocks of a large file are alike, so one stands for all. */
   @Test
+  @Tag("long")
   void randomOverwritesCostTheSameAllTheTime() {
     Block block = written(new Block(2, 0, BlockRecord.getDefaultInstance()), 0, BLOCK_BYTES);
     int pages = 2048;

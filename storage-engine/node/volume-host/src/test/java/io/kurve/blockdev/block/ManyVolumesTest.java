@@ -27,6 +27,7 @@ class ManyVolumesTest {
   @TempDir Path directory = Path.of("/");
 
   @Test
+  @Tag("long")
   void stalledVolumesNeitherStopTheOthersNorExceedTheBound() throws Exception {
     try (HostFixture fixture = new HostFixture(directory)) {
       List<MemoryVolume> volumes = new ArrayList<>();

@@ -158,6 +158,7 @@ class HandOverTest {
   }
 
   @Test
+  @Tag("long")
   void rule31AHostWhoseKeeperDiesServesOnAndTheNextKeeperHoldsAll() throws Exception {
     Process keeper = startKeeper();
     try {
