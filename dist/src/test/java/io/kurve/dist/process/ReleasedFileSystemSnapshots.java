@@ -178,7 +178,7 @@ final class ReleasedFileSystemSnapshots {
   }
 
   private void run(String command) throws Exception {
-    playground.json(command.split(" "));
+    playground.kurve(command.split(" ")).ok();
   }
 
   private void runOld(String command) throws Exception {
