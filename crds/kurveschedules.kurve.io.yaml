@@ -261,6 +261,7 @@ spec:
                       - "PodDeleted"
                       - "PodNotReady"
                       - "ReadOnly"
+                      - "Recovering"
                       - "Refused"
                       - "RestoreFailed"
                       - "RestoreWaits"

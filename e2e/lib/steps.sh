@@ -129,6 +129,11 @@ pod_on() { system get pods --selector "$2" --field-selector "spec.nodeName=node$
 
 uids() { system get pods --selector "$1" --output 'jsonpath={range .items[*]}{.metadata.uid}{"\n"}{end}' | sort; }
 
+# etcd_folder MEMBER: where its data is on this machine.
+etcd_folder() {
+  echo "$run/$(system get "pod/kurve-etcd-$1" --output 'jsonpath={.spec.nodeName}')/lib/kurve/$(field kurvecluster/kurve '{.status.clusterId}')/etcd/kurve-etcd-$1"
+}
+
 # Of a role, so that its pods are replaced.
 any_change() { echo '{"podTemplatePatch": {"metadata": {"annotations": {"e2e/round": "'"$(millis)"'"}}}}'; }
 

@@ -319,7 +319,7 @@ spec:
                   \ the spec. Older images can't be used afterwards. If unset, an\
                   \ existing cluster keeps its format. A new cluster always starts\
                   \ with the newest."
-                maximum: 3.0
+                maximum: 4.0
                 minimum: 1.0
                 type: "integer"
                 x-kubernetes-validations:
@@ -1506,6 +1506,7 @@ spec:
                       - "PodDeleted"
                       - "PodNotReady"
                       - "ReadOnly"
+                      - "Recovering"
                       - "Refused"
                       - "RestoreFailed"
                       - "RestoreWaits"

@@ -182,6 +182,7 @@ spec:
                       - "PodDeleted"
                       - "PodNotReady"
                       - "ReadOnly"
+                      - "Recovering"
                       - "Refused"
                       - "RestoreFailed"
                       - "RestoreWaits"

@@ -158,6 +158,7 @@ spec:
                       - "PodDeleted"
                       - "PodNotReady"
                       - "ReadOnly"
+                      - "Recovering"
                       - "Refused"
                       - "RestoreFailed"
                       - "RestoreWaits"

@@ -178,6 +178,7 @@ spec:
                       - "PodDeleted"
                       - "PodNotReady"
                       - "ReadOnly"
+                      - "Recovering"
                       - "Refused"
                       - "RestoreFailed"
                       - "RestoreWaits"

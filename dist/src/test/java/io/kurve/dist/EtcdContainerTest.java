@@ -7,7 +7,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,6 +23,7 @@ final class EtcdContainerTest {
   private String peers = "e-0=https://127.0.0.1:2380,e-1=https://127.0.0.2:2380";
 
   private String etcdctl = "exit 1";
+  private String epoch = "";
 
   private record Ended(int exit, String output) {}
 
@@ -47,6 +50,25 @@ final class EtcdContainerTest {
     peers = "e-0=https://127.0.0.1:2380";
 
     assertThat(startOn("overlay").output()).contains("spec.etcd.dataDir", "started");
+  }
+
+  @Test
+  void rule60OnlyDataOfALowerEpochIsMovedAside() throws Exception {
+    Path log =
+        Files.writeString(Files.createDirectory(volume.resolve("e-0")).resolve("0.wal"), "old");
+    epoch = "20";
+    assertThat(startOn("xfs").output()).contains("--initial-cluster-state new");
+    assertThat(log).doesNotExist();
+    try (Stream<Path> files = Files.find(volume, 2, (file, _) -> file.endsWith("0.wal"))) {
+      assertThat(files.findFirst().orElseThrow()).hasContent("old");
+    }
+
+    Files.writeString(log, "new");
+    for (String sameOrRestored : List.of("20", "9", "")) {
+      epoch = sameOrRestored;
+      assertThat(startOn("xfs").output()).contains("--initial-cluster-state existing");
+      assertThat(log).hasContent("new");
+    }
   }
 
   @Test
@@ -89,6 +111,8 @@ final class EtcdContainerTest {
                 "e-0",
                 "KURVE_NEW_ETCD",
                 "true",
+                "KURVE_ETCD_EPOCH",
+                epoch,
                 "KURVE_ETCD_PEERS",
                 peers,
                 "KURVE_ETCD_VOLUME",

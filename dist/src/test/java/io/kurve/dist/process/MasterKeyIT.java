@@ -108,7 +108,7 @@ final class MasterKeyIT {
     Deadline.await(
         "the MDS to see that its store is old",
         () -> playground.kurve("cluster", "status").out().contains("METASTORE_BEHIND"));
-    playground.kurve("recover").ok();
+    playground.kurve("recover", "--accept-loss").ok();
     Shell.await(up).ok();
   }
 }

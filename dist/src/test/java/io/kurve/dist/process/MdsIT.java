@@ -330,7 +330,7 @@ final class MdsIT {
     Deadline.await(
         "the MDS to see that its store is old",
         () -> playground.kurve("cluster", "status").out().contains("METASTORE_BEHIND"));
-    String findings = playground.kurve("recover").ok().out();
+    String findings = playground.kurve("recover", "--accept-loss").ok().out();
     Shell.await(up).ok();
     // Its host may not have heard yet that it lost it.
     var _ = playground.kurve("volume", "detach", "demo", "--force");

@@ -122,8 +122,8 @@ final class SnapshotIT {
 
   @Test
   void aNewClusterHasTheNewestFormat() throws Exception {
-    assertThat(playground.json("cluster", "status").get("format").asInt()).isEqualTo(3);
-    assertThat(playground.json("cluster", "upgrade").get("previous_format").asInt()).isEqualTo(3);
+    assertThat(playground.json("cluster", "status").get("format").asInt()).isEqualTo(4);
+    assertThat(playground.json("cluster", "upgrade").get("previous_format").asInt()).isEqualTo(4);
   }
 
   private JsonNode origin(String volume) throws Exception {

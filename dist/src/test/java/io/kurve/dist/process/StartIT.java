@@ -67,7 +67,7 @@ final class StartIT {
     Path newer = copy(folder.resolve("newer"), disk(1));
     raiseVersion(newer, 0);
     raiseVersion(newer, Files.size(newer) / PAGE_BYTES * PAGE_BYTES - PAGE_BYTES);
-    assertThat(refusal(newer, ownCluster())).contains("format version 4").contains("up to 3");
+    assertThat(refusal(newer, ownCluster())).contains("format version 5").contains("up to 4");
 
     Path foreign = folder.resolve("foreign");
     try (RandomAccessFile file = new RandomAccessFile(foreign.toFile(), "rw")) {
@@ -99,7 +99,7 @@ final class StartIT {
       file.seek(offset);
       file.readFully(bytes);
       ByteBuffer page = ByteBuffer.wrap(bytes);
-      page.putInt(VERSION_OFFSET, 4);
+      page.putInt(VERSION_OFFSET, 5);
       CRC32C checksum = new CRC32C();
       checksum.update(bytes, 0, PAGE_BYTES - Integer.BYTES);
       page.putInt(PAGE_BYTES - Integer.BYTES, (int) checksum.getValue());

@@ -10,6 +10,7 @@ public enum Reason {
   EtcdVolumeNotDurable(true),
   EtcdSecretUnusable(true),
   MetastoreLost(true),
+  Recovering(false),
   MdsUnreachable(true),
   WaitingForDisks(false),
   VolumeHostsStarting(false),

@@ -13,6 +13,8 @@ import io.kurve.pki.Issued;
 import io.kurve.protocol.control.ClusterContact;
 import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.tls.TlsMaterial;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,8 +30,9 @@ import java.util.UUID;
  *   an MDS of that id has answered ──one update──> id, keys            only now disks are taken
  * </pre>
  *
- * Nothing puts the order back. Pods read it at each start: without it an empty etcd stays empty,
- * and an MDS makes no cluster. The Secret outlives a cluster whose data is retained.
+ * Nothing puts the order back, except that {@link DiskRecoverySteps} lets etcd begin anew. Pods
+ * read it at each start: without it an empty etcd stays empty, and an MDS makes no cluster. The
+ * Secret outlives a cluster whose data is retained.
  */
 public record ClusterSecret(Secret secret) {
 
@@ -38,7 +41,8 @@ public record ClusterSecret(Secret secret) {
   private static final String SHAPE = "shape";
   private static final String ETCD_CERTIFICATE = "etcd.crt";
   private static final String ETCD_KEY = "etcd.key";
-  private static final List<String> ORDER = List.of("new-etcd", "bootstrap");
+  static final String NEW_ETCD = "new-etcd";
+  private static final List<String> ORDER = List.of(NEW_ETCD, "bootstrap");
 
   static Optional<ClusterSecret> find(OperatorContext context, String cluster) {
     return Secrets.find(context, Manifests.secretName(cluster)).map(ClusterSecret::new);
@@ -115,13 +119,22 @@ public record ClusterSecret(Secret secret) {
     remove(context, List.of(ETCD_CERTIFICATE, ETCD_KEY));
   }
 
-  private void remove(OperatorContext context, List<String> keys) {
+  void put(OperatorContext context, Map<String, String> texts) {
+    texts.forEach((key, text) ->
+        secret
+            .getData()
+            .put(key, Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8))));
+    secret.setMetadata(context.client().resource(secret).update().getMetadata());
+  }
+
+  void remove(OperatorContext context, List<String> keys) {
     if (secret.getData().keySet().removeAll(keys)) {
       secret.setMetadata(context.client().resource(secret).update().getMetadata());
     }
   }
 
-  private String text(String key) {
+  /** Empty if the key is missing. */
+  String text(String key) {
     return Secrets.texts(secret).getOrDefault(key, "");
   }
 

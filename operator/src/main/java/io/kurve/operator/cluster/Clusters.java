@@ -300,7 +300,8 @@ public final class Clusters {
     owned.apply(DaemonSet.class, reconciliation.manifests().daemonSet(PodRole.KEEPER));
     report.find(MasterKeyChecks.CONDITION, MasterKeyChecks.of(reconciliation));
     MetadataServers servers = new MetadataServers(reconciliation);
-    Finding etcd = servers.applyEtcd(secret);
+    DiskRecoverySteps recovery = new DiskRecoverySteps(reconciliation, secret, report);
+    Finding etcd = servers.applyEtcd(secret, recovery.remedy());
     report.find(Report.METASTORE, etcd);
     if (!servers.applyMds(etcd.holds())) {
       report.find(Condition.READY, etcd);
@@ -309,6 +310,14 @@ public final class Clusters {
     }
     Answer<ClusterStatus> answer = Answer.of(reconciliation.engine().inspection().status());
     Optional<ClusterStatus> status = answer.value();
+    if (recovery.advance(etcd, status)) {
+      // The recovery waits for the chunkservers. Everything else waits for the recovery.
+      Disks known =
+          new Disks(
+              reconciliation, Optional.empty(), new PoolSetup(reconciliation, Optional.empty()));
+      Chunkservers.apply(reconciliation, known.reconcile(), Optional.empty(), Optional.empty());
+      return;
+    }
     if (status.isPresent()) {
       secret.withdrawOrder(context);
       VolumeHosts.ensure(reconciliation);

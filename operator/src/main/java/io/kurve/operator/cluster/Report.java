@@ -88,7 +88,14 @@ public final class Report {
 
   /** Whether an earlier pass has written the condition. */
   boolean had(String type) {
-    return before.conditions().stream().anyMatch(one -> one.type().equals(type));
+    return earlierReason(type).isPresent();
+  }
+
+  Optional<Reason> earlierReason(String type) {
+    return before.conditions().stream()
+        .filter(one -> one.type().equals(type))
+        .map(Condition::reason)
+        .findFirst();
   }
 
   /** Returns whether nothing is wrong or under way. */

@@ -38,8 +38,12 @@ public final class MetadataServers {
     this.manifests = reconciliation.manifests();
   }
 
-  /** Holds when etcd has its majority; for an external one, when an MDS can try it. */
-  public Finding applyEtcd(ClusterSecret secret) {
+  /**
+   * Holds when etcd has its majority; for an external one, when an MDS can try it.
+   *
+   * @param ifLost the remedy for members without data
+   */
+  public Finding applyEtcd(ClusterSecret secret, String ifLost) {
     ExternalEtcd external = reconciliation.spec().etcd().external();
     if (external != null) {
       return ExternalEtcdSecrets.check(reconciliation.context(), external);
@@ -69,7 +73,7 @@ public final class MetadataServers {
     EtcdSecrets.annotateMembers(members, current);
     owned.apply(StatefulSet.class, members);
     secrets.cutOff(current).forEach(owned::delete);
-    return etcdFinding();
+    return etcdFinding(ifLost);
   }
 
   /** The operator sees an external etcd only through the MDS, which can't lead without it. */
@@ -79,7 +83,7 @@ public final class MetadataServers {
     return unseen ? ready : etcd;
   }
 
-  private Finding etcdFinding() {
+  private Finding etcdFinding(String ifLost) {
     List<Pod> pods = owned.of(Pod.class, PodRole.ETCD);
     List<Pod> away = pods.stream().filter(pod -> !Pods.isReady(pod)).toList();
     int members = manifests.etcdPods().size();
@@ -102,8 +106,9 @@ public final class MetadataServers {
     return empty > members / 2
         ? Finding.not(
             Reason.MetastoreLost,
-            "%s no data; etcd is not bootstrapped again and no disk is touched — restore the members' volumes, or restore a copy of the metadata (docs/operate/metadata.md)"
-                .formatted(Count.outOf(empty, members, "member", "of etcd has", "of etcd have")))
+            "%s no data; etcd is not bootstrapped again and no disk is touched — restore the members' volumes, or %s"
+                .formatted(
+                    Count.outOf(empty, members, "member", "of etcd has", "of etcd have"), ifLost))
         : Finding.not(
             Reason.EtcdStarting,
             why + " — etcd needs a majority; if this lasts, `kubectl kurve why` says what to do");

@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * A pod that has Kurve volumes on an unresponsive node.
@@ -37,8 +38,15 @@ record PodVolumes(Pod pod, List<StorageHandle> volumes, Optional<String> obstacl
    * @param tainted when the node got failover's taint
    */
   static List<PodVolumes> on(KubernetesClient client, String node, Optional<Instant> tainted) {
-    return Pages.stream(client.pods().inAnyNamespace().withField("spec.nodeName", node))
-        .filter(pod -> !List.of("Succeeded", "Failed").contains(pod.getStatus().getPhase()))
+    return among(
+        client,
+        Pages.stream(client.pods().inAnyNamespace().withField("spec.nodeName", node)),
+        tainted);
+  }
+
+  static List<PodVolumes> among(
+      KubernetesClient client, Stream<Pod> pods, Optional<Instant> tainted) {
+    return pods.filter(pod -> !List.of("Succeeded", "Failed").contains(pod.getStatus().getPhase()))
         // A pod that was force-deleted remains only for its finalizers.
         .filter(pod -> !Objects.equals(pod.getMetadata().getDeletionGracePeriodSeconds(), 0L))
         .map(pod -> of(client, pod, tainted))
@@ -71,12 +79,9 @@ record PodVolumes(Pod pod, List<StorageHandle> volumes, Optional<String> obstacl
     if (OFF.contains(setting.strip().toLowerCase(Locale.ROOT))) {
       return Optional.of("its annotation " + ANNOTATION + " turns failover off");
     }
-    Optional<String> controller =
-        pod.getMetadata().getOwnerReferences().stream()
-            .filter(owner -> Boolean.TRUE.equals(owner.getController()))
-            .map(OwnerReference::getKind)
-            .findFirst();
-    if (controller.filter(kind -> !List.of("DaemonSet", "Node").contains(kind)).isEmpty()) {
+    if (controllerKind(pod)
+        .filter(kind -> !List.of("DaemonSet", "Node").contains(kind))
+        .isEmpty()) {
       return Optional.of("no controller would create it on another node");
     }
     // Deleting such a pod would only bring the next one to the same node.
@@ -85,6 +90,13 @@ record PodVolumes(Pod pod, List<StorageHandle> volumes, Optional<String> obstacl
         .filter(time -> created.isAfter(time.plus(SCHEDULING_DELAY)))
         .filter(_ -> "Pending".equals(pod.getStatus().getPhase()))
         .map(_ -> "it was placed on the node despite the taint");
+  }
+
+  static Optional<String> controllerKind(Pod pod) {
+    return pod.getMetadata().getOwnerReferences().stream()
+        .filter(owner -> Boolean.TRUE.equals(owner.getController()))
+        .map(OwnerReference::getKind)
+        .findFirst();
   }
 
   private static Optional<String> claim(Pod pod, Volume volume) {

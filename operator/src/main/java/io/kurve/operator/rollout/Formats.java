@@ -117,9 +117,11 @@ public final class Formats {
     return "%s — for %s, set spec.formatVersion to %d; older images can't be used afterwards"
         .formatted(
             has,
-            version == ClusterFormat.FIRST
-                ? "snapshots, backups and pools"
-                : "smaller snapshots and rate limits",
+            switch (version) {
+              case ClusterFormat.FIRST -> "snapshots, backups and pools";
+              case ClusterFormat.WITH_SNAPSHOTS -> "smaller snapshots and rate limits";
+              default -> "copies of the metadata on the disks";
+            },
             ClusterFormat.NEWEST);
   }
 

@@ -17,6 +17,8 @@ spec:
             # The order to begin anew is read at each start, and is there only until the cluster is born.
             - name: KURVE_NEW_ETCD
               valueFrom: {secretKeyRef: {name: "${secret}", key: new-etcd, optional: true}}
+            - name: KURVE_ETCD_EPOCH
+              valueFrom: {secretKeyRef: {name: "${secret}", key: etcd-epoch, optional: true}}
           ports: [{name: client, containerPort: 2379}, {name: peer, containerPort: 2380}, {name: metrics, containerPort: 2381}]
           readinessProbe:
             # A full etcd still serves reads, and the roll that raises its quota must not wait for it.

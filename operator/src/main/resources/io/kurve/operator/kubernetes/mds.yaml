@@ -29,6 +29,9 @@ spec:
             # The order to make the cluster is read at each start, and is there only until it is born.
             - name: KURVE_BOOTSTRAP
               valueFrom: {secretKeyRef: {name: "${secret}", key: bootstrap, optional: true}}
+            # Likewise the order to recover from the disks.
+            - name: KURVE_FROM_DISKS
+              valueFrom: {secretKeyRef: {name: "${secret}", key: from-disks, optional: true}}
           ports: [{name: control, containerPort: 7400}, {name: metrics, containerPort: 7401}]
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}

@@ -27,7 +27,7 @@ class FormatsApiTest extends WorldFixture {
         .as("a field that the previous operator can't read")
         .isNull();
 
-    world.change("{'image':'kurve:2','formatVersion':3}");
+    world.change("{'image':'kurve:2','formatVersion':4}");
     for (int pass = 0; pass < 3; pass++) {
       world.reconciliation();
       world.kubernetesActs();
@@ -36,8 +36,8 @@ class FormatsApiTest extends WorldFixture {
     assertThat(world.condition(Formats.CONDITION).message()).contains("rollout is not complete");
 
     world.settle();
-    assertThat(world.engine.format).isEqualTo(3);
-    assertThat(world.cluster().getStatus().formatVersion()).isEqualTo(3);
+    assertThat(world.engine.format).isEqualTo(4);
+    assertThat(world.cluster().getStatus().formatVersion()).isEqualTo(4);
     assertThat(world.condition(Formats.CONDITION).holds()).isTrue();
   }
 
@@ -56,7 +56,7 @@ class FormatsApiTest extends WorldFixture {
         .contains("the cluster's format is too old");
     assertThat(world.engine.fileSystems.values()).map(SharedFileSystem::format).containsExactly(1);
 
-    world.change("{'formatVersion':3}");
+    world.change("{'formatVersion':4}");
     world.settle();
     assertThat(world.condition(FileSystemFormats.CONDITION).holds()).isTrue();
     assertThat(world.engine.fileSystems.values()).map(SharedFileSystem::format).containsExactly(2);
@@ -66,12 +66,12 @@ class FormatsApiTest extends WorldFixture {
   void theStatusSaysWhyAnUpgradeWaits() {
     world.engine.format = 1;
     ready();
-    world.change("{'formatVersion':3}");
+    world.change("{'formatVersion':4}");
 
     world.engine.outdatedDisk = Optional.of("cs-3");
     assertThat(world.reconciliation()).isFalse();
     assertThat(world.cluster().getStatus().phase()).isEqualTo(Phase.Updating);
-    assertThat(world.cluster().getStatus().message()).contains("format 1 to 3", "cs-3 is outdated");
+    assertThat(world.cluster().getStatus().message()).contains("format 1 to 4", "cs-3 is outdated");
 
     world.engine.mdsIsOld = () -> true;
     world.reconciliation();
@@ -85,7 +85,7 @@ class FormatsApiTest extends WorldFixture {
 
   @Test
   void theFormatCannotBeLowered() {
-    world.apply("formatVersion: 3,");
+    world.apply("formatVersion: 4,");
     world.settle();
     assertThatThrownBy(() -> world.change("{'formatVersion':1}"))
         .hasMessageContaining("can't be lowered");
@@ -93,7 +93,7 @@ class FormatsApiTest extends WorldFixture {
     world.change("{'formatVersion':null}");
     world.change("{'formatVersion':1}");
     world.reconciliation();
-    assertThat(world.engine.format).isEqualTo(3);
+    assertThat(world.engine.format).isEqualTo(4);
     assertThat(world.cluster().getStatus().message()).contains("can't be lowered to 1");
   }
 
@@ -101,7 +101,7 @@ class FormatsApiTest extends WorldFixture {
   void aManifestWithFormat2WorksOnANewCluster() {
     world.apply("formatVersion: 2,");
     world.settle();
-    assertThat(world.cluster().getStatus().formatVersion()).isEqualTo(3);
+    assertThat(world.cluster().getStatus().formatVersion()).isEqualTo(4);
     assertThat(world.condition(Formats.CONDITION).holds()).isTrue();
   }
 

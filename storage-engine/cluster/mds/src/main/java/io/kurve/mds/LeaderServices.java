@@ -9,6 +9,7 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.security.NodeRequest;
 import io.kurve.core.time.EventLoop;
+import io.kurve.mds.backup.DiskCopyWriter;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.cluster.RevisionsRecord;
@@ -112,6 +113,7 @@ final class LeaderServices {
   private final EmptySegments emptySegments;
   private final ScrubService scrub;
   private final MasterKeyWatch masterKeys;
+  private final DiskCopyWriter copies;
   private final MdsServices services;
   private final Census census;
   private boolean loaded;
@@ -231,6 +233,7 @@ final class LeaderServices {
     this.emptySegments = new EmptySegments(context, detector, this::isNewestForMost);
     this.scrub = new ScrubService(context, detector, this::isNewest);
     ErasePermits erasePermits = new ErasePermits(context, detector, behind, scrub);
+    this.copies = new DiskCopyWriter(context, detector, this::isNewestForMost);
     this.services =
         new MdsServices(
             attachments,
@@ -255,6 +258,7 @@ final class LeaderServices {
                     scrub,
                     erasePermits,
                     masterKeys,
+                    copies,
                     new FileSystemFaults(image.table(FileSystemTable.class), assignments, hosts))),
             new RecoveryService(recovery, lostMajorities),
             new MaintenanceService(permits, drains, new RebuildLimitsService(context)),
@@ -413,6 +417,7 @@ final class LeaderServices {
       emptySegments.resume();
       scrub.resume();
       masterKeys.resume();
+      copies.resume();
       listener.loaded();
     }
 

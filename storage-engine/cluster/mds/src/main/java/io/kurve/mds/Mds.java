@@ -14,6 +14,8 @@ import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.OtherLeader;
 import io.kurve.mds.leadership.Timings;
 import io.kurve.mds.metrics.ClusterFigures;
+import io.kurve.mds.recovery.DiskRecovery;
+import io.kurve.mds.recovery.DiskRecoveryOrder;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.protocol.control.MdsMethods;
 import io.kurve.protocol.control.MdsServices;
@@ -59,6 +61,13 @@ public final class Mds implements AutoCloseable {
   private final MdsServices services = MdsMethods.guard(this::serve);
   private final AtomicInteger underWay = new AtomicInteger();
   private @Nullable LeaderServices leaderServices;
+
+  /** Present until this MDS has seen a cluster in its store. */
+  private @Nullable DiskRecovery diskRecovery;
+
+  /** Present while this MDS leads the recovery from the disks. */
+  private @Nullable MdsServices recoveryServices;
+
   private final CompletableFuture<Void> inPlace = new CompletableFuture<>();
   private boolean stopped;
   private volatile String waitsFor = "not started";
@@ -86,6 +95,15 @@ public final class Mds implements AutoCloseable {
             Bytes.ofText(address.toString()),
             timings,
             new ElectionListener());
+  }
+
+  /**
+   * As {@link #start}, but as the leader of an empty store, this MDS first fills the store from the
+   * disks.
+   */
+  public void startFromDisks(DiskRecoveryOrder order) {
+    diskRecovery = new DiskRecovery(ports, timings, order, Tables::newImage);
+    start();
   }
 
   public void start() {
@@ -130,7 +148,7 @@ public final class Mds implements AutoCloseable {
   }
 
   private void standBy(Optional<HostAndPort> leader) {
-    if (leaderServices == null && !stopped) {
+    if (leaderServices == null && recoveryServices == null && !stopped) {
       waitsFor = leader.isPresent() ? "" : ELECTION;
       if (leader.isPresent()) {
         boolean _ = inPlace.complete(null);
@@ -160,7 +178,7 @@ public final class Mds implements AutoCloseable {
             Optional<NodeRequest> request = nodeRequest.get();
             return request.isEmpty()
                 ? Mds.this.serve(operation, needs, call)
-                : submit(operation, needs, term -> term.callAsNode(request.get(), call));
+                : submit(operation, needs, call, term -> term.callAsNode(request.get(), call));
           }
         });
   }
@@ -197,11 +215,14 @@ public final class Mds implements AutoCloseable {
 
   private <T> CompletionStage<T> serve(
       String operation, Precondition needs, Function<MdsServices, CompletionStage<T>> call) {
-    return submit(operation, needs, term -> call.apply(term.services()));
+    return submit(operation, needs, call, term -> call.apply(term.services()));
   }
 
   private <T> CompletionStage<T> submit(
-      String operation, Precondition needs, Function<LeaderServices, CompletionStage<T>> call) {
+      String operation,
+      Precondition needs,
+      Function<MdsServices, CompletionStage<T>> duringRecovery,
+      Function<LeaderServices, CompletionStage<T>> call) {
     CompletableFuture<T> answer = new CompletableFuture<>();
     if (underWay.incrementAndGet() > MAX_REQUESTS) {
       underWay.decrementAndGet();
@@ -218,7 +239,20 @@ public final class Mds implements AutoCloseable {
         .execute(() -> {
           long startedNanos = ports.loop().nanoTime();
           Request<T> request = new Request<>(operation, startedNanos, answer);
-          enter(request, needs, call);
+          if (recoveryServices == null) {
+            enter(request, needs, call);
+          } else {
+            var _ =
+                duringRecovery
+                    .apply(recoveryServices)
+                    .whenComplete((value, failure) -> {
+                      if (failure == null) {
+                        succeed(request, value);
+                      } else {
+                        fail(request, failure);
+                      }
+                    });
+          }
         });
     return answer;
   }
@@ -255,8 +289,7 @@ public final class Mds implements AutoCloseable {
           if (late.isPresent()) {
             refuse(request, late.get());
           } else {
-            finish(request, Optional.empty());
-            boolean _ = request.answer().complete(value);
+            succeed(request, value);
           }
         });
   }
@@ -299,6 +332,11 @@ public final class Mds implements AutoCloseable {
     var _ = other.look().thenAccept(leader -> fail(request, notLeader(leader)));
   }
 
+  private <T> void succeed(Request<T> request, T value) {
+    finish(request, Optional.empty());
+    boolean _ = request.answer().complete(value);
+  }
+
   private <T> void fail(Request<T> request, Throwable failure) {
     if (LeaderContext.cause(failure) instanceof KurveException known) {
       finish(request, Optional.of(known.code()));
@@ -317,7 +355,22 @@ public final class Mds implements AutoCloseable {
         error);
   }
 
+  private void recoverFromDisks(DiskRecovery recovery, MetaStore.Leadership leadership) {
+    recoveryServices = new DiskRecoveryServices(recovery, address).all();
+    // Chunkservers must be able to start, and to reach this MDS.
+    waitsFor = "";
+    boolean _ = inPlace.complete(null);
+    recovery.begin(() -> {
+      diskRecovery = null;
+      election.resign(leadership, "the metadata store holds the cluster: a new term begins");
+    });
+  }
+
   private void endTerm(String why) {
+    recoveryServices = null;
+    if (diskRecovery != null) {
+      diskRecovery.pause();
+    }
     if (leaderServices != null) {
       LOG.info("no longer the leader: {}", why);
       leaderServices.end(why);
@@ -329,6 +382,10 @@ public final class Mds implements AutoCloseable {
   private final class ElectionListener implements Election.Listener {
     @Override
     public void elected(MetaStore.Leadership leadership, RevisionsRecord revisions) {
+      if (diskRecovery != null) {
+        recoverFromDisks(diskRecovery, leadership);
+        return;
+      }
       waitsFor = "the metadata store to be read";
       leaderServices =
           new LeaderServices(

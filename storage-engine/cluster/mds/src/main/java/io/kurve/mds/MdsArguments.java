@@ -11,6 +11,7 @@ import io.kurve.core.option.Option;
 import io.kurve.core.option.Syntax;
 import io.kurve.core.option.Syntax.Leniency;
 import io.kurve.core.unit.TimeSpan;
+import io.kurve.mds.recovery.DiskRecoveryOrder;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.mds.topology.CopysetCounts;
 import io.kurve.metastore.etcd.EtcdAccess;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The command line of {@code kurve mds}. */
@@ -29,6 +31,7 @@ record MdsArguments(
     ClusterId cluster,
     CredentialFiles credentials,
     Optional<Bootstrap> bootstrap,
+    Optional<DiskRecoveryOrder> fromDisks,
     RepairPolicy repair,
     boolean publishedOnly,
     Optional<Path> readyFile,
@@ -156,6 +159,22 @@ record MdsArguments(
           .withDefault(VolumePolicy.STANDARD.retention().toHours() + "h")
           .onlyWith(BOOTSTRAP);
 
+  private static final Option<String> FROM_DISKS =
+      Option.flag(
+          "--from-disks",
+          "if the metadata store is empty, recover it from the copies on the disks");
+  private static final Option<String> LOST =
+      Option.text(
+              "--lost",
+              "DISK[,...]",
+              "the names or ids of permanently lost disks, which the recovery does not wait for")
+          .notBlank()
+          .onlyWith(FROM_DISKS);
+  private static final Option<String> ACCEPT_LOSS =
+      Option.flag(
+              "--accept-loss", "recover even if a copyset has no majority without the lost disks")
+          .onlyWith(FROM_DISKS);
+
   private static final List<Option<?>> ETCD_OPTIONS =
       List.of(ETCD_CA, ETCD_CERT, ETCD_KEY, ETCD_LOGIN, ETCD_PREFIX);
 
@@ -192,7 +211,10 @@ record MdsArguments(
               COPYSETS,
               FAILURE_DOMAIN,
               OVERCOMMIT,
-              RETENTION),
+              RETENTION,
+              FROM_DISKS,
+              LOST,
+              ACCEPT_LOSS),
           Set.of(Leniency.LAST_VALUE_WINS));
 
   /** The options that name a store, which export and import pass on. */
@@ -273,10 +295,30 @@ record MdsArguments(
         line.get(CLUSTER_ID),
         CredentialFiles.of(line),
         line.has(BOOTSTRAP) ? Optional.of(bootstrap(line)) : Optional.empty(),
+        fromDisks(line),
         RepairPolicy.standard().withGrace(line.get(GRACE)),
         line.has(PUBLISHED_ONLY),
         line.find(READY_FILE),
         line.find(MASTER_KEYS));
+  }
+
+  private static Optional<DiskRecoveryOrder> fromDisks(CommandLine line) {
+    if (!line.has(FROM_DISKS)) {
+      if (line.has(LOST) || line.has(ACCEPT_LOSS)) {
+        throw SYNTAX.invalid("--lost and --accept-loss are for --from-disks");
+      }
+      return Optional.empty();
+    }
+    if (line.has(BOOTSTRAP)) {
+      throw SYNTAX.invalid(
+          "--from-disks recovers a cluster, and --bootstrap creates one: give only one of them");
+    }
+    Set<String> lost =
+        line.find(LOST).stream()
+            .flatMap(names -> Stream.of(names.split(",")))
+            .map(String::strip)
+            .collect(Collectors.toSet());
+    return Optional.of(new DiskRecoveryOrder(line.get(CLUSTER_ID), lost, line.has(ACCEPT_LOSS)));
   }
 
   private static Bootstrap bootstrap(CommandLine line) {

@@ -15,6 +15,7 @@ import io.kurve.mds.keystore.FolderKeyStore;
 import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.Timings;
 import io.kurve.mds.metrics.ClusterMetrics;
+import io.kurve.mds.recovery.DiskRecoveryOrder;
 import io.kurve.protocol.control.ChunkserverCommandsClient;
 import io.kurve.protocol.control.ControlServer;
 import io.kurve.protocol.control.NodeCalls;
@@ -75,7 +76,13 @@ public final class MdsMain {
     registry.register(new TlsMetrics(self::tlsState));
     MetastoreOpening opening = new MetastoreOpening(arguments.metastore(), arguments.cluster());
     MetaStore store = opening.open(faults);
-    opening.check(store, arguments.bootstrap());
+    Optional<DiskRecoveryOrder> fromDisks =
+        arguments
+            .fromDisks()
+            .filter(_ -> opening.patiently(() -> ClusterBootstrap.find(store)).isEmpty());
+    if (fromDisks.isEmpty()) {
+      opening.check(store, arguments.bootstrap());
+    }
 
     ThreadEventLoop loop = new ThreadEventLoop("mds", faults).start();
     ChunkserverAddresses addresses = new ChunkserverAddresses();
@@ -127,7 +134,7 @@ public final class MdsMain {
                   loop.close();
                 },
                 "mds-stop"));
-    mds.start();
+    fromDisks.ifPresentOrElse(mds::startFromDisks, mds::start);
     LOG.info("listening on {}, metrics on {}", control.address(), observability.address());
     Stages.await(mds.inPlace());
     if (arguments.readyFile().isPresent()) {

@@ -4,11 +4,15 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.id.StoreId;
+import io.kurve.core.metadata.DiskCopies.ExpectedDisk;
+import io.kurve.core.metastore.Bytes;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.mds.backup.CopyExport;
 import io.kurve.mds.backup.CopyImport;
 import io.kurve.mds.backup.MetadataCopy;
+import io.kurve.mds.recovery.RecoverySource;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -23,6 +27,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -148,6 +153,25 @@ public final class MetadataFiles {
       join(CopyImport.run(opened, copy));
     }
     return Summary.of(copy);
+  }
+
+  /**
+   * The disks that a recovery from a disk's copy waits for.
+   *
+   * @throws KurveException REFUSED if a copyset has no majority among the present stores
+   */
+  public static List<ExpectedDisk> expectedDisks(List<Bytes> copy, Set<StoreId> present) {
+    RecoverySource source =
+        new RecoverySource("the disks' copy of the metadata", copy, Tables.newImage());
+    source
+        .lostMajorities(present)
+        .ifPresent(loss -> {
+          throw new KurveException(
+              ErrorCode.REFUSED, loss, "put the missing disks back; nothing was changed");
+        });
+    return source.expectedDisks().stream()
+        .map(disk -> new ExpectedDisk(disk.replica(), disk.diskName(), disk.labels()))
+        .toList();
   }
 
   private static void join(CompletionStage<Void> stage) {

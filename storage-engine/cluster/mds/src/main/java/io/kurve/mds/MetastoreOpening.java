@@ -150,7 +150,7 @@ final class MetastoreOpening {
                     ErrorCode.REFUSED,
                     metastore.shown() + " has no cluster " + inIt() + "in it",
                     "if this is a new cluster, start once with --bootstrap; if not, the store"
-                        + " is lost or the wrong one: restore it, and do not bootstrap"));
+                        + " is lost or the wrong one: recover it with --from-disks or restore it, and do not bootstrap"));
     if (!found.cluster().equals(cluster)) {
       throw new KurveException(
           ErrorCode.REFUSED,

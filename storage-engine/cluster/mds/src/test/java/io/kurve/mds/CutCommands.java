@@ -7,6 +7,7 @@ import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.DiskCopies.CopyPiece;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.Lineage.Origin;
 import io.kurve.core.metadata.ScrubSteps;
@@ -133,5 +134,16 @@ final class CutCommands implements ChunkserverCommands {
   public CompletionStage<ScrubSteps.Digests> digests(
       ReplicaId target, CopysetKey copyset, long comparison, long ticket) {
     return unlessCut(() -> chunkservers.digests(target, copyset, comparison, ticket));
+  }
+
+  @Override
+  public CompletionStage<Void> writeMetadataCopy(
+      ReplicaId target, Authority authority, CopyPiece piece) {
+    return unlessCut(() -> chunkservers.writeMetadataCopy(target, authority, piece));
+  }
+
+  @Override
+  public CompletionStage<CopyPiece> readMetadataCopy(ReplicaId target, int index) {
+    return unlessCut(() -> chunkservers.readMetadataCopy(target, index));
   }
 }

@@ -15,6 +15,7 @@ import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.DiskCopies.CopyPiece;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.Lineage.Origin;
 import io.kurve.core.metadata.ScrubSteps;
@@ -63,6 +64,7 @@ final class FakeChunkservers implements ChunkserverCommands {
   CompletableFuture<Boolean> chunkListsArrive = CompletableFuture.completedFuture(true);
 
   final FakeScrub scrub = new FakeScrub();
+  final FakeMetadataCopies copies = new FakeMetadataCopies();
 
   private final EventLoop loop;
   private MdsTerm highestTerm = new MdsTerm(0);
@@ -437,5 +439,23 @@ final class FakeChunkservers implements ChunkserverCommands {
         target,
         new Authority(highestTerm, 0, 0),
         () -> scrub.digests(target, copyset(copyset.id()), comparison));
+  }
+
+  @Override
+  public CompletionStage<Void> writeMetadataCopy(
+      ReplicaId target, Authority authority, CopyPiece piece) {
+    return answer(
+        target,
+        authority,
+        () -> {
+          copies.write(target.store(), piece);
+          return null;
+        });
+  }
+
+  @Override
+  public CompletionStage<CopyPiece> readMetadataCopy(ReplicaId target, int index) {
+    return answer(
+        target, new Authority(highestTerm, 0, 0), () -> copies.read(target.store(), index));
   }
 }

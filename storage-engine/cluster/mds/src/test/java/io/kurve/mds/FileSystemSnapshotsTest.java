@@ -136,7 +136,9 @@ class FileSystemSnapshotsTest extends FileSystemFixture {
     cluster.importMetadata(before);
     cluster.run(Duration.ofSeconds(4));
     cluster.until(() ->
-        persist(() -> cluster.mds.services().recovery().recover(Set.of())).waitsFor().isEmpty());
+        persist(() -> cluster.mds.services().recovery().recover(Set.of(), true))
+            .waitsFor()
+            .isEmpty());
     cluster.run(A_WHILE.multipliedBy(2));
 
     assertThat(server.pinsOf(web)).containsOnlyKeys(pin);

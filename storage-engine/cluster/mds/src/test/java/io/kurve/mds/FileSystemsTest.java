@@ -572,7 +572,9 @@ class FileSystemsTest {
     importInto(copy);
     cluster.run(Duration.ofSeconds(4));
     cluster.until(() ->
-        persist(() -> cluster.mds.services().recovery().recover(Set.of())).waitsFor().isEmpty());
+        persist(() -> cluster.mds.services().recovery().recover(Set.of(), true))
+            .waitsFor()
+            .isEmpty());
   }
 
   private void importInto(MetadataCopy copy) {

@@ -39,22 +39,22 @@ class FormatUpgradeTest {
   @Test
   void theFormatRisesOnlyOnRequestAndReachesTheChunkservers() {
     cluster.bootstrap(3, 4); // As an MDS does that is always started with --bootstrap.
-    assertThat(cluster.await(formats().format())).isEqualTo(new ClusterFormat(1, 3));
+    assertThat(cluster.await(formats().format())).isEqualTo(new ClusterFormat(1, 4));
     assertThat(cluster.await(cluster.heartbeat(cluster.disk(1))).format()).isEqualTo(1);
 
-    assertThat(cluster.await(formats().upgradeFormat(3))).isEqualTo(new ClusterFormat(3, 3));
+    assertThat(cluster.await(formats().upgradeFormat(4))).isEqualTo(new ClusterFormat(4, 4));
     cluster.stop(cluster.disk(3));
     cluster.killMdsAndRestart();
 
-    assertThat(cluster.await(formats().upgradeFormat(3))).isEqualTo(new ClusterFormat(3, 3));
-    assertThat(cluster.await(cluster.heartbeat(cluster.disk(1))).format()).isEqualTo(3);
+    assertThat(cluster.await(formats().upgradeFormat(4))).isEqualTo(new ClusterFormat(4, 4));
+    assertThat(cluster.await(cluster.heartbeat(cluster.disk(1))).format()).isEqualTo(4);
   }
 
   @Test
   void aLowerOrUnknownFormatIsRefused() {
-    assertThat(cluster.refusal(formats().upgradeFormat(4)).code())
+    assertThat(cluster.refusal(formats().upgradeFormat(5)).code())
         .isEqualTo(ErrorCode.INVALID_ARGUMENT);
-    cluster.await(formats().upgradeFormat(3));
+    cluster.await(formats().upgradeFormat(4));
     assertThat(cluster.refusal(formats().upgradeFormat(1)).code())
         .isEqualTo(ErrorCode.INVALID_ARGUMENT);
   }
@@ -63,7 +63,7 @@ class FormatUpgradeTest {
   void rule50ADiskWithOlderSoftwarePreventsTheUpgrade() {
     restartWithFormat(cluster.disk(2), 1);
 
-    KurveException refusal = cluster.refusal(formats().upgradeFormat(3));
+    KurveException refusal = cluster.refusal(formats().upgradeFormat(4));
 
     assertThat(refusal.code()).isEqualTo(ErrorCode.REFUSED);
     assertThat(refusal.text()).contains("disk-2", "older software");
@@ -79,7 +79,7 @@ class FormatUpgradeTest {
     cluster.stop(disk);
     cluster.await(cluster.register(disk));
 
-    assertThat(cluster.refusal(formats().upgradeFormat(3)).text())
+    assertThat(cluster.refusal(formats().upgradeFormat(4)).text())
         .contains("disk-2", "not reported");
   }
 
@@ -87,18 +87,18 @@ class FormatUpgradeTest {
   void anAbsentDiskMustReturnOrBeRemoved() {
     cluster.stop(cluster.disk(3));
     cluster.killMdsAndRestart();
-    assertThat(cluster.refusal(formats().upgradeFormat(3)).cure())
+    assertThat(cluster.refusal(formats().upgradeFormat(4)).cure())
         .contains("kurve disk remove disk-3");
 
     cluster.await(
         cluster.mds.services().maintenance().removeDisk(cluster.disk(3).id.orElseThrow()));
 
-    assertThat(cluster.await(formats().upgradeFormat(3)).version()).isEqualTo(3);
+    assertThat(cluster.await(formats().upgradeFormat(4)).version()).isEqualTo(4);
   }
 
   @Test
   void rule50OlderSoftwareIsKeptOutAfterTheUpgradeUntilItIsReplaced() {
-    cluster.await(formats().upgradeFormat(3));
+    cluster.await(formats().upgradeFormat(4));
     TestCluster.Disk disk = cluster.disk(2);
 
     restartWithFormat(disk, 1);
@@ -109,7 +109,7 @@ class FormatUpgradeTest {
         .extracting(Reason::code)
         .containsExactly("SOFTWARE_OUTDATED");
 
-    restartWithFormat(disk, 3);
+    restartWithFormat(disk, 4);
 
     assertThat(disk.unconfirmed).isEmpty();
     assertThat(reasons()).isEmpty();
@@ -134,7 +134,7 @@ class FormatUpgradeTest {
   @Test
   void anUpgradeToFormat2SucceedsAndLowersNothing() {
     assertThat(cluster.await(formats().upgradeFormat(2)).version()).isEqualTo(2);
-    cluster.await(formats().upgradeFormat(3));
-    assertThat(cluster.await(formats().upgradeFormat(2)).version()).isEqualTo(3);
+    cluster.await(formats().upgradeFormat(4));
+    assertThat(cluster.await(formats().upgradeFormat(2)).version()).isEqualTo(4);
   }
 }

@@ -415,7 +415,7 @@ class PoolsTest {
     cluster.run(Duration.ofSeconds(10));
     cluster.importMetadata(copy);
     // The MDS first raises its term above those that the disks have seen, and is elected again.
-    assertThat(cluster.refusal(cluster.mds.services().recovery().recover(Set.of())).code())
+    assertThat(cluster.refusal(cluster.mds.services().recovery().recover(Set.of(), true)).code())
         .isEqualTo(ErrorCode.NOT_LEADER);
     // Without this disk the copysets of its pool have no leader, so the recovery waits.
     Disk disk = cluster.disk(4);
@@ -427,7 +427,7 @@ class PoolsTest {
     Disk stranger = admin.addDisk("nvme", "", 512);
     cluster.run(Duration.ofSeconds(2));
 
-    assertThat(cluster.await(cluster.mds.services().recovery().recover(Set.of())).waitsFor())
+    assertThat(cluster.await(cluster.mds.services().recovery().recover(Set.of(), true)).waitsFor())
         .isPresent();
     assertThat(disk.unconfirmed.orElseThrow()).contains("start it with --pool ssd");
     assertThat(stranger.unconfirmed.orElseThrow()).contains("pool nvme does not exist");
@@ -450,11 +450,11 @@ class PoolsTest {
     cluster.importMetadata(copy);
     disk.labels = DiskLabels.DEFAULT;
     cluster.restart(disk);
-    assertThat(code(cluster.mds.services().recovery().recover(Set.of())))
+    assertThat(code(cluster.mds.services().recovery().recover(Set.of(), true)))
         .isEqualTo(ErrorCode.NOT_LEADER);
     cluster.run(Duration.ofSeconds(20));
 
-    assertThat(cluster.await(cluster.mds.services().recovery().recover(Set.of())).waitsFor())
+    assertThat(cluster.await(cluster.mds.services().recovery().recover(Set.of(), true)).waitsFor())
         .get(STRING)
         .contains("--pool", "disk-4", "(pool default)", "disk-5", "(pool ssd)");
 

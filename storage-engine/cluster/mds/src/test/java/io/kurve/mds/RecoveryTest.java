@@ -155,7 +155,7 @@ class RecoveryTest {
   /** Begins a recovery that has to wait for something. */
   private void order(ChunkserverId... lost) {
     CompletableFuture<Progress> order =
-        cluster.mds.services().recovery().recover(Set.of(lost)).toCompletableFuture();
+        cluster.mds.services().recovery().recover(Set.of(lost), true).toCompletableFuture();
     cluster.until(order::isDone);
     cluster.run(Duration.ofSeconds(10));
     assertThat(codes()).containsExactly("METASTORE_RECOVERING");
@@ -316,11 +316,12 @@ class RecoveryTest {
     cluster.stop(late);
     goBackTo(copy);
 
-    assertThat(cluster.refusal(cluster.mds.services().recovery().recover(Set.of())).code())
+    assertThat(cluster.refusal(cluster.mds.services().recovery().recover(Set.of(), true)).code())
         .isEqualTo(ErrorCode.UNAVAILABLE);
     assertThat(
             cluster
-                .refusal(cluster.mds.services().recovery().recover(Set.of(late.id.orElseThrow())))
+                .refusal(
+                    cluster.mds.services().recovery().recover(Set.of(late.id.orElseThrow()), true))
                 .code())
         .isEqualTo(ErrorCode.UNAVAILABLE);
 
@@ -337,7 +338,7 @@ class RecoveryTest {
     cluster.stop(silent);
     goBackTo(copy);
     cluster.run(UNTIL_OFFLINE);
-    assertThat(cluster.refusal(cluster.mds.services().recovery().recover(Set.of())).text())
+    assertThat(cluster.refusal(cluster.mds.services().recovery().recover(Set.of(), true)).text())
         .contains("disk-3");
     ChunkserverId lost = silent.id.orElseThrow();
     assertThat(
@@ -347,7 +348,7 @@ class RecoveryTest {
                         .mds
                         .services()
                         .recovery()
-                        .recover(Set.of(lost, cluster.disk(1).id.orElseThrow())))
+                        .recover(Set.of(lost, cluster.disk(1).id.orElseThrow()), true))
                 .text())
         .contains("disk-1")
         .contains("is not lost");

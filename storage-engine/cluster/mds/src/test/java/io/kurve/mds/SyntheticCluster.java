@@ -318,7 +318,7 @@ final class SyntheticCluster {
                     CompletableFuture.completedStage(contents((CopysetKey) arguments[1]));
                 case "grant" ->
                     grant((CopysetKey) arguments[2], (ChunkserverCommands.Grant) arguments[3]);
-                case "purgeVolume", "createCopyset", "changeMembership" ->
+                case "purgeVolume", "createCopyset", "changeMembership", "writeMetadataCopy" ->
                     CompletableFuture.completedStage(null);
                 default ->
                     CompletableFuture.failedStage(

@@ -19,6 +19,7 @@ import io.kurve.core.metadata.ChunkserverRegistry.HeartbeatReply;
 import io.kurve.core.metadata.ChunkserverRegistry.Registration;
 import io.kurve.core.metadata.ChunkserverReport;
 import io.kurve.core.metadata.ClusterFormat;
+import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterRecovery.Progress;
 import io.kurve.core.metadata.DiskLabels;
 import io.kurve.core.metadata.HostAndPort;
@@ -230,10 +231,14 @@ final class TestCluster {
   }
 
   void startMds() {
+    replaceMds().start();
+  }
+
+  Mds replaceMds() {
     session = store.connect();
     commands = new CutCommands(chunkservers);
     mds = newMds();
-    mds.start();
+    return mds;
   }
 
   MetadataCopy exportMetadata() {
@@ -244,7 +249,7 @@ final class TestCluster {
   Progress recoverMetadata(ChunkserverId... lost) {
     for (int i = 0; i < 100; i++) {
       CompletableFuture<Progress> answer =
-          mds.services().recovery().recover(Set.of(lost)).toCompletableFuture();
+          mds.services().recovery().recover(Set.of(lost), true).toCompletableFuture();
       until(answer::isDone);
       if (answer.isCompletedExceptionally()) {
         assertThat(((KurveException) answer.exceptionNow()).code())
@@ -334,7 +339,7 @@ final class TestCluster {
                 disk.server,
                 "disk-" + disk.store.value().getLeastSignificantBits(),
                 capacity(disk),
-                disk.seen,
+                seenBy(disk),
                 Map.copyOf(disk.durable),
                 disk.labels))
         .whenComplete((registration, failure) -> {
@@ -409,13 +414,17 @@ final class TestCluster {
     return new ChunkserverReport(
         disk.replica(),
         disk.start(),
-        disk.seen,
+        seenBy(disk),
         capacity(disk),
         disk.failure,
         reports,
         disk.outOfService,
         disk.rebuiltBytes,
         disk.writeLatency);
+  }
+
+  private ChunkserverReport.Seen seenBy(Disk disk) {
+    return disk.seen.withCopyRevision(chunkservers.copies.revisionOn(disk.store));
   }
 
   private List<ReplicaId> caughtUp(FakeChunkservers.FakeCopyset copyset, Disk disk) {
@@ -488,6 +497,14 @@ final class TestCluster {
             ? failure.getCause()
             : failure;
     return cause instanceof KurveException known ? Optional.of(known.code()) : Optional.empty();
+  }
+
+  ClusterStatus status() {
+    return await(mds.services().inspection().status());
+  }
+
+  void awaitCurrentCopies() {
+    until(() -> status().metadataCopies().current());
   }
 
   Volume create(String name, long bytes) {

@@ -1,5 +1,6 @@
 package io.kurve.simulation;
 
+import io.kurve.chunkserver.service.MetadataCopyService;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
@@ -7,6 +8,7 @@ import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.DiskCopies.CopyPiece;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.ScrubSteps;
 import io.kurve.core.metadata.SnapshotStep;
@@ -149,6 +151,33 @@ record RemoteCommands(SimCluster cluster, SimProcess from) implements Chunkserve
         target,
         "digests " + copyset,
         endpoint -> endpoint.digests(target, copyset, comparison, ticket));
+  }
+
+  @Override
+  public CompletionStage<Void> writeMetadataCopy(
+      ReplicaId target, Authority authority, CopyPiece piece) {
+    return askCopies(
+        target,
+        "write copy " + piece.header().revision(),
+        copies -> copies.write(authority, piece));
+  }
+
+  @Override
+  public CompletionStage<CopyPiece> readMetadataCopy(ReplicaId target, int index) {
+    return askCopies(target, "read copy", copies -> copies.read(index));
+  }
+
+  private <T> CompletionStage<T> askCopies(
+      ReplicaId target, String what, Function<MetadataCopyService, CompletionStage<T>> call) {
+    SimChunkserver to = cluster.chunkserver(target.store());
+    return cluster
+        .network()
+        .ask(
+            from,
+            to.process(),
+            SimNetwork.Kind.DOUBLED,
+            what,
+            () -> call.apply(to.copies(target.store())));
   }
 
   private <T> CompletionStage<T> ask(

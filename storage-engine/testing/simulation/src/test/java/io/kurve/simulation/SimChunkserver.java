@@ -8,6 +8,7 @@ import io.kurve.chunkserver.service.CopysetReplica;
 import io.kurve.chunkserver.service.Copysets;
 import io.kurve.chunkserver.service.DataService;
 import io.kurve.chunkserver.service.MdsCommands;
+import io.kurve.chunkserver.service.MetadataCopyService;
 import io.kurve.chunkserver.service.ReplicaEndpoint;
 import io.kurve.chunkserver.service.ServiceLimits;
 import io.kurve.chunkserver.service.ServiceMetrics;
@@ -227,6 +228,14 @@ final class SimChunkserver {
     return storeId;
   }
 
+  MetadataCopyService copies(StoreId wanted) {
+    Life now = life;
+    if (now == null || !wanted.equals(storeId)) {
+      throw SimCluster.notRunning();
+    }
+    return now.copies;
+  }
+
   /** What runs now, once the store is confirmed. */
   Optional<Life> running() {
     Life now = life;
@@ -256,6 +265,7 @@ final class SimChunkserver {
     private final SlotStore slots;
     private final StoreStart start;
     private final StoreMemory memory;
+    private final MetadataCopyService copies;
     private final ChunkserverRegistry registry;
     private @Nullable Copysets copysets;
     private @Nullable DataHandler data;
@@ -268,6 +278,7 @@ final class SimChunkserver {
       this.slots = adapters.slots(chunks);
       this.start = StoreStart.of(chunks.generation(), ++starts);
       this.memory = new StoreMemory(chunks);
+      this.copies = new MetadataCopyService(chunks, memory, loop);
       this.registry = cluster.registryFor(process);
       register();
     }

@@ -252,12 +252,13 @@ class SnapshotCommandsTest extends CommandLineFixture {
   void theFormatRisesOnceAllDisksSupportIt() throws IOException {
     snapshots.format = new ClusterFormat(1, 1);
     assertThat(exitOf("cluster upgrade")).isEqualTo(8);
-    snapshots.format = new ClusterFormat(1, 3);
+    snapshots.format = new ClusterFormat(1, 4);
+    assertThat(ok("cluster status")).contains("NO_METADATA_COPY");
     assertThat(ok("cluster status")).contains("format: 1 (`kurve cluster upgrade --cluster ");
 
-    assertThat(ok("cluster upgrade")).contains("raised from 1 to 3");
-    assertThat(ok("cluster upgrade")).contains("has format 3 already");
+    assertThat(ok("cluster upgrade")).contains("raised from 1 to 4");
+    assertThat(ok("cluster upgrade")).contains("has format 4 already");
     ok("cluster status -o json");
-    assertThat(json().get("format").asInt()).isEqualTo(3);
+    assertThat(json().get("format").asInt()).isEqualTo(4);
   }
 }

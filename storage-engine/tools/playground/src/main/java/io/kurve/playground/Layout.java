@@ -28,6 +28,7 @@ import java.util.stream.Stream;
  *   D/lock                       held by the command that changes something
  *   D/destroying                 its removal has begun
  *   D/born                       the cluster has been made: never again
+ *   D/from-disks                 a recovery is pending; the ids of lost disks, one a line
  *   D/attachments                "volume host" a line: what up attaches again
  *   D/attachments.lock           held while that is changed
  *   D/mounts, D/mounts.lock      the same for file systems
@@ -127,6 +128,10 @@ public record Layout(Path directory) {
   /** Where the file system of a new playground is mounted. */
   public Path shared() {
     return directory.resolve(PlaygroundMounts.EXAMPLE);
+  }
+
+  Path recoveryFile() {
+    return directory.resolve("from-disks");
   }
 
   Path mounts() {

@@ -166,6 +166,7 @@ public final class Playground {
     hosts.await();
     metaserver.await();
     awaitHealth(failures);
+    PlaygroundRecovery.finish(layout);
     boolean isNew = !Files.exists(layout.attachments());
     createVolume();
     attachAgain();

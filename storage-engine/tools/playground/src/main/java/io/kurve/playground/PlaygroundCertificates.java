@@ -50,13 +50,19 @@ final class PlaygroundCertificates {
       // The certificates were removed. That must not turn TLS off.
       return Optional.of(setMode(TlsMode.REQUIRED, now));
     }
+    if (wanted.isEmpty()
+        && PlaygroundRecovery.isPending(layout)
+        && Files.exists(layout.masterKeys())) {
+      // Encrypted volumes open only while TLS is required.
+      return Optional.of(setMode(TlsMode.REQUIRED, now));
+    }
     TlsSetting setting = wanted.orElse(TlsSetting.OFF);
     if (setting == TlsSetting.OFF && !Files.exists(layout.tls())) {
       return Optional.empty();
     }
     // Only now: a second key under the name of a lost one would hide the loss.
     MasterKeyFolder keys = new MasterKeyFolder(layout.masterKeys());
-    if (!keys.list().containsKey(MASTER_KEY)) {
+    if (!PlaygroundRecovery.isPending(layout) && !keys.list().containsKey(MASTER_KEY)) {
       keys.create(MASTER_KEY);
     }
     boolean hasServed = Files.exists(layout.bootstrappedFile());

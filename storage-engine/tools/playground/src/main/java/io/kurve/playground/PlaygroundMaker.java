@@ -79,11 +79,32 @@ public final class PlaygroundMaker {
     this.progress = progress;
   }
 
+  Optional<Settings> find(Wanted wanted) {
+    return Settings.read(layout.directory()).map(made -> refuseOther(made, wanted));
+  }
+
+  /** The disks decide what they know, and the command line decides the rest. */
+  Settings settingsFor(SurvivingDisks disks, Wanted wanted) {
+    Settings settings =
+        settings(
+            disks.cluster(),
+            wanted
+                .volumeBytes()
+                .map(bytes -> rounded(bytes, "--size"))
+                .orElse(DEFAULT_VOLUME_BYTES),
+            disks.diskBytes(),
+            shape(wanted, disks.disksOfDefaultPool(), disks.topology()),
+            wanted);
+    refuseLongPath(settings.hosts());
+    return refuseOther(settings, wanted);
+  }
+
   public Settings findOrMake(Wanted wanted) throws IOException {
-    Optional<Settings> found = Settings.read(layout.directory());
+    Optional<Settings> found = find(wanted);
     if (found.isPresent()) {
-      return refuseOther(found.get(), wanted);
+      return found.get();
     }
+    refuseEarlierDisks();
     DiskSpace space = DiskSpace.at(layout.directory());
     Settings settings = settings(wanted, space);
     refuseLongPath(settings.hosts());
@@ -91,9 +112,9 @@ public final class PlaygroundMaker {
     space.require(settings.disks(), settings.diskBytes());
     Files.createDirectories(layout.directory());
     try (PlaygroundLock _ = PlaygroundLock.take(layout)) {
-      Optional<Settings> meanwhile = Settings.read(layout.directory());
+      Optional<Settings> meanwhile = find(wanted);
       if (meanwhile.isPresent()) {
-        return refuseOther(meanwhile.get(), wanted);
+        return meanwhile.get();
       }
       progress.accept("creating a playground in " + layout.directory() + " ...");
       Files.deleteIfExists(layout.destroyingFile());
@@ -211,25 +232,11 @@ public final class PlaygroundMaker {
 
   private Settings settings(Wanted wanted, DiskSpace space) {
     int disks = wanted.disks().orElse(DEFAULT_DISKS);
-    int hosts = wanted.hosts().orElse(1);
     if (disks < 3 || disks > 9) {
       throw invalid("--disks is " + disks, "three replicas need 3 to 9 disks");
     }
-    if (hosts < 1 || hosts > 9) {
-      throw invalid("--hosts is " + hosts, "give 1 to 9");
-    }
-    int copysets = wanted.metadata().copysets().orElse(DEFAULT_COPYSETS);
-    if (copysets < 1 || copysets > MAXIMUM_COPYSETS) {
-      throw invalid("--copysets is " + copysets, "give 1 to " + MAXIMUM_COPYSETS);
-    }
     Settings.Shape shape =
-        new Settings.Shape(
-            disks,
-            hosts,
-            mds(wanted.metadata()),
-            wanted.metadata().etcd(),
-            wanted.grace().map(PlaygroundMaker::seconds).orElse(Settings.Shape.USUAL_GRACE_SECONDS),
-            Topology.checked(wanted.zones(), wanted.pools(), disks));
+        shape(wanted, disks, Topology.checked(wanted.zones(), wanted.pools(), disks));
     long diskBytes =
         wanted
             .diskBytes()
@@ -243,8 +250,16 @@ public final class PlaygroundMaker {
               + new ByteSize(MAXIMUM_DISK_BYTES).toHuman());
     }
     long volumeBytes = volumeBytes(wanted.volumeBytes(), new ByteSize(diskBytes), shape);
+    return settings(new ClusterId(UUID.randomUUID()), volumeBytes, diskBytes, shape, wanted);
+  }
+
+  private static Settings settings(
+      ClusterId cluster, long volumeBytes, long diskBytes, Settings.Shape shape, Wanted wanted) {
+    int copysets = wanted.metadata().copysets().orElse(DEFAULT_COPYSETS);
+    if (copysets < 1 || copysets > MAXIMUM_COPYSETS) {
+      throw invalid("--copysets is " + copysets, "give 1 to " + MAXIMUM_COPYSETS);
+    }
     int ports = Roles.ports(shape);
-    ClusterId cluster = new ClusterId(UUID.randomUUID());
     int basePort;
     if (wanted.basePort().isPresent()) {
       basePort = wanted.basePort().get();
@@ -256,6 +271,20 @@ public final class PlaygroundMaker {
       basePort = Ports.free(ports, cluster.value().hashCode());
     }
     return new Settings(cluster, volumeBytes, diskBytes, shape, copysets, basePort);
+  }
+
+  private static Settings.Shape shape(Wanted wanted, int disks, Topology topology) {
+    int hosts = wanted.hosts().orElse(1);
+    if (hosts < 1 || hosts > 9) {
+      throw invalid("--hosts is " + hosts, "give 1 to 9");
+    }
+    return new Settings.Shape(
+        disks,
+        hosts,
+        mds(wanted.metadata()),
+        wanted.metadata().etcd(),
+        wanted.grace().map(PlaygroundMaker::seconds).orElse(Settings.Shape.USUAL_GRACE_SECONDS),
+        topology);
   }
 
   /** Large enough for the volume, a clone of the volume, and a measurement. */
@@ -372,6 +401,19 @@ public final class PlaygroundMaker {
     return new KurveException(ErrorCode.INVALID_ARGUMENT, what, cure);
   }
 
+  private void refuseEarlierDisks() throws IOException {
+    // Another command may have just made a playground here.
+    if (!SurvivingDisks.names(layout).isEmpty()
+        && !Files.exists(Settings.file(layout.directory()))) {
+      throw new KurveException(
+          ErrorCode.ALREADY_EXISTS,
+          layout.directory() + " holds the disks of an earlier playground",
+          "recover that playground with `kurve playground up --from-disks --dir "
+              + ShellWord.of(layout.directory())
+              + "`, or name another folder with --dir");
+    }
+  }
+
   private void refuseStrangersFolder() throws IOException {
     if (!Files.exists(layout.directory())) {
       return;
@@ -406,7 +448,7 @@ public final class PlaygroundMaker {
   /** Makes what else is needed before a process can start, as far as it is missing. */
   static void complete(Layout layout, Settings settings) throws IOException {
     if (!Files.exists(layout.keyFile())) {
-      if (Files.exists(layout.bootstrappedFile())) {
+      if (Files.exists(layout.bootstrappedFile()) && !PlaygroundRecovery.isPending(layout)) {
         throw new KurveException(
             ErrorCode.NOT_FOUND,
             "the key of the cluster, " + layout.keyFile() + ", is gone",

@@ -124,6 +124,14 @@ public final class PlaygroundMounts {
     }
   }
 
+  /** For a playground that has lost its list of mounts. */
+  static void rememberExample(Layout layout, String host) throws IOException {
+    if (Machine.noDevices().isEmpty()) {
+      new Attachments(layout.mounts())
+          .put(key(layout.shared().toString()), String.join(" ", host, EXAMPLE, "rw"));
+    }
+  }
+
   /** A mount that fails is reported, and does not keep the playground from starting. */
   void mountAgain() throws IOException {
     for (Map.Entry<String, String> entry : wanted.read().entrySet()) {

@@ -34,7 +34,9 @@ final class ServerArguments {
             "--port", Integer.toString(address.port()),
             "--metrics-port", Integer.toString(metrics.port()),
             "--grace", settings.shape().graceSeconds() + "s"));
-    if (!Files.exists(layout.bootstrappedFile())) {
+    List<String> recovery = PlaygroundRecovery.mdsArguments(layout);
+    arguments.addAll(recovery);
+    if (recovery.isEmpty() && !Files.exists(layout.bootstrappedFile())) {
       arguments.addAll(
           List.of(
               "--bootstrap",

@@ -8,6 +8,7 @@ import io.kurve.core.id.MdsTerm;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.log.Membership;
+import io.kurve.core.metadata.DiskCopies.CopyPiece;
 import io.kurve.core.security.WrappedKey;
 import java.util.List;
 import java.util.Optional;
@@ -174,6 +175,20 @@ public interface ChunkserverCommands {
   /** Ends when the replica has applied the mark. NOT_FOUND if the ticket is void. */
   default CompletionStage<ScrubSteps.Digests> digests(
       ReplicaId target, CopysetKey copyset, long comparison, long ticket) {
+    return unsupported(target);
+  }
+
+  /** Takes the pieces in order. The last piece durably replaces the disk's copy of the metadata. */
+  default CompletionStage<Void> writeMetadataCopy(
+      ReplicaId target, Authority authority, CopyPiece piece) {
+    return unsupported(target);
+  }
+
+  /**
+   * Also served before the store is confirmed. NOT_FOUND if there is no such piece, and BAD_STORE
+   * if the piece is damaged.
+   */
+  default CompletionStage<CopyPiece> readMetadataCopy(ReplicaId target, int index) {
     return unsupported(target);
   }
 

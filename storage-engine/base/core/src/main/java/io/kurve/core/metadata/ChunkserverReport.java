@@ -72,9 +72,37 @@ public record ChunkserverReport(
    */
   public record OutOfService(CopysetKey copyset, String why, boolean needsMove) {}
 
-  /** Persisted by the chunkserver; an MDS that knows less than this serves nothing. */
+  /**
+   * Persisted by the chunkserver; an MDS that knows less than this serves nothing.
+   *
+   * @param copyRevision of the disk's copy of the metadata; 0 if the disk has none
+   */
   public record Seen(
-      MdsTerm term, long metastoreRevision, long highestId, AttachmentId highestAttachment) {}
+      MdsTerm term,
+      long metastoreRevision,
+      long highestId,
+      AttachmentId highestAttachment,
+      long copyRevision) {
+    /** Without a copy of the metadata. */
+    public Seen(
+        MdsTerm term, long metastoreRevision, long highestId, AttachmentId highestAttachment) {
+      this(term, metastoreRevision, highestId, highestAttachment, 0);
+    }
+
+    public Seen withCopyRevision(long revision) {
+      return new Seen(term, metastoreRevision, highestId, highestAttachment, revision);
+    }
+
+    /** The higher of each number. */
+    public Seen raisedBy(Seen other) {
+      return new Seen(
+          new MdsTerm(Math.max(term.value(), other.term.value())),
+          Math.max(metastoreRevision, other.metastoreRevision),
+          Math.max(highestId, other.highestId),
+          new AttachmentId(Math.max(highestAttachment.value(), other.highestAttachment.value())),
+          Math.max(copyRevision, other.copyRevision));
+    }
+  }
 
   /**
    * @param format the newest {@link ClusterFormat} that the chunkserver's software can read

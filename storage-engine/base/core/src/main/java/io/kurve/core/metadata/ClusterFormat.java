@@ -37,5 +37,8 @@ public record ClusterFormat(int version, int supported) {
   /** Also keeps nodes from the attachments of other roles. */
   public static final int WITH_RESTRICTED_ATTACHMENTS = 3;
 
-  public static final int NEWEST = WITH_DENSE_EXTENTS;
+  /** The disks keep copies of the metadata. */
+  public static final int WITH_METADATA_COPIES = 4;
+
+  public static final int NEWEST = WITH_METADATA_COPIES;
 }

@@ -6,6 +6,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.MdsTerm;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.DiskCopies.CopyStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +57,22 @@ public interface ClusterInspection {
   record Reason(String code, String object, String text, String cure) {}
 
   record ClusterStatus(
-      ClusterId cluster, Health health, List<Reason> reasons, long capacityBytes, long usedBytes) {}
+      ClusterId cluster,
+      Health health,
+      List<Reason> reasons,
+      long capacityBytes,
+      long usedBytes,
+      CopyStatus metadataCopies) {
+    /** Without copies of the metadata. */
+    public ClusterStatus(
+        ClusterId cluster,
+        Health health,
+        List<Reason> reasons,
+        long capacityBytes,
+        long usedBytes) {
+      this(cluster, health, reasons, capacityBytes, usedBytes, CopyStatus.NONE);
+    }
+  }
 
   enum DiskState {
     ONLINE,

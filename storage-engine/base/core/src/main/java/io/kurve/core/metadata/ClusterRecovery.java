@@ -22,6 +22,14 @@ public interface ClusterRecovery {
   CompletionStage<Progress> recover(Set<ChunkserverId> lost);
 
   /**
+   * @param acceptLoss continue although a disk has a newer copy of the metadata, which is then
+   *     overwritten
+   */
+  default CompletionStage<Progress> recover(Set<ChunkserverId> lost, boolean acceptLoss) {
+    return recover(lost);
+  }
+
+  /**
    * Has copysets that lost the majority of their disks for good go on with the one replica that is
    * left of each, in a new generation. What only the others had is lost then, also when they come
    * back.

@@ -13,6 +13,7 @@ import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverCommands.Authority;
 import io.kurve.core.metadata.ChunkserverCommands.Grant;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.DiskCopies.CopyPiece;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.ScrubSteps;
@@ -34,7 +35,9 @@ import io.kurve.protocol.v1.MarkRequest;
 import io.kurve.protocol.v1.PrepareComparisonRequest;
 import io.kurve.protocol.v1.PurgeReplicaRequest;
 import io.kurve.protocol.v1.PurgeVolumeRequest;
+import io.kurve.protocol.v1.ReadMetadataCopyRequest;
 import io.kurve.protocol.v1.SucceedRequest;
+import io.kurve.protocol.v1.WriteMetadataCopyRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -255,6 +258,28 @@ public final class ChunkserverCommandsClient implements ChunkserverCommands, Aut
             .setCopyset(PlaceMessages.copyset(copyset))
             .setComparison(comparison)
             .setTicket(ticket)
+            .build());
+  }
+
+  @Override
+  public CompletionStage<Void> writeMetadataCopy(
+      ReplicaId target, Authority authority, CopyPiece piece) {
+    return ChunkserverServices.WRITE_METADATA_COPY.call(
+        channelTo(target),
+        WriteMetadataCopyRequest.newBuilder()
+            .setTarget(PlaceMessages.replica(target))
+            .setAuthority(ChunkserverMessages.authority(authority))
+            .setPiece(ChunkserverMessages.copyPiece(piece))
+            .build());
+  }
+
+  @Override
+  public CompletionStage<CopyPiece> readMetadataCopy(ReplicaId target, int index) {
+    return ChunkserverServices.READ_METADATA_COPY.call(
+        channelTo(target),
+        ReadMetadataCopyRequest.newBuilder()
+            .setTarget(PlaceMessages.replica(target))
+            .setIndex(index)
             .build());
   }
 

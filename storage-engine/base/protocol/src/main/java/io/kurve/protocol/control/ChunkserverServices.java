@@ -4,6 +4,7 @@ import io.grpc.ServerServiceDefinition;
 import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.DiskCopies.CopyPiece;
 import io.kurve.core.metadata.ScrubSteps;
 import io.kurve.core.metadata.VolumeUsage;
 import io.kurve.protocol.convert.ChunkserverMessages;
@@ -25,10 +26,12 @@ import io.kurve.protocol.v1.MarkRequest;
 import io.kurve.protocol.v1.PrepareComparisonRequest;
 import io.kurve.protocol.v1.PurgeReplicaRequest;
 import io.kurve.protocol.v1.PurgeVolumeRequest;
+import io.kurve.protocol.v1.ReadMetadataCopyRequest;
 import io.kurve.protocol.v1.SnapshotStepReply;
 import io.kurve.protocol.v1.SnapshotStepRequest;
 import io.kurve.protocol.v1.SucceedRequest;
 import io.kurve.protocol.v1.VerifyRequest;
+import io.kurve.protocol.v1.WriteMetadataCopyRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -203,6 +206,24 @@ public record ChunkserverServices(ChunkserverCommands commands) implements Contr
           ScrubStepMessages::digests,
           ScrubStepMessages::digests);
 
+  static final Rpc<ChunkserverCommands, WriteMetadataCopyRequest, Void> WRITE_METADATA_COPY =
+      Rpc.withoutResult(
+          ChunkserverCommandsGrpc.getWriteMetadataCopyMethod(),
+          (service, request) ->
+              service.writeMetadataCopy(
+                  PlaceMessages.replica(request.getTarget()),
+                  ChunkserverMessages.authority(request.getAuthority()),
+                  ChunkserverMessages.copyPiece(request.getPiece())));
+
+  static final Rpc<ChunkserverCommands, ReadMetadataCopyRequest, CopyPiece> READ_METADATA_COPY =
+      Rpc.of(
+          ChunkserverCommandsGrpc.getReadMetadataCopyMethod(),
+          (service, request) ->
+              service.readMetadataCopy(
+                  PlaceMessages.replica(request.getTarget()), request.getIndex()),
+          ChunkserverMessages::copyPiece,
+          ChunkserverMessages::copyPiece);
+
   @Override
   public String name() {
     return "chunkserver";
@@ -227,6 +248,8 @@ public record ChunkserverServices(ChunkserverCommands commands) implements Contr
             VERIFY,
             PREPARE_COMPARISON,
             MARK,
-            DIGESTS));
+            DIGESTS,
+            WRITE_METADATA_COPY,
+            READ_METADATA_COPY));
   }
 }

@@ -37,4 +37,22 @@ public record MdsServices(
   public String name() {
     return "MDS";
   }
+
+  public MdsServices with(ChunkserverRegistry otherRegistry, ClusterInspection otherInspection) {
+    return new MdsServices(
+        metadata,
+        volumes,
+        otherRegistry,
+        otherInspection,
+        recovery,
+        maintenance,
+        provisioning,
+        fileSystems,
+        metaservers,
+        snapshots,
+        scrubbing,
+        formatUpgrade,
+        pools,
+        spaceUsage);
+  }
 }

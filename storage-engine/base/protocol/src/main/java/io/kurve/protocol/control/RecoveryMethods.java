@@ -20,16 +20,23 @@ record RecoveryMethods(Caller mds) implements ClusterRecovery {
           ClusterRecoveryGrpc.getRecoverMethod(),
           (service, request) ->
               service.recover(
-                  request.getLostList().stream().map(Ids::chunkserver).collect(Collectors.toSet())),
+                  request.getLostList().stream().map(Ids::chunkserver).collect(Collectors.toSet()),
+                  request.getAcceptLoss()),
           InspectionMessages::recovery,
           InspectionMessages::recovery);
 
   @Override
   public CompletionStage<Progress> recover(Set<ChunkserverId> lost) {
+    return recover(lost, false);
+  }
+
+  @Override
+  public CompletionStage<Progress> recover(Set<ChunkserverId> lost, boolean acceptLoss) {
     return RECOVER.call(
         mds,
         RecoverRequest.newBuilder()
             .addAllLost(lost.stream().map(ChunkserverId::value).sorted().toList())
+            .setAcceptLoss(acceptLoss)
             .build());
   }
 

@@ -2,6 +2,7 @@ package io.kurve.protocol.convert;
 
 import static io.kurve.protocol.convert.Ids.checked;
 
+import com.google.protobuf.ByteString;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkId;
@@ -30,6 +31,9 @@ import io.kurve.core.metadata.ChunkserverReport.OutOfService;
 import io.kurve.core.metadata.ChunkserverReport.Seen;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.DiskCopies.CopyHeader;
+import io.kurve.core.metadata.DiskCopies.CopyPiece;
+import io.kurve.core.metastore.Bytes;
 import io.kurve.protocol.v1.AuthorityRecord;
 import io.kurve.protocol.v1.CapacityRecord;
 import io.kurve.protocol.v1.ContentsRecord;
@@ -38,6 +42,7 @@ import io.kurve.protocol.v1.DurableIndex;
 import io.kurve.protocol.v1.GrantRequest;
 import io.kurve.protocol.v1.HeartbeatAnswer;
 import io.kurve.protocol.v1.HeartbeatRequest;
+import io.kurve.protocol.v1.MetadataCopyPiece;
 import io.kurve.protocol.v1.OutOfServiceRecord;
 import io.kurve.protocol.v1.PermitEraseRequest;
 import io.kurve.protocol.v1.RegisterReply;
@@ -166,6 +171,7 @@ public final class ChunkserverMessages {
         .setMetastoreRevision(seen.metastoreRevision())
         .setHighestId(seen.highestId())
         .setHighestAttachmentId(seen.highestAttachment().value())
+        .setCopyRevision(seen.copyRevision())
         .build();
   }
 
@@ -174,7 +180,8 @@ public final class ChunkserverMessages {
         new MdsTerm(record.getMdsTerm()),
         record.getMetastoreRevision(),
         record.getHighestId(),
-        new AttachmentId(record.getHighestAttachmentId()));
+        new AttachmentId(record.getHighestAttachmentId()),
+        record.getCopyRevision());
   }
 
   private static CapacityRecord capacity(Capacity capacity) {
@@ -463,5 +470,26 @@ public final class ChunkserverMessages {
   static ChunkAddress chunk(ContentsRecord.Chunk chunk) {
     return new ChunkAddress(
         new VolumeId(chunk.getVolumeId()), chunk.getIndex(), new ChunkId(chunk.getChunkId()));
+  }
+
+  public static MetadataCopyPiece copyPiece(CopyPiece piece) {
+    return MetadataCopyPiece.newBuilder()
+        .setRevision(piece.header().revision())
+        .setTotalBytes(piece.header().bytes())
+        .setChecksum(piece.header().checksum())
+        .setIndex(piece.index())
+        .setData(ByteString.copyFrom(piece.data().view()))
+        .build();
+  }
+
+  public static CopyPiece copyPiece(MetadataCopyPiece piece) {
+    try {
+      return new CopyPiece(
+          new CopyHeader(piece.getRevision(), piece.getTotalBytes(), piece.getChecksum()),
+          piece.getIndex(),
+          Bytes.copyOf(piece.getData().asReadOnlyByteBuffer()));
+    } catch (IllegalArgumentException invalid) {
+      throw new BadMessage(String.valueOf(invalid.getMessage()));
+    }
   }
 }

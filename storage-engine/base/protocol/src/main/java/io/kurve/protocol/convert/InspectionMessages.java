@@ -12,6 +12,7 @@ import io.kurve.core.metadata.ClusterInspection.Health;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.ClusterRecovery.Losses;
 import io.kurve.core.metadata.ClusterRecovery.Progress;
+import io.kurve.core.metadata.DiskCopies.CopyStatus;
 import io.kurve.protocol.v1.DiskRecord;
 import io.kurve.protocol.v1.LeaderReply;
 import io.kurve.protocol.v1.LossesRecord;
@@ -42,6 +43,8 @@ public final class InspectionMessages {
         .addAllReasons(status.reasons().stream().map(InspectionMessages::reason).toList())
         .setCapacityBytes(status.capacityBytes())
         .setUsedBytes(status.usedBytes())
+        .setMetadataCopies(status.metadataCopies().disks())
+        .setMetadataCopiesCurrent(status.metadataCopies().current())
         .build();
   }
 
@@ -81,7 +84,8 @@ public final class InspectionMessages {
         health(reply.getHealth()),
         reply.getReasonsList().stream().map(InspectionMessages::reason).toList(),
         reply.getCapacityBytes(),
-        reply.getUsedBytes());
+        reply.getUsedBytes(),
+        new CopyStatus(reply.getMetadataCopies(), reply.getMetadataCopiesCurrent()));
   }
 
   public static DiskRecord disk(DiskInfo disk) {

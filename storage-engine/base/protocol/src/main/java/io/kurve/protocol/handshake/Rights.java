@@ -127,7 +127,8 @@ public final class Rights {
         .grpc("ChunkserverCommands", Role.MDS)
         .allow("CreateCopyset Grant PurgeVolume ChunksOf Contents Succeed", EnumSet.of(MDS))
         .allow("ChangeMembership PurgeReplica SnapshotStep ChangedBlocks Usage", EnumSet.of(MDS))
-        .allow("Verify PrepareComparison Mark Digests", EnumSet.of(MDS));
+        .allow("Verify PrepareComparison Mark Digests", EnumSet.of(MDS))
+        .allow("WriteMetadataCopy ReadMetadataCopy", EnumSet.of(MDS));
     table.grpc("DiskAgent", Role.CLI).allow("Disks Format Wipe Mark Unmark Fingerprint", admins());
     table.grpc("VolumeHost", Role.CLI).allow("Attach Detach List Info Resize", admins(NODE));
     table.grpc("Mounts", Role.CLI).allow("Mount Unmount List Warmup", admins(NODE));

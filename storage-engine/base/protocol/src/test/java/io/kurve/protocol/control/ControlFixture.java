@@ -1,6 +1,8 @@
 package io.kurve.protocol.control;
 
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.StoreGeneration;
+import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.protocol.handshake.ClusterKey;
 import io.kurve.protocol.handshake.Identity;
@@ -9,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -76,5 +79,19 @@ abstract class ControlFixture {
       }
       throw failed;
     }
+  }
+
+  /** The MDS's client of a chunkserver that records its calls. */
+  ChunkserverCommands commandsTo(RecordedCalls server) {
+    Identity store = Identity.ofStore(Samples.CLUSTER, key, Samples.STORE, new StoreGeneration(1));
+    ControlServer chunkserver =
+        opened(
+            ControlServer.start(
+                ANY_PORT,
+                store,
+                new ChunkserverServices(server.service(ChunkserverCommands.class))));
+    return opened(
+        new ChunkserverCommandsClient(
+            _ -> Optional.of(chunkserver.address()), identity(Role.MDS), Duration.ofSeconds(20)));
   }
 }

@@ -11,7 +11,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.MessageLite;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.ChunkId;
-import io.kurve.core.id.StoreGeneration;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.ChunkserverRegistry.DamagedStore;
 import io.kurve.core.metadata.ClusterInspection.Reason;
@@ -30,7 +29,6 @@ import io.kurve.protocol.convert.BadMessage;
 import io.kurve.protocol.convert.ChunkserverMessages;
 import io.kurve.protocol.convert.ScrubMessages;
 import io.kurve.protocol.convert.ScrubStepMessages;
-import io.kurve.protocol.handshake.Identity;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.protocol.v1.ChangeScrubPolicyRequest;
 import io.kurve.protocol.v1.VerifyRequest;
@@ -108,19 +106,7 @@ class ScrubCallsTest extends ControlFixture {
 
   @Test
   void stepsCrossTheWireUnchanged() throws Exception {
-    Identity store = Identity.ofStore(Samples.CLUSTER, key, Samples.STORE, new StoreGeneration(1));
-    ControlServer chunkserver =
-        opened(
-            ControlServer.start(
-                ANY_PORT,
-                store,
-                new ChunkserverServices(server.service(ChunkserverCommands.class))));
-    ChunkserverCommands commands =
-        opened(
-            new ChunkserverCommandsClient(
-                _ -> Optional.of(chunkserver.address()),
-                identity(Role.MDS),
-                Duration.ofSeconds(20)));
+    ChunkserverCommands commands = commandsTo(server);
 
     server.assertCall(
         VERIFIED,

@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.server;
 
+import io.kurve.chunkserver.service.MetadataCopyService;
 import io.kurve.chunkserver.service.RequestTraces;
 import io.kurve.chunkserver.service.ServiceMetrics;
 import io.kurve.chunkserver.store.DiskContent;
@@ -67,7 +68,8 @@ public final class Chunkserver implements AutoCloseable {
   private final StoreMemory memory;
   private final Pools pools;
   private final PeerTransport transport = new PeerTransport();
-  private final Endpoints endpoints = new Endpoints();
+  private final MetadataCopyService copies;
+  private final Endpoints endpoints;
   private final DataServer dataServer;
   private final ControlServer controlServer;
   private final ObservabilityServer observability;
@@ -108,6 +110,8 @@ public final class Chunkserver implements AutoCloseable {
         Identity.ofStore(config.cluster(), credentials, storeId, store.chunks().generation());
     registry.register(new TlsMetrics(identity::tlsState));
     this.pools = new Pools(faults);
+    this.copies = new MetadataCopyService(store.chunks(), memory, pools.checkpoints());
+    this.endpoints = new Endpoints(copies);
     ChunkserverConfig.Ports ports = config.ports();
     this.dataServer =
         DataServer.start(
@@ -332,6 +336,7 @@ public final class Chunkserver implements AutoCloseable {
       controlServer.close();
       dataServer.close();
       observability.close();
+      copies.close();
       pools.close();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

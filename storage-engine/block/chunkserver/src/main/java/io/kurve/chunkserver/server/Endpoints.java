@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.server;
 
+import io.kurve.chunkserver.service.MetadataCopyService;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
 import io.kurve.core.data.ReplicaMessages.BlockDigests;
@@ -24,6 +25,7 @@ import io.kurve.core.log.Membership;
 import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ChunkserverCommands;
 import io.kurve.core.metadata.CopysetContents;
+import io.kurve.core.metadata.DiskCopies.CopyPiece;
 import io.kurve.core.metadata.Lineage;
 import io.kurve.core.metadata.ScrubSteps;
 import io.kurve.core.metadata.SnapshotStep;
@@ -47,6 +49,12 @@ final class Endpoints implements DataHandler, ReplicaService, ChunkserverCommand
   record Services(DataHandler data, ReplicaService replicas, ChunkserverCommands commands) {}
 
   private final AtomicReference<@Nullable Services> services = new AtomicReference<>();
+
+  private final MetadataCopyService copies;
+
+  Endpoints(MetadataCopyService copies) {
+    this.copies = copies;
+  }
 
   void open(Services running) {
     services.set(running);
@@ -208,5 +216,17 @@ final class Endpoints implements DataHandler, ReplicaService, ChunkserverCommand
   public CompletionStage<ScrubSteps.Digests> digests(
       ReplicaId target, CopysetKey copyset, long comparison, long ticket) {
     return call(open -> open.commands().digests(target, copyset, comparison, ticket));
+  }
+
+  @Override
+  public CompletionStage<Void> writeMetadataCopy(
+      ReplicaId target, Authority authority, CopyPiece piece) {
+    return call(_ -> copies.write(authority, piece));
+  }
+
+  /** The exception to "not yet": an MDS without metadata can confirm no store. */
+  @Override
+  public CompletionStage<CopyPiece> readMetadataCopy(ReplicaId target, int index) {
+    return copies.read(index);
   }
 }

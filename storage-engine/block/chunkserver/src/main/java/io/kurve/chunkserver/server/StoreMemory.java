@@ -134,7 +134,7 @@ public final class StoreMemory implements SeenNumbers {
   public Seen seen() {
     lock.lock();
     try {
-      return seen(known);
+      return seen(known).withCopyRevision(store.metadataCopyRevision());
     } finally {
       lock.unlock();
     }

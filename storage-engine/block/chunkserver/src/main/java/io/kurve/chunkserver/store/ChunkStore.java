@@ -65,13 +65,14 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
   private final DeviceReader device;
   private final SlotAllocator allocator;
   private final DirtySlots dirty = new DirtySlots();
+  private final MetadataCopyStore copies = new MetadataCopyStore(this);
 
   /** Changes only during the start. */
   private int damagedHeaders;
 
   /**
    * Guards the areas and the two fields below it. Held over the I/O of a checkpoint, but not over
-   * the sync of all data. Data calls and allocate never take it.
+   * the sync of all data. Data calls never take it, and allocate only on a full disk.
    */
   private final ReentrantLock checkpointLock = new ReentrantLock();
 
@@ -136,7 +137,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     cacheIsInherited = !found.closedCleanly();
     newest = chosen;
     long generation = found.generation() + 1;
-    List<Slot> inUse = slotsOf(controls().values());
+    List<Slot> inUse = slotsOf(chosen.image().controls().values());
     inUse.forEach(slot -> held.set(slot.number()));
     allocator = new SlotAllocator(layout.slotCount(), generation, inUse);
     try {
@@ -263,13 +264,26 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
 
   @Override
   public Map<CopysetKey, CopysetControl> controls() {
-    return Collections.unmodifiableNavigableMap(newest.image().controls());
+    return Collections.unmodifiableNavigableMap(newest.image().copysets());
+  }
+
+  public MetadataCopyStore copies() {
+    return copies;
+  }
+
+  Optional<StoredCopy> metadataCopy() {
+    return StoredCopy.in(newest.image());
+  }
+
+  /** Zero if the store has no copy of the metadata. */
+  public long metadataCopyRevision() {
+    return metadataCopy().map(copy -> copy.header().revision()).orElse(0L);
   }
 
   @Override
   public Slot allocate(ChunkAddress address, CopysetKey copyset) throws NoFreeSlot {
     requireAlive();
-    SlotAllocator.Taken taken = allocator.take();
+    SlotAllocator.Taken taken = take(copyset);
     Slot slot = new Slot(taken.number(), taken.generation(), address, copyset);
     try {
       table.reset(slot);
@@ -278,6 +292,17 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
       throw halt("can't write the header and checksums of " + slot + " to " + disk.name(), e);
     }
     return slot;
+  }
+
+  private SlotAllocator.Taken take(CopysetKey owner) throws NoFreeSlot {
+    try {
+      return allocator.take(owner);
+    } catch (NoFreeSlot full) {
+      if (owner.equals(StoredCopy.OWNER)) {
+        throw full;
+      }
+      return copies.yieldSlot(allocator, owner);
+    }
   }
 
   @Override
@@ -562,7 +587,7 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
   /** Moves {@link #held} from the newest checkpoint to the one with these changes. */
   private void hold(List<CopysetControl> changed, Set<CopysetKey> removed) {
     Stream.concat(removed.stream(), changed.stream().map(CopysetControl::copyset))
-        .flatMap(copyset -> Stream.ofNullable(controls().get(copyset)))
+        .flatMap(copyset -> Stream.ofNullable(newest.image().controls().get(copyset)))
         .forEach(replaced -> replaced.slots().forEach(slot -> held.clear(slot.number())));
     changed.forEach(control -> control.slots().forEach(slot -> held.set(slot.number())));
   }

@@ -58,6 +58,11 @@ record ControlImage(
   private static final int SLOT_BYTES = 48;
   private static final int KIND_DATA = 1;
 
+  /** Without the entry of the {@link StoredCopy}. */
+  NavigableMap<CopysetKey, CopysetControl> copysets() {
+    return controls.headMap(StoredCopy.OWNER, false);
+  }
+
   /** Of the payload. */
   long payloadBytes() {
     long bytes = 0;

@@ -2,6 +2,7 @@ package io.kurve.chunkserver.store;
 
 import io.kurve.chunkserver.store.SlotStore.NoFreeSlot;
 import io.kurve.chunkserver.store.SlotStore.Slot;
+import io.kurve.core.id.CopysetKey;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
@@ -44,8 +45,8 @@ final class SlotAllocator {
     free.set(0, slotCount);
     generations = new AtomicLongArray(slotCount);
     generationBase = Math.multiplyExact(storeGeneration, 1L << 32);
-    used = inUse.size();
     for (Slot slot : inUse) {
+      used += counted(slot.copyset());
       free.clear(slot.number());
       generations.set(slot.number(), slot.generation());
     }
@@ -53,7 +54,12 @@ final class SlotAllocator {
 
   record Taken(int number, long generation) {}
 
-  Taken take() throws NoFreeSlot {
+  /** A copy of the metadata lies in the disk's reserve, so its slots do not count as used. */
+  private static int counted(CopysetKey owner) {
+    return owner.equals(StoredCopy.OWNER) ? 0 : 1;
+  }
+
+  Taken take(CopysetKey owner) throws NoFreeSlot {
     lock.lock();
     try {
       int number = free.nextSetBit(searchFrom);
@@ -64,7 +70,7 @@ final class SlotAllocator {
       }
       free.clear(number);
       searchFrom = number + 1;
-      used++;
+      used += counted(owner);
       long generation = generationBase + nextCounter;
       nextCounter++;
       generations.set(number, generation);
@@ -103,7 +109,7 @@ final class SlotAllocator {
         generations.set(slot.number(), NOBODY);
         free.set(slot.number());
         searchFrom = Math.min(searchFrom, slot.number());
-        used--;
+        used -= counted(slot.copyset());
       }
     } finally {
       lock.unlock();

@@ -89,7 +89,7 @@ public interface SlotStore {
   /** How many bytes the control states of all copysets may take together. */
   long controlCapacityBytes();
 
-  /** In use, or freed and waiting for a checkpoint. */
+  /** In use by copysets, or freed and waiting for a checkpoint. */
   int slotsUsed();
 
   /** Each checksum must already be that of its block. */

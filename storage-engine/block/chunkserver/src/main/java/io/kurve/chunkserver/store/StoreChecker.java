@@ -7,6 +7,7 @@ import io.kurve.core.disk.Disk;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.unit.Geometry;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -63,6 +64,7 @@ public final class StoreChecker {
     checkSuperblocks();
     checkControlAreas();
     inspection.slots().forEach(this::checkSlot);
+    inspection.metadataCopy().ifPresent(this::checkMetadataCopy);
     long slots = inspection.slots().size();
     long metadataBytes =
         2L * Page.BYTES
@@ -119,6 +121,18 @@ public final class StoreChecker {
                 "control area " + spare,
                 why + "; checkpoint " + inspection.checkpoint().sequence() + " is intact",
                 RESTART));
+  }
+
+  private void checkMetadataCopy(StoredCopy copy) {
+    try {
+      var _ = StoreInspector.readMetadataCopy(disk, layout, copy);
+    } catch (IOException damaged) {
+      add(
+          Code.METADATA_COPY_DAMAGED,
+          "metadata copy",
+          String.valueOf(damaged.getMessage()),
+          "start the chunkserver: the MDS replaces the copies that it relies on every hour");
+    }
   }
 
   private void checkSlot(Slot slot) {

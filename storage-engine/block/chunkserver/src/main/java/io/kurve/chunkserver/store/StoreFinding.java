@@ -16,6 +16,7 @@ public record StoreFinding(Code code, String object, String text, String cure) {
     HEADER_DAMAGED,
     CHECKSUM_ENTRY_DAMAGED,
     BLOCK_DAMAGED,
-    LOG_DAMAGED
+    LOG_DAMAGED,
+    METADATA_COPY_DAMAGED
   }
 }

@@ -5,6 +5,7 @@ import io.kurve.core.id.CopysetKey;
 import io.kurve.core.log.LogPosition;
 import io.kurve.core.log.Membership;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What a stopped store says of itself.
@@ -12,7 +13,7 @@ import java.util.List;
  * @param name of the disk
  * @param closedCleanly otherwise the next start replays the WAL, and what is newer than the
  *     checkpoint may not fit together until then
- * @param slots in use by the newest checkpoint, by number
+ * @param slots in use by the copysets of the newest checkpoint, by number
  */
 public record StoreInspection(
     String name,
@@ -21,7 +22,8 @@ public record StoreInspection(
     boolean closedCleanly,
     List<SuperblockSummary> superblocks,
     Checkpoint checkpoint,
-    List<Slot> slots) {
+    List<Slot> slots,
+    Optional<StoredCopy> metadataCopy) {
 
   /** Who the store is. */
   public record Identification(

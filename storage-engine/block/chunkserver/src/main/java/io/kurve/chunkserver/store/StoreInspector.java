@@ -10,6 +10,10 @@ import io.kurve.chunkserver.store.Superblock.Copy;
 import io.kurve.core.disk.Disk;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metastore.Bytes;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
@@ -33,9 +37,9 @@ public final class StoreInspector {
             image.storeGeneration(),
             image.payloadBytes(),
             areas.capacityBytes(),
-            image.controls().values().stream().map(StoreInspector::summary).toList());
+            image.copysets().values().stream().map(StoreInspector::summary).toList());
     List<Slot> slots =
-        image.controls().values().stream()
+        image.copysets().values().stream()
             .flatMap(control -> control.slots().stream())
             .sorted(Comparator.comparingInt(Slot::number))
             .toList();
@@ -50,7 +54,28 @@ public final class StoreInspector {
         superblock.closedCleanly(),
         Superblocks.read(disk).stream().map(StoreInspector::summary).toList(),
         checkpoint,
-        slots);
+        slots,
+        StoredCopy.in(image));
+  }
+
+  /**
+   * The pieces of the store's copy of the metadata.
+   *
+   * @throws IOException also if the copy is damaged
+   */
+  public static List<Bytes> readMetadataCopy(Disk disk, StoreLayout layout, StoredCopy copy)
+      throws IOException {
+    List<Bytes> pieces = new ArrayList<>();
+    for (int index = 0; index < copy.header().pieces(); index++) {
+      ByteBuffer piece = ByteBuffer.allocate(copy.header().bytesOfPiece(index));
+      disk.read(
+          layout.blockOffset(copy.slotOf(index).number(), StoredCopy.firstBlockOf(index)), piece);
+      pieces.add(Bytes.copyOf(piece.flip()));
+    }
+    if (!copy.header().describes(pieces)) {
+      throw new IOException("the copy does not match its checksum");
+    }
+    return pieces;
   }
 
   private static SuperblockSummary summary(Copy copy) {

@@ -123,11 +123,11 @@ final class SuperblockTest {
   void aNewerVersionIsABadStoreThatNamesBothVersions() throws IOException {
     ByteBuffer page = ByteBuffer.allocate(Page.BYTES);
     disk.read(0, page);
-    page.putInt(8, 4);
+    page.putInt(8, 5);
     Page.seal(page.clear());
     disk.write(0, page);
     disk.sync();
-    refused(() -> open(disk), ErrorCode.BAD_STORE, "format version 4", "versions up to 3");
+    refused(() -> open(disk), ErrorCode.BAD_STORE, "format version 5", "versions up to 4");
   }
 
   @Test

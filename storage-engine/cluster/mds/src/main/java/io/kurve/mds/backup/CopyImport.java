@@ -12,12 +12,16 @@ import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.cluster.RevisionsRecord;
 import io.kurve.mds.record.Keys;
 import io.kurve.mds.record.RecordCodec;
+import io.kurve.mds.record.StoredRecord;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 
 /**
  * Writes a copy into an empty store.
@@ -40,7 +44,10 @@ public final class CopyImport {
   private final MetaStore store;
   private final MetadataCopy copy;
 
-  private CopyImport(MetaStore store, MetadataCopy copy) {
+  private final Map<String, StoredRecord> replacements = new TreeMap<>();
+
+  private CopyImport(MetaStore store, MetadataCopy copy, List<StoredRecord> replacing) {
+    replacing.forEach(record -> replacements.put(record.key(), record));
     this.store = store;
     this.copy = copy;
   }
@@ -50,7 +57,23 @@ public final class CopyImport {
    * that broke off is begun anew by the next one.
    */
   public static CompletionStage<Void> run(MetaStore store, MetadataCopy copy) {
-    return new CopyImport(store, copy).run();
+    return run(store, copy, List.of());
+  }
+
+  /**
+   * @param replacing these records are written in addition, or in place of the copy's
+   */
+  public static CompletionStage<Void> run(
+      MetaStore store, MetadataCopy copy, List<StoredRecord> replacing) {
+    return new CopyImport(store, copy, replacing).run();
+  }
+
+  /**
+   * Whether an import or a bootstrap is complete. Ends with UNAVAILABLE if the store does not
+   * answer.
+   */
+  public static CompletionStage<Boolean> holdsCluster(MetaStore store) {
+    return answered(store.get(Keys.CLUSTER)).thenApply(Optional::isPresent);
   }
 
   private CompletionStage<Void> run() {
@@ -110,7 +133,12 @@ public final class CopyImport {
     List<List<Transaction.Write>> batches = new ArrayList<>();
     List<Transaction.Write> batch = new ArrayList<>();
     long bytes = 0;
-    for (Iterator<Encoded> all = copy.encoded().iterator(); all.hasNext(); ) {
+    Stream<Encoded> records =
+        Stream.concat(
+            copy.encoded().filter(record -> !replacements.containsKey(record.key())),
+            replacements.values().stream()
+                .map(record -> new Encoded(record.key(), RecordCodec.encode(record))));
+    for (Iterator<Encoded> all = records.iterator(); all.hasNext(); ) {
       Encoded record = all.next();
       if (record.key().equals(Keys.CLUSTER) || record.key().equals(Keys.REVISIONS)) {
         continue;
@@ -137,7 +165,8 @@ public final class CopyImport {
   }
 
   private CompletionStage<Void> finish(long marked, ClusterRecord cluster) {
-    RevisionsRecord revisions = copy.revisions().continuedFrom(copy.revision());
+    StoredRecord revisions =
+        replacements.getOrDefault(Keys.REVISIONS, copy.revisions().continuedFrom(copy.revision()));
     return commit(
             onlyThis(marked),
             List.of(

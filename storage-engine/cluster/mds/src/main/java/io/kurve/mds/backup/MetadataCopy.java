@@ -19,11 +19,13 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Enumeration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -84,6 +86,13 @@ public record MetadataCopy(long revision, Instant made, List<StoredRecord> recor
     return encoded().filter(record -> record.key().startsWith(prefix)).count();
   }
 
+  /** Without the segments, which are most of a large copy. */
+  public Stream<StoredRecord> recordsExceptSegments(RecordCodec codec) {
+    return encoded()
+        .filter(record -> !record.key().startsWith(Keys.SEGMENTS))
+        .map(record -> codec.decode(record.key(), record.value()));
+  }
+
   Stream<Encoded> encoded() {
     return records instanceof EncodedRecords stored
         ? stored.encoded().stream()
@@ -113,19 +122,56 @@ public record MetadataCopy(long revision, Instant made, List<StoredRecord> recor
 
   public void write(OutputStream target) throws IOException {
     CheckedOutputStream out = new CheckedOutputStream(target, new CRC32C());
-    RecordWriter head = new RecordWriter().plain(MAGIC).i32(VERSION).i64(revision).instant(made);
-    out.write(head.i32(records.size()).toBytes());
+    out.write(encodeHead(revision, made, records.size()));
     for (Iterator<Encoded> all = encoded().iterator(); all.hasNext(); ) {
       Encoded record = all.next();
-      out.write(new RecordWriter().text(record.key()).bytes(record.value().toArray()).toBytes());
+      out.write(encodeRecord(record.key(), record.value()));
     }
     out.write(new RecordWriter().i32((int) out.getChecksum().getValue()).toBytes());
   }
 
+  static byte[] encodeHead(long revision, Instant made, int records) {
+    return new RecordWriter()
+        .plain(MAGIC)
+        .i32(VERSION)
+        .i64(revision)
+        .instant(made)
+        .i32(records)
+        .toBytes();
+  }
+
+  static byte[] encodeRecord(String key, Bytes value) {
+    return new RecordWriter().text(key).bytes(value.toArray()).toBytes();
+  }
+
+  /** As {@link #read}. */
+  @SuppressWarnings("JdkObsolete") // SequenceInputStream takes only an Enumeration.
+  public static MetadataCopy decode(String name, List<Bytes> pieces, RecordCodec codec) {
+    Iterator<Bytes> left = pieces.iterator();
+    // One piece at a time, because the heap may not hold another copy.
+    Enumeration<InputStream> streams =
+        new Enumeration<>() {
+          @Override
+          public boolean hasMoreElements() {
+            return left.hasNext();
+          }
+
+          @Override
+          public InputStream nextElement() {
+            return new ByteArrayInputStream(left.next().toArray());
+          }
+        };
+    return decode(name, new SequenceInputStream(streams), codec);
+  }
+
   /** As {@link #read}. */
   public static MetadataCopy decode(String name, byte[] file, RecordCodec codec) {
+    return decode(name, new ByteArrayInputStream(file), codec);
+  }
+
+  private static MetadataCopy decode(String name, InputStream memory, RecordCodec codec) {
     try {
-      return read(name, new ByteArrayInputStream(file), codec);
+      return read(name, memory, codec);
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible);
     }

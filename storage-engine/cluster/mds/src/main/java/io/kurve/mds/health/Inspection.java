@@ -10,6 +10,7 @@ import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.unit.Geometry;
+import io.kurve.mds.backup.DiskCopyWriter;
 import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.filesystem.FileSystemFaults;
@@ -96,6 +97,7 @@ public final class Inspection implements ClusterInspection {
       ScrubService scrub,
       ErasePermits erasePermits,
       MasterKeyWatch masterKeys,
+      DiskCopyWriter copies,
       FileSystemFaults fileSystems) {}
 
   @Override
@@ -178,7 +180,8 @@ public final class Inspection implements ClusterInspection {
                             Stream.of(
                                     damage().stream(),
                                     waitingWrites(pools, usage),
-                                    unavailableKeys())
+                                    unavailableKeys(),
+                                    missingCopies())
                                 .flatMap(some -> some)
                                 .toList(),
                             context.ports().store().warnings())
@@ -192,7 +195,8 @@ public final class Inspection implements ClusterInspection {
         health,
         reasons.stream().map(Inspection::inPlainWords).toList(),
         pools.stream().mapToLong(VolumeSpace::capacityBytes).sum(),
-        pools.stream().mapToLong(pool -> detector.usedBytes(pool.pool().layout())).sum());
+        pools.stream().mapToLong(pool -> detector.usedBytes(pool.pool().layout())).sum(),
+        work.copies().status());
   }
 
   private static Reason inPlainWords(Reason reason) {
@@ -221,6 +225,16 @@ public final class Inspection implements ClusterInspection {
                 "master key " + problem.getKey(),
                 problem.getValue().text(),
                 problem.getValue().cure()));
+  }
+
+  private Stream<Reason> missingCopies() {
+    return work.copies().problem().stream()
+        .map(problem ->
+            new Reason(
+                ReasonCode.NO_METADATA_COPY.name(),
+                "metadata store",
+                "a disk lacks a current copy of the metadata: " + problem.text(),
+                problem.cure() + "; until then, back up with `kurve metadata export`"));
   }
 
   private List<Reason> damage() {

@@ -94,6 +94,8 @@ public enum ReasonCode {
   METASTORE_NOT_COMPACTED(Health.DEGRADED),
   /** The metadata store will soon refuse writes. */
   METASTORE_NEAR_QUOTA(Health.DEGRADED),
+  /** A copy of the metadata on the disks has been outdated for five minutes. */
+  NO_METADATA_COPY(Health.DEGRADED),
   /** A disk that has no room for a chunk besides what is kept back. */
   DISK_TOO_SMALL(Health.DEGRADED),
   /** A disk whose room is all in use or promised: no new chunk goes there. */

@@ -1,6 +1,5 @@
 package io.kurve.mds.leadership;
 
-import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.MdsTerm;
 import io.kurve.core.metadata.ChunkserverCommands.Authority;
@@ -52,11 +51,7 @@ public record LeaderContext(
 
   /** What somebody else answers: on the loop, and DEADLINE_EXCEEDED when it takes too long. */
   public <T> CompletionStage<T> soon(CompletionStage<T> answer) {
-    return Timeouts.within(
-        loop(),
-        timings.deadline(),
-        answer.whenCompleteAsync((_, _) -> {}, loop()),
-        () -> new KurveException(ErrorCode.DEADLINE_EXCEEDED, "no answer in time", "try again"));
+    return Timeouts.onLoop(loop(), timings.deadline(), answer);
   }
 
   /** Ends on the loop when the time has passed. */

@@ -1,5 +1,6 @@
 package io.kurve.mds.leadership;
 
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.time.EventLoop;
 import java.time.Duration;
@@ -36,5 +37,15 @@ public final class Timeouts {
               failure == null ? answer.complete(value) : answer.completeExceptionally(failure);
         });
     return answer;
+  }
+
+  /** Ends on the loop with another thread's answer, or with DEADLINE_EXCEEDED. */
+  public static <T> CompletionStage<T> onLoop(
+      EventLoop loop, Duration limit, CompletionStage<T> answer) {
+    return within(
+        loop,
+        limit,
+        answer.whenCompleteAsync((_, _) -> {}, loop),
+        () -> new KurveException(ErrorCode.DEADLINE_EXCEEDED, "no answer in time", "try again"));
   }
 }

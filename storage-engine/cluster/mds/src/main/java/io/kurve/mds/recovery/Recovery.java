@@ -24,6 +24,7 @@ import io.kurve.mds.cluster.RecoveryRecord;
 import io.kurve.mds.cluster.RevisionsRecord;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
+import io.kurve.mds.record.StoredRecord;
 import io.kurve.mds.repair.RepairTable;
 import io.kurve.mds.repair.RetiredRecord;
 import io.kurve.mds.state.Change;
@@ -39,6 +40,7 @@ import io.kurve.mds.volume.Grants;
 import io.kurve.mds.volume.RetentionClockRecord;
 import io.kurve.mds.volume.VolumeTable;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -165,10 +167,10 @@ public final class Recovery {
   // ---- the order
 
   /** See {@link io.kurve.core.metadata.ClusterRecovery}. */
-  public CompletionStage<Progress> recover(Set<ChunkserverId> lost) {
+  public CompletionStage<Progress> recover(Set<ChunkserverId> lost, boolean acceptLoss) {
     return context
         .gate()
-        .write(() -> decide(lost))
+        .write(() -> decide(lost, acceptLoss))
         .thenApply(raised -> {
           if (raised) {
             newTerm.run();
@@ -178,7 +180,7 @@ public final class Recovery {
         });
   }
 
-  private Decision<Boolean> decide(Set<ChunkserverId> lost) {
+  private Decision<Boolean> decide(Set<ChunkserverId> lost, boolean acceptLoss) {
     if (tooLarge != null) {
       throw tooLarge;
     }
@@ -211,7 +213,17 @@ public final class Recovery {
           names(alive) + " is not lost: it has reported to this MDS",
           "omit that disk from --lost");
     }
-    return new Decision<>(raise(given), () -> true);
+    if (behind.diskHasNewerCopy() && !acceptLoss) {
+      throw new KurveException(
+          ErrorCode.REFUSED,
+          "a disk has a newer copy of the metadata, which this recovery would overwrite",
+          "recover from the disks (docs/operate/recover-from-disks.md), or continue with `kurve recover --accept-loss`, which loses the newer names and settings");
+    }
+    return new Decision<>(
+        raise(behind.highest(), volumeTable.retentionClock(), context.now(), given).stream()
+            .<Change>map(Change.Put::new)
+            .toList(),
+        () -> true);
   }
 
   private static KurveException notHeardYet() {
@@ -226,29 +238,27 @@ public final class Recovery {
         .filter(disk -> disk.suspended().isEmpty());
   }
 
-  private static String names(List<ChunkserverRecord> disks) {
+  static String names(List<ChunkserverRecord> disks) {
     return disks.stream()
         .map(disk -> disk.diskName() + " (" + disk.id() + ")")
         .collect(Collectors.joining(", "));
   }
 
-  private List<Change> raise(List<ChunkserverRecord> lost) {
-    Seen seen = behind.highest();
+  /** The records that begin a recovery. */
+  static List<StoredRecord> raise(
+      Seen seen, RetentionClockRecord clock, Instant now, List<ChunkserverRecord> lost) {
     long reached = Math.max(seen.term().value(), seen.metastoreRevision());
     long ids = seen.highestId() + MORE_IDS;
-    RetentionClockRecord clock = volumeTable.retentionClock();
     LOG.warn("recovering the metadata store: raising all counters above {}", seen);
-    List<Change> changes = new ArrayList<>();
-    changes.add(new Change.Put(RevisionsRecord.above(reached)));
-    changes.add(new Change.Put(new IdCounterRecord(IdKind.GENERAL, ids)));
-    changes.add(
-        new Change.Put(
-            new IdCounterRecord(IdKind.ATTACHMENT, seen.highestAttachment().value() + MORE_IDS)));
-    changes.add(new Change.Put(new RecoveryRecord(ids, context.now(), false, List.of())));
-    changes.add(
-        new Change.Put(new RetentionClockRecord(clock.observedMillis(), Optional.of(BIN_IS_OLD))));
-    lost.forEach(disk -> changes.add(new Change.Put(disk.suspendedFor(GIVEN_UP))));
-    return changes;
+    List<StoredRecord> records = new ArrayList<>();
+    records.add(RevisionsRecord.above(reached));
+    records.add(new IdCounterRecord(IdKind.GENERAL, ids));
+    records.add(
+        new IdCounterRecord(IdKind.ATTACHMENT, seen.highestAttachment().value() + MORE_IDS));
+    records.add(new RecoveryRecord(ids, now, false, List.of()));
+    records.add(new RetentionClockRecord(clock.observedMillis(), Optional.of(BIN_IS_OLD)));
+    lost.forEach(disk -> records.add(disk.suspendedFor(GIVEN_UP)));
+    return records;
   }
 
   // ---- what it takes

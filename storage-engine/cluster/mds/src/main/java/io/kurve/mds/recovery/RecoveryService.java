@@ -11,7 +11,12 @@ public record RecoveryService(Recovery metadata, LostMajorities lostMajorities)
     implements ClusterRecovery {
   @Override
   public CompletionStage<Progress> recover(Set<ChunkserverId> lost) {
-    return metadata.recover(lost);
+    return recover(lost, false);
+  }
+
+  @Override
+  public CompletionStage<Progress> recover(Set<ChunkserverId> lost, boolean acceptLoss) {
+    return metadata.recover(lost, acceptLoss);
   }
 
   @Override

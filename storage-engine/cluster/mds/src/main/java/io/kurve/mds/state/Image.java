@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * The contents of the metadata store in memory, as the tables of the features. Only {@link #replay}
@@ -16,6 +17,7 @@ import java.util.Objects;
 public final class Image {
   private final Map<Class<?>, Table> tables = new LinkedHashMap<>();
   private final Map<RecordKind<?>, Table.Handler<?>> handlers = new LinkedHashMap<>();
+  private final Map<Class<?>, Long> changedAt = new LinkedHashMap<>();
   private final RecordCodec codec;
   private long revision;
 
@@ -53,6 +55,7 @@ public final class Image {
     RecordKind<?> kind = change.record().kind();
     Objects.requireNonNull(handlers.get(kind), () -> "no table holds " + kind.type())
         .apply(change, atRevision);
+    changedAt.merge(kind.type(), atRevision, Math::max);
     reached(atRevision);
   }
 
@@ -63,5 +66,14 @@ public final class Image {
 
   public long revision() {
     return revision;
+  }
+
+  /** The revision of the last replayed change to a record of any other type. */
+  public long lastChangeExcept(Set<Class<?>> ignored) {
+    return changedAt.entrySet().stream()
+        .filter(last -> !ignored.contains(last.getKey()))
+        .mapToLong(Map.Entry::getValue)
+        .max()
+        .orElse(0);
   }
 }

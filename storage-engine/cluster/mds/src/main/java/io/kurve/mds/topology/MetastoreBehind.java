@@ -82,19 +82,16 @@ public final class MetastoreBehind {
             context.image().revision(),
             reserved(IdKind.GENERAL),
             new AttachmentId(reserved(IdKind.ATTACHMENT)));
-    for (Seen seen : heard.values()) {
-      highest =
-          new Seen(
-              max(highest.term(), seen.term()),
-              Math.max(highest.metastoreRevision(), seen.metastoreRevision()),
-              Math.max(highest.highestId(), seen.highestId()),
-              max(highest.highestAttachment(), seen.highestAttachment()));
-    }
-    return highest;
+    return heard.values().stream().reduce(highest, Seen::raisedBy);
   }
 
-  private static <T extends Comparable<T>> T max(T a, T b) {
-    return a.compareTo(b) >= 0 ? a : b;
+  /** Whether a disk has reported a copy of the metadata with changes that this store lacks. */
+  public boolean diskHasNewerCopy() {
+    return heard.values().stream()
+        .mapToLong(Seen::copyRevision)
+        .anyMatch(copy ->
+            copy > context.image().revision()
+                || clusterTable.revisions().unknown().stream().anyMatch(gap -> gap.has(copy)));
   }
 
   /**

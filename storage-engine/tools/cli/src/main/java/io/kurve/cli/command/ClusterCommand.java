@@ -9,6 +9,7 @@ import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.Health;
 import io.kurve.core.metadata.ClusterInspection.Reason;
+import io.kurve.core.metadata.DiskCopies.CopyStatus;
 import io.kurve.core.metadata.FormatUpgrade;
 import io.kurve.core.metadata.Maintenance;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
@@ -20,6 +21,7 @@ import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.text.Table;
 import io.kurve.core.unit.ByteSize;
+import io.kurve.core.unit.Count;
 import io.kurve.core.unit.TimeSpan;
 import io.kurve.protocol.handshake.ClusterKey;
 import java.nio.file.Path;
@@ -59,7 +61,8 @@ public final class ClusterCommand {
       Optional<Integer> supportedFormat,
       List<String> versions,
       List<ServerVersion> servers,
-      Optional<TlsView> tls) {}
+      Optional<TlsView> tls,
+      CopyStatus metadataCopies) {}
 
   @Command(
       name = "status",
@@ -112,6 +115,7 @@ public final class ClusterCommand {
         Stream.of(
                 mdsNotices,
                 versions.notice().stream().toList(),
+                formatNotices(format),
                 tls.map(TlsView::notices).orElse(List.of()))
             .flatMap(List::stream)
             .toList();
@@ -131,12 +135,36 @@ public final class ClusterCommand {
                 format.map(ClusterFormat::supported),
                 versions.distinct(),
                 servers,
-                tls),
+                tls,
+                status.metadataCopies()),
             () ->
                 text(health, status, format, versions, tls)
                     + Reasons.table("NOTICE", notices)
                     + versions.table()
                     + hint(status));
+  }
+
+  private static List<Reason> formatNotices(Optional<ClusterFormat> format) {
+    return format
+        .filter(known ->
+            known.version() < ClusterFormat.WITH_METADATA_COPIES
+                && known.supported() >= ClusterFormat.WITH_METADATA_COPIES)
+        .stream()
+        .map(known ->
+            new Reason(
+                "NO_METADATA_COPY",
+                "metadata store",
+                "in format " + known.version() + ", the disks keep no copy of the metadata",
+                "raise the format with `kurve cluster upgrade`, or back up with `kurve metadata export`"))
+        .toList();
+  }
+
+  private static String copiesText(CopyStatus copies) {
+    return copies.disks() == 0
+        ? ""
+        : "metadata copies: on %s, %s%n"
+            .formatted(
+                Count.of(copies.disks(), "disk"), copies.current() ? "current" : "not current yet");
   }
 
   /** The MDS knows nothing of nodes and pods. */
@@ -152,7 +180,7 @@ public final class ClusterCommand {
       name = "upgrade",
       description = {
         "Raises the cluster's format to the newest that this release knows. Snapshots and clones"
-            + " need format 2, and take less space in format 3. I/O continues, and no data moves.",
+            + " need format 2, and take less space in format 3. From format 4, the disks keep copies of the metadata. I/O continues, and no data moves.",
         "This can't be undone: afterwards, releases that don't know the format can't run an MDS or"
             + " a chunkserver in this cluster. Refuses until every disk has reported that it"
             + " supports the format."
@@ -441,6 +469,6 @@ public final class ClusterCommand {
                 format.map(ClusterCommand::formatText).orElse("unknown"),
                 versions.summary(),
                 tls.map(TlsView::summary).orElse("unknown"));
-    return head + Reasons.table("REASON", status.reasons());
+    return head + copiesText(status.metadataCopies()) + Reasons.table("REASON", status.reasons());
   }
 }

@@ -6,11 +6,13 @@ import io.kurve.core.text.ShellWord;
 import io.kurve.core.text.Table;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.linux.posix.MountPoints;
+import io.kurve.mds.MetadataFiles;
 import io.kurve.playground.Layout;
 import io.kurve.playground.Machine;
 import io.kurve.playground.Playground;
 import io.kurve.playground.PlaygroundMaker;
 import io.kurve.playground.PlaygroundMaker.Wanted;
+import io.kurve.playground.PlaygroundRecovery;
 import io.kurve.playground.PlaygroundStatus;
 import io.kurve.playground.PlaygroundStatus.ProcessStatus;
 import io.kurve.playground.Settings;
@@ -28,6 +30,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -152,6 +155,12 @@ public final class PlaygroundCommand implements Callable<Integer> {
     @Nullable Integer basePort;
 
     @Option(
+        names = "--from-disks",
+        description =
+            "recover a playground that has lost its metadata; the folder needs only the files chunkserver-N/disk, and master-keys for encrypted volumes")
+    boolean fromDisks;
+
+    @Option(
         names = {"--yes", "-y"},
         description = "no effect: up never asks for confirmation")
     boolean yes;
@@ -186,22 +195,24 @@ public final class PlaygroundCommand implements Callable<Integer> {
     Playground.Up up;
     try (Closeable _ = Machine.reserve(layout);
         Closeable _ = ifInterrupted()) {
+      Wanted wanted =
+          new Wanted(
+              Optional.ofNullable(shape.size).map(ByteSize::bytes),
+              Optional.ofNullable(shape.diskSize).map(ByteSize::bytes),
+              Optional.ofNullable(shape.disks),
+              Optional.ofNullable(shape.hosts),
+              Optional.ofNullable(shape.basePort),
+              new PlaygroundMaker.Metadata(
+                  Optional.ofNullable(shape.mds), shape.etcd, Optional.ofNullable(shape.copysets)),
+              Optional.ofNullable(shape.grace),
+              Optional.ofNullable(shape.zones),
+              Objects.requireNonNullElse(shape.pools, List.of()));
+      Consumer<String> progress = session.console()::progress;
       Settings settings =
-          new PlaygroundMaker(layout, session.console()::progress)
-              .findOrMake(
-                  new Wanted(
-                      Optional.ofNullable(shape.size).map(ByteSize::bytes),
-                      Optional.ofNullable(shape.diskSize).map(ByteSize::bytes),
-                      Optional.ofNullable(shape.disks),
-                      Optional.ofNullable(shape.hosts),
-                      Optional.ofNullable(shape.basePort),
-                      new PlaygroundMaker.Metadata(
-                          Optional.ofNullable(shape.mds),
-                          shape.etcd,
-                          Optional.ofNullable(shape.copysets)),
-                      Optional.ofNullable(shape.grace),
-                      Optional.ofNullable(shape.zones),
-                      Objects.requireNonNullElse(shape.pools, List.of())));
+          shape.fromDisks
+              ? new PlaygroundRecovery(layout, progress)
+                  .prepare(wanted, MetadataFiles::expectedDisks)
+              : new PlaygroundMaker(layout, progress).findOrMake(wanted);
       up = playground(layout, settings).up(Optional.ofNullable(shape.tls));
     }
     Optional<Path> shared =

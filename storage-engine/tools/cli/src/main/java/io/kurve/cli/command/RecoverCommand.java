@@ -46,6 +46,12 @@ public final class RecoverCommand implements Callable<Integer> {
               + " be repeated. The disk must never come back")
   List<String> lost = List.of();
 
+  @Option(
+      names = "--accept-loss",
+      description =
+          "continue although a disk has a newer copy of the metadata, which is then overwritten")
+  boolean acceptLoss;
+
   public RecoverCommand(Session session) {
     this.session = session;
   }
@@ -81,7 +87,7 @@ public final class RecoverCommand implements Callable<Integer> {
     Optional<String> told = Optional.empty();
     while (true) {
       ClusterRecovery.Progress progress =
-          Connections.await(recovery.recover(disks), VolumeCommand.LIMIT, "the MDS");
+          Connections.await(recovery.recover(disks, acceptLoss), VolumeCommand.LIMIT, "the MDS");
       if (progress.waitsFor().isEmpty()) {
         return progress.findings();
       }

@@ -8,6 +8,7 @@ import io.kurve.chunkserver.store.StoreFinding;
 import io.kurve.chunkserver.store.StoreIdentity;
 import io.kurve.chunkserver.store.StoreInspection;
 import io.kurve.chunkserver.store.StoreInspector;
+import io.kurve.chunkserver.store.StoredCopy;
 import io.kurve.core.disk.Disk;
 import io.kurve.core.disk.FileDisk;
 import io.kurve.core.disk.Preallocation;
@@ -16,6 +17,7 @@ import io.kurve.core.failure.ExitCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
+import io.kurve.core.metadata.DiskCopies.CopyHeader;
 import io.kurve.core.text.Table;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Count;
@@ -28,6 +30,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -75,7 +78,8 @@ public final class StoreCommand {
       int slots,
       int slotsUsed,
       List<String> superblocks,
-      List<CopysetView> copysets) {}
+      List<CopysetView> copysets,
+      Optional<CopyHeader> metadataCopy) {}
 
   record FormatView(String path, String cluster, String store, long sizeBytes) {}
 
@@ -270,7 +274,8 @@ public final class StoreCommand {
                     copyset.membership().voters().stream()
                         .map(replica -> replica.chunkserver().value())
                         .toList()))
-            .toList());
+            .toList(),
+        inspection.metadataCopy().map(StoredCopy::header));
   }
 
   private static String text(StoreInspection inspection) {
@@ -285,6 +290,11 @@ public final class StoreCommand {
             .row("closed cleanly", view.closedCleanly() ? "yes" : "no: its log will be replayed")
             .row("size", new ByteSize(view.sizeBytes()))
             .row("slots", view.slotsUsed() + " of " + view.slots() + " used");
+    view.metadataCopy()
+        .ifPresent(copy ->
+            head.row(
+                "metadata copy",
+                "revision " + copy.revision() + ", " + new ByteSize(copy.bytes()).toHuman()));
     view.superblocks().forEach(superblock -> head.row("superblock", superblock));
     Table copysets = new Table("COPYSET", "TERM", "INDEX", "SLOTS", "STATE");
     view.copysets()

@@ -26,7 +26,11 @@ record Cause(String text, String remedy) {
   static Reason ofCondition(Resource object, Resource condition) {
     String name = object.kind().toLowerCase(Locale.ROOT) + "/" + object.name();
     return quoting(
-            condition.text("/message"), Remedies.ofCondition(condition.text("/reason"), name))
+            condition.text("/message"),
+            Remedies.ofCondition(condition.text("/reason"), name)
+                + (condition.text("/reason").equals("MetastoreLost")
+                    ? Remedies.ofLostMetadata(object, name)
+                    : ""))
         .as(
             condition.text("/reason").replaceAll("(?<=.)([A-Z])", "_$1").toUpperCase(Locale.ROOT),
             name);

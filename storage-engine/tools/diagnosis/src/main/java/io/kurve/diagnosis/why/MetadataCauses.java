@@ -13,6 +13,7 @@ record MetadataCauses(Inventory inventory, Resource cluster) {
   private static final Set<String> NAMED_BY_OPERATOR =
       Set.of(
           "MetastoreLost",
+          "Recovering",
           "EtcdVolumeNotDurable",
           "EtcdSecretUnusable",
           "TooFewNodes",

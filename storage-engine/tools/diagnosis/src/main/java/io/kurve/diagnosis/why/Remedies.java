@@ -1,5 +1,6 @@
 package io.kurve.diagnosis.why;
 
+import io.kurve.core.metadata.ClusterFormat;
 import java.util.regex.Pattern;
 
 /** What to do, by the reason of a condition or by the gRPC status of a call to the CSI driver. */
@@ -56,6 +57,8 @@ final class Remedies {
               "restore the cluster's Secret from your copy (docs/operate/metadata.md)";
           case "MetastoreLost" ->
               "restore the volumes of etcd's members, or a copy of the metadata (docs/operate/metadata.md)";
+          case "Recovering" ->
+              "wait, and start the nodes that are down; for lost disks and nodes, see docs/operate/recover-from-disks.md";
           case "TooFewNodes" ->
               "add nodes, or correct chunkservers.nodeSelector and the placements";
           case "EtcdVolumeNotDurable" ->
@@ -95,5 +98,20 @@ final class Remedies {
           default -> "read the object's conditions and events";
         };
     return remedy + "; see `kubectl describe " + object + "`";
+  }
+
+  /** Continues the remedy for MetastoreLost. Empty if the disks keep no copies. */
+  static String ofLostMetadata(Resource cluster, String object) {
+    String id = cluster.text("/status/clusterId");
+    if (Integer.parseInt(cluster.text("/status/formatVersion", "1"))
+            < ClusterFormat.WITH_METADATA_COPIES
+        || !id.matches("[0-9a-f-]{36}")) {
+      return "";
+    }
+    return cluster.text("/metadata/annotations/kurve.io~1recover-from-disks").equals(id)
+        ? "; to recover from the disks, first remove the earlier order: `kubectl annotate %s kurve.io/recover-from-disks- kurve.io/lost-disks- kurve.io/accept-loss-`"
+            .formatted(object)
+        : "; or recover from the disks: `kubectl annotate --overwrite %s kurve.io/recover-from-disks=%s`"
+            .formatted(object, id);
   }
 }

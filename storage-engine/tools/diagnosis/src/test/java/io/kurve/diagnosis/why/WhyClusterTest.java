@@ -165,6 +165,14 @@ class WhyClusterTest extends KubernetesFixture {
     assertThat(first().code()).isEqualTo("METASTORE_LOST");
     assertThat(first().cure()).startsWith("restore the volumes of etcd");
     assertThat(why().text()).doesNotContain("delete pods");
+
+    String id = "c1c2c3c4-0000-4000-8000-000000000001";
+    change("KurveCluster/kurve", "{status: {formatVersion: 4, clusterId: " + id + "}}");
+    assertThat(first().cure()).contains("kurvecluster/kurve kurve.io/recover-from-disks=" + id);
+    change(
+        "KurveCluster/kurve",
+        "{metadata: {annotations: {kurve.io/recover-from-disks: " + id + "}}}");
+    assertThat(first().cure()).contains("kurve.io/recover-from-disks- ");
   }
 
   @Test

@@ -1,0 +1,122 @@
+package io.kurve.dist.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Real servers recover their metadata from the disks. */
+@Tag("long")
+final class FromDisksIT {
+  private static final int MIB = 1 << 20;
+
+  @TempDir Path folder = Path.of("/");
+
+  @Test
+  void twoOfThreeDisksAndTheMasterKeyBringEverythingBack() throws Exception {
+    try (TestPlayground playground =
+        TestPlayground.up(
+            folder,
+            "--tls",
+            "required",
+            "--size",
+            "16MiB",
+            "--disk-size",
+            "2GiB",
+            "--zones",
+            "3")) {
+      Path mount = playground.directory().resolve("shared");
+      playground.json("volume", "create", "db", "--size", "16MiB", "--master-key", "default");
+      playground.json("volume", "attach", "db");
+      DeviceImage before = written("db");
+      playground.json("snapshot", "create", "db@before");
+      playground.json("fs", "create", "shared", "--size", "32MiB", "--master-key", "default");
+      playground.json("fs", "mount", "shared", mount.toString());
+      awaitCurrentCopies(playground);
+      DeviceImage after = written("db");
+      DeviceImage demo = written("demo");
+      Files.writeString(mount.resolve("file"), "content");
+      playground.kurve("playground", "down").ok();
+
+      Path aside = Files.move(playground.directory(), folder.resolve("aside"));
+      bringBack(aside, playground, "master-keys");
+      bringBack(aside, playground, "chunkserver-1/disk");
+      playground.assertRefused(
+          ExitCode.of(ErrorCode.ALREADY_EXISTS).number(), "--from-disks", "playground", "up");
+      playground.assertRefused(
+          ExitCode.of(ErrorCode.REFUSED).number(),
+          "no majority",
+          "playground",
+          "up",
+          "--from-disks");
+      bringBack(aside, playground, "chunkserver-2/disk");
+      playground.upAgain("--from-disks");
+
+      demo.assertIsOn(Path.of("/dev/kurve/demo"));
+      playground.json("volume", "attach", "db");
+      after.assertIsOn(Path.of("/dev/kurve/db"));
+      playground.json("volume", "create", "earlier", "--from", "db@before");
+      playground.json("volume", "attach", "earlier");
+      before.assertIsOn(Path.of("/dev/kurve/earlier"));
+      assertThat(mount.resolve("file")).hasContent("content");
+      playground.json("fs", "check", "shared");
+      playground.awaitHealth("ok");
+      awaitCurrentCopies(playground);
+    }
+  }
+
+  @Test
+  void aNewEtcdIsFilledWhileTheChunkserversRun() throws Exception {
+    try (TestPlayground playground =
+        TestPlayground.up(
+            folder, "--etcd", "--mds", "2", "--size", "16MiB", "--disk-size", "1GiB")) {
+      Path mount = folder.resolve("files");
+      playground.json("fs", "create", "files", "--size", "32MiB");
+      playground.json("fs", "mount", "files", mount.toString());
+      awaitCurrentCopies(playground);
+      Files.writeString(mount.resolve("file"), "content");
+      playground.json("fs", "unmount", mount.toString());
+      DeviceImage demo = written("demo");
+      playground.json("volume", "detach", "demo");
+      String store = playground.process("etcd-1").get("store").asText();
+      TestPlayground.kill9(
+          List.of(
+              playground.handle("mds-1"), playground.handle("mds-2"), playground.handle("etcd-1")));
+      Shell.run("rm", "-r", store).ok();
+
+      playground.upAgain("--from-disks");
+
+      playground.json("volume", "attach", "demo");
+      demo.assertIsOn(Path.of("/dev/kurve/demo"));
+      playground.json("fs", "mount", "files", mount.toString());
+      assertThat(mount.resolve("file")).hasContent("content");
+      playground.awaitHealth("ok");
+    }
+  }
+
+  private static DeviceImage written(String volume) throws Exception {
+    DeviceImage image = new DeviceImage(16 * MIB);
+    image.write(Path.of("/dev/kurve", volume), 0, MIB);
+    return image;
+  }
+
+  private static void bringBack(Path aside, TestPlayground playground, String name)
+      throws IOException {
+    Path target = playground.directory().resolve(name);
+    Files.createDirectories(target.getParent());
+    Files.move(aside.resolve(name), target);
+  }
+
+  private static void awaitCurrentCopies(TestPlayground playground) throws Exception {
+    Deadline.await(
+        "current copies of the metadata",
+        () -> playground.json("cluster", "status").at("/metadata_copies/current").asBoolean());
+  }
+}

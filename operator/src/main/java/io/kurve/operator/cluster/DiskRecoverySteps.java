@@ -1,0 +1,231 @@
+package io.kurve.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.Pod;
+import io.kurve.core.metadata.ClusterFormat;
+import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
+import io.kurve.core.unit.Count;
+import io.kurve.operator.api.Condition;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.failover.VolumeUsers;
+import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Carries out an order to recover the metadata from the disks. The state is in the cluster's
+ * Secret, where containers read it at each start.
+ *
+ * <pre>
+ *   order    the MDS's options; for the operator's etcd, a higher epoch and the permission to begin
+ *   list     a pass later, the pods that may have started without the order
+ *   restart  those of etcd; once the new members have a majority, those of the MDS
+ *   finish   when the MDS serves: restart the users of volumes, and withdraw the order
+ * </pre>
+ */
+final class DiskRecoverySteps {
+  private static final String CONDITION = "RecoveredFromDisks";
+  private static final String MDS_OPTIONS = "from-disks";
+  private static final String ETCD_EPOCH = "etcd-epoch";
+  private static final String OUTDATED_PODS = "outdated-pods";
+
+  /** Present until the new members of etcd have a majority. */
+  private static final String PREVIOUS_EPOCH = "previous-etcd-epoch";
+
+  /** Present once it is certain that the store was empty, so that the attachments end. */
+  private static final String STORE_WAS_EMPTY = "store-was-empty";
+
+  private static final String RECOVERED_AT = "recovered-at";
+
+  private static final String RECOVERING = "METASTORE_RECOVERING";
+
+  private final Reconciliation reconciliation;
+  private final OperatorContext context;
+  private final ClusterSecret secret;
+  private final Report report;
+  private final RecoveryAnnotations wanted;
+
+  DiskRecoverySteps(Reconciliation reconciliation, ClusterSecret secret, Report report) {
+    this.reconciliation = reconciliation;
+    this.context = reconciliation.context();
+    this.secret = secret;
+    this.report = report;
+    this.wanted =
+        new RecoveryAnnotations(
+            reconciliation.name(),
+            reconciliation.id(),
+            reconciliation.cluster().getMetadata().getAnnotations(),
+            report.earlierReason(CONDITION));
+  }
+
+  /** What to do about an etcd that has lost its data. */
+  String remedy() {
+    return disksKeepCopies()
+        ? wanted.nextStep()
+        : "restore a copy of the metadata (docs/operate/metadata.md)";
+  }
+
+  private boolean disksKeepCopies() {
+    return report.formatVersion != null
+        && report.formatVersion >= ClusterFormat.WITH_METADATA_COPIES;
+  }
+
+  /** Takes the next step. Returns whether a recovery is under way. */
+  boolean advance(Finding etcd, Optional<ClusterStatus> status) {
+    boolean ordered = !secret.text(MDS_OPTIONS).isEmpty();
+    if (!wanted.ordersRecovery()) {
+      if (ordered) {
+        if (isReplacingEtcd()) {
+          // Members that are only down must keep their data when they return.
+          secret.put(context, Map.of(ETCD_EPOCH, secret.text(PREVIOUS_EPOCH)));
+        }
+        withdraw();
+        // A running MDS would keep its options.
+        pods(PodRole.MDS).forEach(reconciliation.owned()::delete);
+      }
+      wanted.withoutOrder().ifPresent(finding -> report.find(CONDITION, finding));
+      return false;
+    }
+    if (wanted.isSpent() && !(ordered && wanted.earlier().equals(Optional.of(Reason.Recovering)))) {
+      if (ordered) {
+        withdraw();
+      }
+      return false;
+    }
+    Optional<String> obstacle = ordered ? proceed(status) : begin(etcd, status);
+    obstacle.ifPresent(text -> {
+      Finding waiting = Finding.not(Reason.Recovering, text + " — " + wanted.remedyWhileWaiting());
+      report.find(CONDITION, waiting);
+      report.find(Condition.READY, waiting);
+    });
+    return obstacle.isPresent();
+  }
+
+  private Optional<String> begin(Finding etcd, Optional<ClusterStatus> status) {
+
+    Optional<Finding> refusal = wanted.refusal(status.isPresent(), disksKeepCopies());
+    if (refusal.isPresent()) {
+      report.find(CONDITION, refusal.get());
+      return Optional.empty();
+    }
+    Map<String, String> order = new HashMap<>(Map.of(MDS_OPTIONS, wanted.mdsOptions()));
+    if (ownsEtcd() && !etcd.holds()) {
+      long previous = Long.parseLong("0" + secret.text(ETCD_EPOCH));
+      // The clock keeps the epoch rising after an older Secret has been restored.
+      String epoch =
+          Long.toString(Math.max(previous + 1, context.clock().instant().getEpochSecond()));
+      order.put(ETCD_EPOCH, epoch);
+      order.put(PREVIOUS_EPOCH, Long.toString(previous));
+      order.put(STORE_WAS_EMPTY, "true");
+      order.put(ClusterSecret.NEW_ETCD, epoch);
+    }
+    secret.put(context, order);
+    return Optional.of("the recovery from the disks has been ordered");
+  }
+
+  /** Returns what the recovery is waiting for. */
+  private Optional<String> proceed(Optional<ClusterStatus> status) {
+    if (!secret.text(MDS_OPTIONS).equals(wanted.mdsOptions())) {
+      secret.put(context, Map.of(MDS_OPTIONS, wanted.mdsOptions(), OUTDATED_PODS, ""));
+      return Optional.of("the MDS gets new options");
+    }
+    if (secret.text(OUTDATED_PODS).isEmpty()) {
+      secret.put(
+          context,
+          Map.of(
+              OUTDATED_PODS,
+              Stream.concat(pods(PodRole.ETCD), pods(PodRole.MDS))
+                  .map(pod -> pod.getMetadata().getUid())
+                  .toList()
+                  .toString()));
+    }
+    if (isReplacingEtcd() && restart(PodRole.ETCD) <= reconciliation.spec().etcd().members() / 2) {
+      return Optional.of("the recovery needs a majority of new members of etcd");
+    }
+    secret.remove(context, List.of(PREVIOUS_EPOCH));
+    if (restart(PodRole.MDS) == 0 || status.isEmpty()) {
+      return Optional.of("the MDS is starting for the recovery");
+    }
+    Optional<String> incomplete =
+        status.get().reasons().stream()
+            .filter(reason -> reason.code().equals(RECOVERING))
+            .map(reason -> reason.text())
+            .findFirst();
+    if (incomplete.isPresent()) {
+      recordOnce(STORE_WAS_EMPTY, "true");
+    } else {
+      report.find(
+          CONDITION,
+          secret.text(STORE_WAS_EMPTY).isEmpty()
+              ? wanted.refused("the restarted MDS found the cluster in its metadata store")
+              : restartUsers());
+      // First, so that a restart of the operator leaves no recovery without a result.
+      report.write();
+      withdraw();
+    }
+    return incomplete;
+  }
+
+  /** Deletes the role's outdated pods. Returns how many of the other pods are ready. */
+  private long restart(PodRole role) {
+    Predicate<Pod> outdated =
+        pod -> secret.text(OUTDATED_PODS).contains(pod.getMetadata().getUid());
+    pods(role)
+        .filter(outdated)
+        .filter(pod -> !pod.isMarkedForDeletion())
+        .forEach(reconciliation.owned()::delete);
+    return pods(role).filter(outdated.negate()).filter(Pods::isReady).count();
+  }
+
+  private Finding restartUsers() {
+    // A repeated pass must spare the pods that have replaced the deleted ones.
+    recordOnce(RECOVERED_AT, context.clock().instant().truncatedTo(ChronoUnit.SECONDS).toString());
+    List<String> left =
+        VolumeUsers.restart(
+            context.client(), reconciliation.id(), Instant.parse(secret.text(RECOVERED_AT)));
+    String pods =
+        left.isEmpty()
+            ? ""
+            : "recreate %s with volumes, such as %s; then "
+                .formatted(Count.of(left.size(), "remaining pod"), left.getFirst());
+    return Finding.good(
+        "the metadata is complete again — " + pods + "remove the order: " + wanted.removal());
+  }
+
+  private void recordOnce(String key, String value) {
+    if (secret.text(key).isEmpty()) {
+      secret.put(context, Map.of(key, value));
+    }
+  }
+
+  private boolean isReplacingEtcd() {
+    return !secret.text(PREVIOUS_EPOCH).isEmpty();
+  }
+
+  private void withdraw() {
+    secret.remove(
+        context,
+        List.of(
+            MDS_OPTIONS,
+            OUTDATED_PODS,
+            PREVIOUS_EPOCH,
+            STORE_WAS_EMPTY,
+            RECOVERED_AT,
+            ClusterSecret.NEW_ETCD));
+  }
+
+  private boolean ownsEtcd() {
+    return reconciliation.spec().etcd().external() == null;
+  }
+
+  private Stream<Pod> pods(PodRole role) {
+    return reconciliation.owned().of(Pod.class, role).stream();
+  }
+}

@@ -1,0 +1,113 @@
+package io.kurve.mds.recovery;
+
+import io.kurve.core.id.AttachmentId;
+import io.kurve.core.id.CopysetId;
+import io.kurve.core.id.MdsTerm;
+import io.kurve.core.id.ReplicaId;
+import io.kurve.core.id.StoreId;
+import io.kurve.core.metadata.ChunkserverReport.Seen;
+import io.kurve.core.metastore.Bytes;
+import io.kurve.core.metastore.MetaStore;
+import io.kurve.mds.backup.CopyImport;
+import io.kurve.mds.backup.MetadataCopy;
+import io.kurve.mds.cluster.ClusterTable;
+import io.kurve.mds.cluster.IdKind;
+import io.kurve.mds.record.StoredRecord;
+import io.kurve.mds.state.Change;
+import io.kurve.mds.state.Image;
+import io.kurve.mds.topology.ChunkserverRecord;
+import io.kurve.mds.topology.DrainRecord;
+import io.kurve.mds.topology.Names;
+import io.kurve.mds.topology.TopologyTable;
+import io.kurve.mds.volume.VolumeTable;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+
+/** A disk's copy of the metadata, and what a recovery from that copy needs. */
+public final class RecoverySource {
+  private final MetadataCopy copy;
+  private final Image image;
+
+  /**
+   * @param name of the copy, for errors
+   * @param empty takes the copy's records
+   * @throws KurveException BAD_STORE if this software can't read the copy
+   */
+  public RecoverySource(String name, List<Bytes> pieces, Image empty) {
+    copy = MetadataCopy.decode(name, pieces, empty.codec());
+    image = empty;
+    copy.recordsExceptSegments(image.codec())
+        .forEach(record -> image.replay(new Change.Put(record), copy.revision()));
+  }
+
+  /** The disks that may hold replicas or a newer copy. */
+  public List<ChunkserverRecord> expectedDisks() {
+    TopologyTable topology = image.table(TopologyTable.class);
+    return topology.chunkservers().values().stream()
+        .filter(disk -> disk.suspended().isEmpty())
+        .filter(disk -> {
+          DrainRecord drain = topology.drains().get(disk.id());
+          return drain == null
+              || !drain.forGood()
+              || !topology.copysetsOf(disk.replica()).isEmpty();
+        })
+        .toList();
+  }
+
+  /** Says which copysets have no majority with only these stores. */
+  public Optional<String> lostMajorities(Set<StoreId> present) {
+    Set<ReplicaId> usable =
+        expectedDisks().stream()
+            .map(ChunkserverRecord::replica)
+            .filter(replica -> present.contains(replica.store()))
+            .collect(Collectors.toSet());
+    List<CopysetId> lost =
+        image.table(TopologyTable.class).copysets().values().stream()
+            .filter(copyset -> {
+              List<ReplicaId> voters = copyset.membership().voters();
+              return voters.stream().filter(usable::contains).count() <= voters.size() / 2;
+            })
+            .map(copyset -> copyset.copyset().id())
+            .toList();
+    return lost.isEmpty() || missingDisks(present).isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "without "
+                + Recovery.names(missingDisks(present))
+                + ", there is no majority for "
+                + Names.of(lost));
+  }
+
+  List<ChunkserverRecord> missingDisks(Set<StoreId> present) {
+    return expectedDisks().stream()
+        .filter(disk -> !present.contains(disk.replica().store()))
+        .toList();
+  }
+
+  /** The store then holds a cluster whose {@link Recovery} has begun. */
+  CompletionStage<Void> importInto(
+      MetaStore store, List<Seen> reported, List<ChunkserverRecord> lost, Instant now) {
+    ClusterTable cluster = image.table(ClusterTable.class);
+    Seen own =
+        new Seen(
+            new MdsTerm(0),
+            copy.revision(),
+            cluster.reservedThrough(IdKind.GENERAL),
+            new AttachmentId(cluster.reservedThrough(IdKind.ATTACHMENT)));
+    List<StoredRecord> records =
+        new ArrayList<>(
+            Recovery.raise(
+                reported.stream().reduce(own, Seen::raisedBy),
+                image.table(VolumeTable.class).retentionClock(),
+                now,
+                lost));
+    // As removed disks, they are rebuilt at once, and then leave the status.
+    lost.forEach(disk -> records.add(new DrainRecord(disk.id(), now, true)));
+    return CopyImport.run(store, copy, records);
+  }
+}
