@@ -305,12 +305,14 @@ public final class Clusters {
     report.find(Report.METASTORE, etcd);
     if (!servers.applyMds(etcd.holds())) {
       report.find(Condition.READY, etcd);
-      report.find(Report.UP_TO_DATE, roll(reconciliation, report));
+      if (!recovery.advance(Optional.empty())) {
+        report.find(Report.UP_TO_DATE, roll(reconciliation, report));
+      }
       return;
     }
     Answer<ClusterStatus> answer = Answer.of(reconciliation.engine().inspection().status());
     Optional<ClusterStatus> status = answer.value();
-    if (recovery.advance(etcd, status)) {
+    if (recovery.advance(status)) {
       // The recovery waits for the chunkservers. Everything else waits for the recovery.
       Disks known =
           new Disks(

@@ -43,6 +43,8 @@ final class DiskRecoverySteps {
   private static final String STORE_WAS_EMPTY = "store-was-empty";
 
   private static final String RECOVERED_AT = "recovered-at";
+  private static final List<String> ORDER =
+      List.of(MDS_OPTIONS, PREVIOUS_EPOCH, STORE_WAS_EMPTY, RECOVERED_AT, ClusterSecret.NEW_ETCD);
 
   private static final String RECOVERING = "METASTORE_RECOVERING";
 
@@ -78,17 +80,19 @@ final class DiskRecoverySteps {
   }
 
   /** Takes the next step. Returns whether a recovery is under way. */
-  boolean advance(Finding etcd, Optional<ClusterStatus> status) {
+  boolean advance(Optional<ClusterStatus> status) {
     boolean ordered = !secret.text(MDS_OPTIONS).isEmpty();
     if (!wanted.ordersRecovery()) {
-      if (ordered) {
+      if (ordered || !secret.text(OUTDATED_PODS).isEmpty()) {
         if (isReplacingEtcd()) {
           // Members that are only down must keep their data when they return.
           secret.put(context, Map.of(ETCD_EPOCH, secret.text(PREVIOUS_EPOCH)));
         }
-        withdraw();
         // A running MDS would keep its options.
+        // The list of pods goes last, so that a failed pass is repeated.
+        secret.remove(context, ORDER);
         pods(PodRole.MDS).forEach(reconciliation.owned()::delete);
+        withdraw();
       }
       wanted.withoutOrder().ifPresent(finding -> report.find(CONDITION, finding));
       return false;
@@ -99,7 +103,7 @@ final class DiskRecoverySteps {
       }
       return false;
     }
-    Optional<String> obstacle = ordered ? proceed(status) : begin(etcd, status);
+    Optional<String> obstacle = ordered ? proceed(status) : begin(status);
     obstacle.ifPresent(text -> {
       Finding waiting = Finding.not(Reason.Recovering, text + " — " + wanted.remedyWhileWaiting());
       report.find(CONDITION, waiting);
@@ -108,15 +112,16 @@ final class DiskRecoverySteps {
     return obstacle.isPresent();
   }
 
-  private Optional<String> begin(Finding etcd, Optional<ClusterStatus> status) {
+  private Optional<String> begin(Optional<ClusterStatus> status) {
 
     Optional<Finding> refusal = wanted.refusal(status.isPresent(), disksKeepCopies());
     if (refusal.isPresent()) {
       report.find(CONDITION, refusal.get());
       return Optional.empty();
     }
-    Map<String, String> order = new HashMap<>(Map.of(MDS_OPTIONS, wanted.mdsOptions()));
-    if (ownsEtcd() && !etcd.holds()) {
+    Map<String, String> order =
+        new HashMap<>(Map.of(MDS_OPTIONS, wanted.mdsOptions(), OUTDATED_PODS, ""));
+    if (ownsEtcd() && !isMajority(pods(PodRole.ETCD).filter(Pods::isReady).count())) {
       long previous = Long.parseLong("0" + secret.text(ETCD_EPOCH));
       // The clock keeps the epoch rising after an older Secret has been restored.
       String epoch =
@@ -146,7 +151,7 @@ final class DiskRecoverySteps {
                   .toList()
                   .toString()));
     }
-    if (isReplacingEtcd() && restart(PodRole.ETCD) <= reconciliation.spec().etcd().members() / 2) {
+    if (isReplacingEtcd() && !isMajority(restart(PodRole.ETCD))) {
       return Optional.of("the recovery needs a majority of new members of etcd");
     }
     secret.remove(context, List.of(PREVIOUS_EPOCH));
@@ -210,15 +215,11 @@ final class DiskRecoverySteps {
   }
 
   private void withdraw() {
-    secret.remove(
-        context,
-        List.of(
-            MDS_OPTIONS,
-            OUTDATED_PODS,
-            PREVIOUS_EPOCH,
-            STORE_WAS_EMPTY,
-            RECOVERED_AT,
-            ClusterSecret.NEW_ETCD));
+    secret.remove(context, Stream.concat(ORDER.stream(), Stream.of(OUTDATED_PODS)).toList());
+  }
+
+  private boolean isMajority(long members) {
+    return members > reconciliation.spec().etcd().members() / 2;
   }
 
   private boolean ownsEtcd() {

@@ -7,6 +7,7 @@ import io.kurve.core.metastore.Bytes;
 import io.kurve.core.metastore.MetaStore;
 import io.kurve.core.security.NodeRequest;
 import io.kurve.core.time.EventLoop;
+import io.kurve.mds.backup.CopyImport;
 import io.kurve.mds.cluster.RevisionsRecord;
 import io.kurve.mds.leadership.Election;
 import io.kurve.mds.leadership.LeaderContext;
@@ -144,7 +145,26 @@ public final class Mds implements AutoCloseable {
     if (leaderServices == null) {
       var _ = other.look().thenAccept(this::standBy);
     }
+    dropObeyedOrder();
     EventLoop.Timer _ = ports.loop().schedule(STANDBY_POLL, this::lookForAnother);
+  }
+
+  /**
+   * A standby must not keep an order that another MDS has obeyed (rule 60). The next poll repeats a
+   * failed read.
+   */
+  private void dropObeyedOrder() {
+    if (diskRecovery != null && recoveryServices == null) {
+      var _ =
+          CopyImport.holdsCluster(ports.store())
+              .thenAcceptAsync(
+                  recovered -> {
+                    if (recovered && recoveryServices == null) {
+                      diskRecovery = null;
+                    }
+                  },
+                  ports.loop());
+    }
   }
 
   private void standBy(Optional<HostAndPort> leader) {

@@ -9,9 +9,7 @@ import io.kurve.core.metadata.DiskCopies.CopyStatus;
 import io.kurve.core.metadata.DiskLabels;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Volume;
-import io.kurve.core.metastore.Transaction;
 import io.kurve.mds.backup.MetadataCopy;
-import io.kurve.mds.record.Keys;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -153,14 +151,8 @@ final class DiskCopyWriterTest {
     cluster.create("kept", 16 * MIB);
     cluster.awaitCurrentCopies();
     cluster.create("pending", 16 * MIB);
-    List<Transaction.Write> deletions =
-        cluster.store.contents().stream()
-            .map(entry -> entry.key())
-            .filter(key -> key.startsWith(Keys.ALL) && !key.equals(Keys.GATE))
-            .<Transaction.Write>map(Transaction.Delete::new)
-            .toList();
 
-    cluster.await(cluster.session.commit(new Transaction(List.of(), deletions)));
+    cluster.deleteAllRecords();
     cluster.run(Duration.ofSeconds(20));
 
     assertThat(copyOn(1).volumes()).isEqualTo(1);

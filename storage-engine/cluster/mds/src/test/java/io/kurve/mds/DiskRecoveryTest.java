@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.mds.backup.CopyImport;
 import io.kurve.mds.record.Keys;
 import io.kurve.mds.recovery.DiskRecoveryOrder;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
@@ -182,6 +183,20 @@ final class DiskRecoveryTest {
     cluster.create("uncopied", 16 * MIB);
     start(false);
     assertThat(recoveredVolumes()).containsExactly("uncopied");
+  }
+
+  @Test
+  void rule60AStandbyDropsItsOrderOnceTheStoreHoldsTheCluster() {
+    createAndCopy("v");
+    Mds leader = cluster.mds;
+    cluster.replaceMds().startFromDisks(new DiskRecoveryOrder(TestCluster.CLUSTER, Set.of(), true));
+    cluster.run(Duration.ofSeconds(3));
+
+    cluster.deleteAllRecords();
+    leader.close();
+    cluster.run(Duration.ofSeconds(40));
+
+    assertThat(cluster.await(CopyImport.holdsCluster(cluster.session))).isFalse();
   }
 
   @Test

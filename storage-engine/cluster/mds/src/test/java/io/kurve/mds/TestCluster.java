@@ -35,6 +35,7 @@ import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.cluster.FormatRecord;
 import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.Timings;
+import io.kurve.mds.record.Keys;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
@@ -517,5 +518,16 @@ final class TestCluster {
   Opened open(String name, String host) {
     return await(
         mds.services().metadata().open(name, host, "open-" + ++requests, AccessMode.EXCLUSIVE));
+  }
+
+  /** Empties the store under the running MDS. */
+  void deleteAllRecords() {
+    List<Transaction.Write> deletions =
+        store.contents().stream()
+            .map(entry -> entry.key())
+            .filter(key -> key.startsWith(Keys.ALL) && !key.equals(Keys.GATE))
+            .<Transaction.Write>map(Transaction.Delete::new)
+            .toList();
+    await(session.commit(new Transaction(List.of(), deletions)));
   }
 }
