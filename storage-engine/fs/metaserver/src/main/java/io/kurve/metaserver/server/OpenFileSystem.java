@@ -284,12 +284,16 @@ final class OpenFileSystem implements AutoCloseable {
 
     private BlockVolume volume(BackingVolume backing) {
       BlockVolume volume =
-          attempt.await(resources.volumes().open(backing.name(), AccessMode.EXCLUSIVE));
-      closers.push(() -> {
-        volume.abort("the metaserver has closed the file system");
-        awaitClose("volume " + backing.name(), volume.close());
-      });
+          attempt.acquire(
+              resources.volumes().open(backing.name(), AccessMode.EXCLUSIVE),
+              Opening::abortAndClose);
+      closers.push(() -> awaitClose("volume " + backing.name(), abortAndClose(volume)));
       return volume;
+    }
+
+    private static CompletionStage<Void> abortAndClose(BlockVolume volume) {
+      volume.abort("the metaserver has closed the file system");
+      return volume.close();
     }
 
     private TreeStore tree(BlockVolume volume) {
@@ -302,7 +306,7 @@ final class OpenFileSystem implements AutoCloseable {
             "restore the cluster's disks, or delete the file system");
       }
       TreeStore tree =
-          attempt.await(
+          attempt.acquire(
               TreeStore.open(
                   loop,
                   volume,
@@ -312,7 +316,8 @@ final class OpenFileSystem implements AutoCloseable {
                           .growMetadataVolume(id, bytes)
                           .thenCompose(_ -> volume.refresh()),
                   resources.memory(),
-                  RecordCopy.of(record)));
+                  RecordCopy.of(record)),
+              late -> onLoop(loop, late::close));
       closers.push(() -> awaitClose("the journal of " + record.name(), onLoop(loop, tree::close)));
       return tree;
     }
