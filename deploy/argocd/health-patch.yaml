@@ -10,7 +10,7 @@ data:
       Deleting = "Progressing",
     }
     -- These never pass without the user, also while the cluster is created or updated.
-    local needsUser = {Refused = true, SecretLost = true, MetastoreLost = true, EtcdVolumeNotDurable = true}
+    local needsUser = {Refused = true, SecretLost = true, EarlierClusterFound = true, MetastoreLost = true, EtcdVolumeNotDurable = true}
 
     local status = obj.status or {}
     local specIsSeen = false

@@ -1,6 +1,6 @@
 # Kurve on one node, for a laptop or a test. There is NO REDUNDANCY: if the disk or the node is lost,
-# so are the volumes, and I/O stalls while the chunkserver restarts. etcd and the pool can't be changed
-# later: a cluster with redundancy is a new cluster.
+# so are the volumes, and I/O stalls while the chunkserver restarts. To add redundancy later, see
+# docs/operate/one-to-three.md.
 apiVersion: kurve.io/v1alpha1
 kind: KurveCluster
 metadata:

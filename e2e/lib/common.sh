@@ -10,7 +10,10 @@ run=$e2e/.run
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/kurve
 net=kurve-e2e
 gateway=10.99.0.1
-nodes="1 2 3"
+possible_nodes="1 2 3 4 5 6 7 8 9"
+# e2e/node adds and removes nodes.
+current_nodes() { cat "$run/nodes" 2>/dev/null || echo 1 2 3; }
+nodes=$(current_nodes)
 namespace=kurve-system
 kurve_image=kurve:$("$root/build/version")
 tools_image=kurve-e2e/tools:1

@@ -45,13 +45,17 @@ start_api_server() {
   account controllers system:kube-controller-manager ""
   account scheduler system:kube-scheduler ""
   account proxy system:kube-proxy ""
-  for node in $nodes; do account "node$node" "system:node:node$node" system:nodes; done
+  for node in $possible_nodes; do account "node$node" "system:node:node$node" system:nodes; done
   # Not --cache-dir: kubectl refuses options before a plugin's name.
   wrapper kubectl nsenter --net=/run/netns/$net env "KUBECACHEDIR=$run/kubectl-cache" "$tools/kubectl"
   wrapper kubectl-kurve "$root/kubectl-kurve"
   wrapper helm nsenter --net=/run/netns/$net "$tools/helm"
   wrapper csi-sanity "$e2e/lib/csi-sanity"
+  start_api_daemons
+}
 
+start_api_daemons() {
+  local keys=$run/keys
   daemon etcd etcd --data-dir "$run/etcd" --logger zap --log-level warn --unsafe-no-fsync
   daemon api-server "$tools/kube-apiserver" --etcd-servers http://127.0.0.1:2379 --cert-dir "$keys" \
     --bind-address $gateway --advertise-address $gateway --service-cluster-ip-range 10.96.0.0/16 \

@@ -33,3 +33,58 @@ rebind() {
   bound "$2"
   reclaim "$1" Delete
 }
+
+add_node() {
+  "$e2e/node" add "$1"
+  within 300 "node $1 has joined" kubectl wait "node/node$1" --for condition=Ready --timeout 20s
+}
+
+drain_node() { kubectl drain "node$1" --ignore-daemonsets --delete-emptydir-data --timeout 10m >>"$run/log/drains.log" 2>&1; }
+
+# A StatefulSet that appends and syncs consecutive numbers on a block claim and a shared claim, also while it stops.
+# After an error or a missing number, its container fails at each start.
+start_counter() {
+  claim counter kurve-ext4 64Mi
+  claim counter-shared kurve-shared 64Mi ReadWriteMany
+  kubectl apply --filename - >/dev/null <<END
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: counter}
+spec:
+  selector: {matchLabels: {app: counter}}
+  template:
+    metadata: {labels: {app: counter}}
+    spec:
+      terminationGracePeriodSeconds: 300
+      containers:
+        - name: main
+          image: $tools_image
+          command:
+            - sh
+            - -ec
+            - |
+              step() { n=\$((n + 1)); for file in /block/log /shared/log; do echo \$n >>\$file; sync \$file; done; echo \$n; sleep 0.5; }
+              test ! -e /block/running
+              touch /block/running /block/log /shared/log
+              n=\$(wc -l </block/log)
+              for file in /block/log /shared/log; do seq \$n | cmp - \$file; done
+              trap stopping=yes TERM
+              while [ -z "\$stopping" ]; do step; done
+              for last in \$(seq 30); do step; done
+              rm /block/running
+          volumeMounts: [{name: block, mountPath: /block}, {name: shared, mountPath: /shared}]
+      volumes:
+        - {name: block, persistentVolumeClaim: {claimName: counter}}
+        - {name: shared, persistentVolumeClaim: {claimName: counter-shared}}
+END
+  counted=0
+  counter_goes_on
+}
+
+# No number that the counter has ever printed is missing, and it writes further numbers.
+counter_goes_on() {
+  pause=2 within 400 "the counter runs" has_rounds counter-0 1
+  expect "the counter has lost no number" has_rounds counter-0 "$counted"
+  goes_on counter-0
+  counted=$(rounds counter-0)
+}

@@ -312,3 +312,12 @@ classes_are_shared() {
       done'
   done
 }
+
+# follow_status PATTERN: runs the command at the end of the cluster's message.
+follow_status() {
+  local message words
+  pause=2 within 240 "the status has the next step" says "$1" field kurvecluster/kurve '{.status.message}'
+  message=$(field kurvecluster/kurve '{.status.message}')
+  read -ra words <<<"${message##*: kubectl }"
+  kubectl "${words[@]}" >/dev/null
+}

@@ -100,6 +100,12 @@ spec:
                           \ has(self.filter)].exists_one(given, given)"
                     maxItems: 1000
                     type: "array"
+                  maxNodes:
+                    description: "A node gets its first disk only while fewer than\
+                      \ this many nodes store data. No disk is removed for this limit.\
+                      \ If unset or 0, there is no limit."
+                    minimum: 0.0
+                    type: "integer"
                   nodeSelector:
                     additionalProperties:
                       type: "string"
@@ -230,8 +236,9 @@ spec:
                   rule: "[has(self.dataDir), has(self.storageClassName), has(self.external)].filter(given,\
                     \ given).size() <= 1"
                 - message: "etcd can't be changed after the cluster is created, except\
-                    \ for dataDir and the endpoints and Secrets of external"
-                  rule: "self.members == oldSelf.members && (has(self.storageClassName)\
+                    \ for more members, dataDir, and the endpoints and Secrets of\
+                    \ external"
+                  rule: "self.members >= oldSelf.members && (has(self.storageClassName)\
                     \ ? has(oldSelf.storageClassName) && self.storageClassName ==\
                     \ oldSelf.storageClassName : !has(oldSelf.storageClassName))"
                 - message: "etcd.external can't be added or removed after the cluster\
@@ -325,6 +332,11 @@ spec:
                 x-kubernetes-validations:
                 - message: "the format can't be lowered"
                   rule: "self >= oldSelf"
+              ignoreEarlierClusters:
+                description: "Starts a new cluster although selected disks or the\
+                  \ folder hold an earlier cluster's data. That data is not touched.\
+                  \ Defaults to false."
+                type: "boolean"
               image:
                 description: "The image for all pods of the cluster. Defaults to the\
                   \ operator's image."
@@ -605,8 +617,8 @@ spec:
                 type: "object"
                 x-kubernetes-validations:
                 - message: "the pool can't be changed after the cluster is created,\
-                    \ except for snapshotReservePercent"
-                  rule: "self.replicas == oldSelf.replicas && self.copysets == oldSelf.copysets\
+                    \ except for more replicas and snapshotReservePercent"
+                  rule: "self.replicas >= oldSelf.replicas && self.copysets == oldSelf.copysets\
                     \ && self.deviceClass == oldSelf.deviceClass"
               pools:
                 description: "More pools, each with disks of its own. They need format\
@@ -738,9 +750,10 @@ spec:
                 x-kubernetes-validations:
                 - message: "each pool needs a name of its own"
                   rule: "self.all(one, self.exists_one(other, other.name == one.name))"
-                - message: "a pool's replicas and deviceClass can't be changed"
+                - message: "a pool's replicas and deviceClass can't be changed, except\
+                    \ that the replicas can rise"
                   rule: "self.all(now, oldSelf.all(old, old.name != now.name || (old.replicas\
-                    \ == now.replicas && old.deviceClass == now.deviceClass)))"
+                    \ <= now.replicas && old.deviceClass == now.deviceClass)))"
               proxy:
                 description: "The HTTP proxy for S3. A change restarts the MDS, the\
                   \ metaservers and the volume hosts."
@@ -786,6 +799,10 @@ spec:
                     - message: "the rebuild rate must be 1Mi to 1Ti"
                       rule: "!quantity(self).isGreaterThan(quantity('1Ti'))"
                 type: "object"
+              replaceNodes:
+                description: "Rebuilds the disks of a deleted Node, and moves etcd\
+                  \ members off deleted and drained nodes. Defaults to true."
+                type: "boolean"
               roles:
                 description: "Resources, placement and patches for the pods of each\
                   \ role."
@@ -1467,6 +1484,7 @@ spec:
                       - "DiskMissing"
                       - "DiskOffline"
                       - "DuplicateIdentity"
+                      - "EarlierClusterFound"
                       - "EtcdDegraded"
                       - "EtcdSecretUnusable"
                       - "EtcdStarting"
@@ -1530,6 +1548,7 @@ spec:
                       - "VolumeHostsStarting"
                       - "VolumesBound"
                       - "VolumesReleased"
+                      - "WaitingForClaims"
                       - "WaitingForDisks"
                       - "WaitingForMetaserver"
                       - "Wiping"
@@ -1553,6 +1572,12 @@ spec:
                 description: "The format of the stored data. It is absent for format\
                   \ 1."
                 type: "integer"
+              foundClusters:
+                description: "The ids of earlier clusters whose data keeps this cluster\
+                  \ from starting."
+                items:
+                  type: "string"
+                type: "array"
               free:
                 description: "The size of the largest volume that can be created in\
                   \ any pool."

@@ -94,6 +94,10 @@ spec:
             - --csi-address=/csi/csi.sock
             - --timeout=60s
             - {{ $argument }}
+            {{- if eq $name "provisioner" }}
+            # The driver needs the claim's name to know whether a recovered volume is reserved for the claim.
+            - --extra-create-metadata
+            {{- end }}
             {{- if and (eq $name "snapshotter") (not (include "kurve.hasGroupSnapshots" $)) }}
             # The sidecar looks for these CRDs only at its start. Dropping this flag later restarts it.
             - --feature-gates=CSIVolumeGroupSnapshot=false

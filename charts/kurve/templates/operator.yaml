@@ -11,7 +11,7 @@ rules:
   - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, create, update, patch, delete]}
   - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list]}
   - {apiGroups: [storage.k8s.io], resources: [volumeattachments], verbs: [list]}
-  - {apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get]}
+  - {apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get, list]}
   - {apiGroups: [""], resources: [events], verbs: [get, create]}
   # Failover taints a dead node, deletes its pods, and takes their volumes out of its status.
   - {apiGroups: [""], resources: [nodes, nodes/status], verbs: [get, list, watch, update, patch]}
@@ -55,7 +55,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: kurve-operator, namespace: {{ .Release.Namespace }}}
 rules:
-  - {apiGroups: [""], resources: [secrets], verbs: [get, create, update, patch, delete]}
+  - {apiGroups: [""], resources: [secrets], verbs: [get, list, create, update, patch, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [watch]}
   # A preflight check starts a pod on each node, and reads its log.
   - {apiGroups: [""], resources: [pods], verbs: [create]}

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,6 +86,34 @@ final class EtcdContainerTest {
 
     assertThat(startOn("xfs").output())
         .containsSubsequence("member add e-0", "started", "--initial-cluster-state existing");
+  }
+
+  @Test
+  void rule64AMemberIsReadyOnlyAfterItsPromotionAndNeverOpensTheDataOfARemovedMember()
+      throws Exception {
+    Path log = Files.createFile(Files.createDirectory(volume.resolve("e-0")).resolve("0.wal"));
+    Files.writeString(log.resolveSibling("id"), "a1");
+    IntFunction<String> majority =
+        promotion ->
+            """
+            case "$*" in
+              *"member add e-0 --learner"*) echo "Member   b2 added to cluster c" ;;
+              *"member list") echo "b2, started, e-0, peer, client, true" ;;
+              *"member promote b2") exit %d ;;
+            esac
+            """
+                .formatted(promotion);
+    assertThat(startOn("xfs").output()).as("without a majority").contains("--listen-metrics-urls");
+    assertThat(log).exists();
+
+    etcdctl = majority.apply(1);
+    assertThat(startOn("xfs").output()).contains("started").doesNotContain("--listen-metrics-urls");
+    assertThat(log).doesNotExist();
+
+    Files.createFile(log);
+    etcdctl = majority.apply(0);
+    assertThat(startOn("xfs").output()).contains("--listen-metrics-urls");
+    assertThat(log).exists();
   }
 
   @Test

@@ -81,6 +81,7 @@ final class Creations {
         LimitParameters.of(request.getParametersMap(), request.getModifiableMap());
     Cluster cluster = clusters.named(parameters.cluster());
     cluster.requireUsable(parameters.pool());
+    ReservedClaims.refuse(cluster.provisioning(), request.getParametersMap());
     Creations creation = new Creations(cluster, request, parameters, uses);
     Optional<Volume> existing =
         Lookups.find(cluster.volumes().info(creation.name)).map(VolumeUse::volume);

@@ -58,6 +58,7 @@ final class SharedCreations {
     LimitParameters.refuseForFileSystem(request.getName(), request.getModifiableMap());
     Cluster cluster = clusters.named(parameters.cluster());
     cluster.requireUsable(parameters.pool());
+    ReservedClaims.refuse(cluster.provisioning(), request.getParametersMap());
     NewFileSystem wanted =
         new NewFileSystem(
             Creations.storedName(request.getName()),

@@ -249,6 +249,27 @@ final class CompatibilityIT {
     }
   }
 
+  @ForEachRelease(since = Release.THIRD)
+  void aClusterMigratesWithAKillAtEachStepAndThenRecoversFromItsDisks(Release release)
+      throws Exception {
+    Path old = release.build();
+    try (TestPlayground playground = upWithData(old)) {
+      try (SteadyFio _ = SteadyFio.gentle("/dev/kurve/demo")) {
+        replace(playground, Shell.ROOT, SERVERS);
+        assertThat(playground.json("cluster", "upgrade").get("previous_format").asInt())
+            .isEqualTo(3);
+        replace(playground, Shell.ROOT, SERVERS);
+      }
+      FromDisksIT.awaitCurrentCopies(playground);
+      assertOldServerRefuses(playground, old, "chunkserver-3");
+      TestPlayground.kill9(playground.handles());
+      Shell.run("rm", "-r", playground.directory().resolve("mds-1/metadata").toString()).ok();
+      playground.upAgain("--from-disks");
+      playground.json("volume", "attach", "data");
+      assertSameBytes("data");
+    }
+  }
+
   private TestPlayground upWithSpace(Path old) throws Exception {
     return TestPlayground.upWithBuild(
         old, folder, "--size", "32MiB", "--disk-size", "2GiB", "--hosts", "2");

@@ -114,7 +114,7 @@ final class FromDisksIT {
     Files.move(aside.resolve(name), target);
   }
 
-  private static void awaitCurrentCopies(TestPlayground playground) throws Exception {
+  static void awaitCurrentCopies(TestPlayground playground) throws Exception {
     Deadline.await(
         "current copies of the metadata",
         () -> playground.json("cluster", "status").at("/metadata_copies/current").asBoolean());

@@ -54,11 +54,11 @@ public record ClusterSpec(
         @Default("{\"members\":3}")
         @ValidationRule(
             value =
-                "self.members == oldSelf.members && (has(self.storageClassName) ?"
+                "self.members >= oldSelf.members && (has(self.storageClassName) ?"
                     + " has(oldSelf.storageClassName) && self.storageClassName =="
                     + " oldSelf.storageClassName : !has(oldSelf.storageClassName))",
             message =
-                "etcd can't be changed after the cluster is created, except for dataDir and the endpoints and Secrets of external")
+                "etcd can't be changed after the cluster is created, except for more members, dataDir, and the endpoints and Secrets of external")
         @ValidationRule(
             value = "has(self.external) == has(oldSelf.external)",
             message =
@@ -88,9 +88,9 @@ public record ClusterSpec(
         @Default("{\"replicas\":3,\"copysets\":16,\"deviceClass\":\"Any\"}")
         @ValidationRule(
             value =
-                "self.replicas == oldSelf.replicas && self.copysets == oldSelf.copysets && self.deviceClass == oldSelf.deviceClass",
+                "self.replicas >= oldSelf.replicas && self.copysets == oldSelf.copysets && self.deviceClass == oldSelf.deviceClass",
             message =
-                "the pool can't be changed after the cluster is created, except for snapshotReservePercent")
+                "the pool can't be changed after the cluster is created, except for more replicas and snapshotReservePercent")
         Pool pool,
     @JsonPropertyDescription("More pools, each with disks of its own. They need format 2.")
         @Size(max = Pools.MOST_POOLS - 1)
@@ -99,8 +99,9 @@ public record ClusterSpec(
             message = "each pool needs a name of its own")
         @ValidationRule(
             value =
-                "self.all(now, oldSelf.all(old, old.name != now.name || (old.replicas == now.replicas && old.deviceClass == now.deviceClass)))",
-            message = "a pool's replicas and deviceClass can't be changed")
+                "self.all(now, oldSelf.all(old, old.name != now.name || (old.replicas <= now.replicas && old.deviceClass == now.deviceClass)))",
+            message =
+                "a pool's replicas and deviceClass can't be changed, except that the replicas can rise")
         @Nullable List<PoolSpec> pools,
     @JsonPropertyDescription(
             "Places replicas of the same data in different racks or zones. It needs format 2, and can be set on a running cluster.")
@@ -113,6 +114,12 @@ public record ClusterSpec(
             "Moves pods off a node that has lost power or network. It is on by default.")
         @Default(FailoverSpec.DEFAULTS_JSON)
         @Nullable FailoverSpec failover,
+    @JsonPropertyDescription(
+            "Rebuilds the disks of a deleted Node, and moves etcd members off deleted and drained nodes. Defaults to true.")
+        @Nullable Boolean replaceNodes,
+    @JsonPropertyDescription(
+            "Starts a new cluster although selected disks or the folder hold an earlier cluster's data. That data is not touched. Defaults to false.")
+        @Nullable Boolean ignoreEarlierClusters,
     @JsonPropertyDescription("The metaservers and the disk caches of shared file systems.")
         @Nullable FileSystemsSpec fileSystems,
     @JsonPropertyDescription("Mutual TLS on all connections. It can be changed under I/O.")
@@ -167,6 +174,10 @@ public record ClusterSpec(
             chunkservers.volumeClaims(),
             pool.snapshotReservePercent());
     return Stream.concat(Stream.of(first), Stream.ofNullable(pools).flatMap(List::stream)).toList();
+  }
+
+  public boolean replacesNodes() {
+    return !Boolean.FALSE.equals(replaceNodes);
   }
 
   public List<MasterKeySpec> allMasterKeys() {
@@ -234,6 +245,10 @@ public record ClusterSpec(
       @JsonPropertyDescription(
               "Claims of another StorageClass to use as disks, spread over the failure domains.")
           @Nullable VolumeClaimsSpec volumeClaims,
+      @JsonPropertyDescription(
+              "A node gets its first disk only while fewer than this many nodes store data. No disk is removed for this limit. If unset or 0, there is no limit.")
+          @Min(0)
+          @Nullable Integer maxNodes,
       @JsonPropertyDescription(
               "Runs chunkservers as a non-root user. Needs a container runtime that gives the pod's"
                   + " user ownership of its devices.")

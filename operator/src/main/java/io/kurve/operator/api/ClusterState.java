@@ -15,6 +15,9 @@ public record ClusterState(
             "The cluster's id. It is assigned once and is also recorded in the metadata store and"
                 + " on every disk.")
         @Nullable String clusterId,
+    @JsonPropertyDescription(
+            "The ids of earlier clusters whose data keeps this cluster from starting.")
+        @Nullable List<String> foundClusters,
     @JsonPropertyDescription("The format of the stored data. It is absent for format 1.")
         @Nullable Integer formatVersion,
     @JsonPropertyDescription("The usable capacity of all pools, after replication.")

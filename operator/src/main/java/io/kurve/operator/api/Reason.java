@@ -4,6 +4,8 @@ package io.kurve.operator.api;
 public enum Reason {
   AsWanted(false),
   SecretLost(true),
+  EarlierClusterFound(true),
+  WaitingForClaims(false),
   TooFewNodes(true),
   EtcdStarting(false),
   EtcdDegraded(true),

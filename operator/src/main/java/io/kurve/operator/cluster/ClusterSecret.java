@@ -9,6 +9,7 @@ import io.kurve.operator.api.ExternalEtcd;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import io.kurve.pki.Issued;
 import io.kurve.protocol.control.ClusterContact;
 import io.kurve.protocol.handshake.ClusterKey;
@@ -20,7 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * A cluster's id and keys, and the order to make it (rule 28).
@@ -41,6 +45,9 @@ public record ClusterSecret(Secret secret) {
   private static final String SHAPE = "shape";
   private static final String ETCD_CERTIFICATE = "etcd.crt";
   private static final String ETCD_KEY = "etcd.key";
+  private static final String FORMER_ID = "former-cluster-id";
+  private static final String RESTORED_CLAIMS = "restored-claims";
+  static final String LAST_RECOVERY = "last-recovery";
   static final String NEW_ETCD = "new-etcd";
   private static final List<String> ORDER = List.of(NEW_ETCD, "bootstrap");
 
@@ -49,13 +56,9 @@ public record ClusterSecret(Secret secret) {
   }
 
   static ClusterSecret create(OperatorContext context, KurveCluster cluster) {
-    String name = Owned.name(cluster);
     ClusterSpec spec = cluster.getSpec();
-    Map<String, String> data = new HashMap<>();
-    data.put(ID, UUID.randomUUID().toString());
-    data.put(KEY, ClusterKey.draw());
-    data.put(SHAPE, shape(spec));
-    data.put(
+    Map<String, String> order = new HashMap<>();
+    order.put(
         ORDER.get(1),
         "--bootstrap --replicas %1$d --chunkservers %1$d --copysets %2$d%3$s"
             .formatted(
@@ -63,26 +66,118 @@ public record ClusterSecret(Secret secret) {
                 spec.pool().copysets(),
                 spec.zoneLabel(Pool.DEFAULT).isPresent() ? " --failure-domain zone" : ""));
     if (spec.etcd().external() == null) {
-      data.put(ORDER.get(0), "true");
+      order.put(NEW_ETCD, "true");
     }
+    return create(context, cluster, new ClusterId(UUID.randomUUID()), spec.etcd().members(), order);
+  }
+
+  /** With a new cluster key. */
+  static ClusterSecret create(
+      OperatorContext context,
+      KurveCluster cluster,
+      ClusterId id,
+      int etcdMembers,
+      Map<String, String> order) {
+    String name = Owned.name(cluster);
+    ClusterSpec spec = cluster.getSpec();
+    Map<String, String> data = new HashMap<>(order);
+    data.put(ID, id.toString());
+    data.put(KEY, ClusterKey.draw());
+    data.put(SHAPE, shape(spec, etcdMembers, spec.pool().replicas()));
     Secret secret = Secrets.empty(context, Manifests.secretName(name));
     secret.getMetadata().setLabels(Map.of(Owned.CLUSTER, name));
     secret.setStringData(data);
     return new ClusterSecret(context.client().resource(secret).create());
   }
 
-  /** What can't change, and would if a retained cluster were applied anew in another form. */
-  static String shape(ClusterSpec spec) {
+  /** The ids of all clusters that have a Secret here, retained clusters included. */
+  static Set<String> allIds(OperatorContext context) {
+    return Pages.stream(
+            context.client().secrets().inNamespace(context.namespace()).withLabel(Owned.CLUSTER))
+        .map(found -> new ClusterSecret(found).text(ID))
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * One update gives a cluster that has never served the id of an earlier cluster, and another
+   * order.
+   */
+  void adopt(OperatorContext context, ClusterId earlier, Map<String, String> order) {
+    Map<String, String> texts = new HashMap<>(order);
+    texts.put(FORMER_ID, text(ID));
+    texts.put(ID, earlier.toString());
+    ORDER.forEach(secret.getData()::remove);
+    put(context, texts);
+  }
+
+  /** After {@link #adopt}, the status has the former id for one more pass. */
+  boolean belongsTo(String statusId) {
+    return statusId.equals(text(ID)) || statusId.equals(text(FORMER_ID));
+  }
+
+  /** Whether the spec describes this cluster, perhaps with more members or replicas. */
+  boolean fits(ClusterSpec spec) {
+    return shape()
+        .equals(shape(spec, etcdMembers(spec), Math.min(replicas(spec), spec.pool().replicas())));
+  }
+
+  /** The members that etcd has been given so far. */
+  public int etcdMembers(ClusterSpec spec) {
+    return Math.min(spec.etcd().members(), count("etcd.members").orElse(spec.etcd().members()));
+  }
+
+  private int replicas(ClusterSpec spec) {
+    return count("pool.replicas").orElse(spec.pool().replicas());
+  }
+
+  private Optional<Integer> count(String field) {
+    return Pattern.compile(field + " ([0-9])")
+        .matcher(shape())
+        .results()
+        .findFirst()
+        .map(found -> Integer.valueOf(found.group(1)));
+  }
+
+  public void addEtcdMember(OperatorContext context, ClusterSpec spec) {
+    put(context, Map.of(SHAPE, shape(spec, etcdMembers(spec) + 1, replicas(spec))));
+  }
+
+  void recordReplicas(OperatorContext context, ClusterSpec spec, int reached) {
+    if (reached > replicas(spec) && reached <= spec.pool().replicas()) {
+      put(context, Map.of(SHAPE, shape(spec, etcdMembers(spec), reached)));
+    }
+  }
+
+  /**
+   * Changes with each new Secret and each recovery: Kubernetes may then lack the objects of the
+   * claims.
+   */
+  String claimStamp() {
+    return secret.getMetadata().getUid() + text(LAST_RECOVERY);
+  }
+
+  boolean hasRestoredClaims() {
+    return ordersBootstrap() || text(RESTORED_CLAIMS).equals(claimStamp());
+  }
+
+  void recordRestoredClaims(OperatorContext context) {
+    if (!hasRestoredClaims()) {
+      put(context, Map.of(RESTORED_CLAIMS, claimStamp()));
+    }
+  }
+
+  /**
+   * What can't change or fall, and would if a retained cluster were applied anew in another form.
+   */
+  private static String shape(ClusterSpec spec, int members, int replicas) {
     ExternalEtcd external = spec.etcd().external();
     String etcd =
         external == null
             ? "etcd.members %d, etcd.storageClassName '%s'"
-                .formatted(
-                    spec.etcd().members(),
-                    Objects.requireNonNullElse(spec.etcd().storageClassName(), ""))
+                .formatted(members, Objects.requireNonNullElse(spec.etcd().storageClassName(), ""))
             : "etcd.external, keyPrefix '%s'".formatted(external.keyPrefix());
     return "%s, pool.replicas %d, failureDomainLabel %s"
-        .formatted(etcd, spec.pool().replicas(), spec.failureDomainLabel());
+        .formatted(etcd, replicas, spec.failureDomainLabel());
   }
 
   String shape() {
@@ -105,6 +200,10 @@ public record ClusterSecret(Secret secret) {
 
   /** An MDS has served: from now on an empty metadata store is a lost one. */
   void withdrawOrder(OperatorContext context) {
+    // A new cluster has no claims to restore.
+    if (ordersBootstrap()) {
+      put(context, Map.of(RESTORED_CLAIMS, claimStamp()));
+    }
     remove(context, ORDER);
   }
 

@@ -1,17 +1,17 @@
 package io.kurve.operator.cluster;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
-import io.fabric8.kubernetes.api.model.HasMetadata;
-import io.fabric8.kubernetes.api.model.PersistentVolume;
-import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.DaemonSet;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.id.StoreId;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
+import io.kurve.core.metadata.DiskAgent.FoundStore;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.SharedFileSystem;
@@ -26,6 +26,8 @@ import io.kurve.operator.disk.Chunkservers;
 import io.kurve.operator.disk.DiskVolumes;
 import io.kurve.operator.disk.Disks;
 import io.kurve.operator.disk.FolderStorage;
+import io.kurve.operator.disk.FoundStores;
+import io.kurve.operator.etcd.EtcdVolumes;
 import io.kurve.operator.etcd.MetadataServers;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Manifests;
@@ -40,7 +42,9 @@ import io.kurve.operator.rollout.Formats;
 import io.kurve.operator.rollout.Roll;
 import io.kurve.operator.rollout.Verdicts;
 import io.kurve.operator.tls.ClusterTls;
+import io.kurve.operator.volume.ClaimRecords;
 import io.kurve.operator.volume.Mirrors;
+import io.kurve.operator.volume.SavedVolumes;
 import io.kurve.protocol.control.ClusterContact;
 import io.kurve.protocol.handshake.ClusterKey;
 import java.net.HttpURLConnection;
@@ -48,8 +52,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +75,12 @@ public final class Clusters {
   private final OperatorContext context;
   private final Templates templates;
   private final Map<String, Long> generations = new ConcurrentHashMap<>();
+
+  private final Map<String, Memory> memories = new ConcurrentHashMap<>();
+
+  /** What the passes over one cluster remember. These passes never run at the same time. */
+  private record Memory(
+      StoreWatch stores, AbsenceTimers disks, AbsenceTimers members, ClaimRecords claims) {}
 
   public Clusters(OperatorContext context) {
     this.context = context;
@@ -124,6 +135,9 @@ public final class Clusters {
         }
         report.write();
       });
+      if (waits.isEmpty()) {
+        memories.remove(name);
+      }
       return waits.isEmpty();
     }
   }
@@ -160,14 +174,29 @@ public final class Clusters {
   private Reconciliation reconciliation(
       KurveCluster cluster, ClusterId id, Optional<ClusterSecret> secret, ClusterTls tls) {
     Manifests manifests =
-        new Manifests(templates, cluster, id, context.namespace(), context.image(), tls.step());
+        new Manifests(
+            templates,
+            cluster,
+            id,
+            context.namespace(),
+            context.image(),
+            tls.step(),
+            secret
+                .map(found -> found.etcdMembers(cluster.getSpec()))
+                .orElse(cluster.getSpec().etcd().members()));
     ClusterContact contact =
         secret
             .map(found ->
                 found.contact(manifests.mdsAddresses(), tls.material(CertificateRole.ADMIN)))
             .orElseGet(() -> new ClusterContact(id, ClusterKey.draw(), manifests.mdsAddresses()));
     return new Reconciliation(
-        context, cluster, id, owned(cluster), manifests, context.engines().apply(contact));
+        context,
+        cluster,
+        id,
+        owned(cluster),
+        manifests,
+        context.engines().apply(contact),
+        OnlyNode.NOT_ALONE);
   }
 
   private Owned owned(KurveCluster cluster) {
@@ -176,7 +205,9 @@ public final class Clusters {
 
   private boolean reconcile(KurveCluster cluster, Report report) {
     Optional<ClusterSecret> secret =
-        checkMesh(cluster, report) ? secret(cluster, report) : Optional.empty();
+        checkMesh(cluster, report)
+            ? new ClusterIdentity(context, cluster, owned(cluster), report).secret()
+            : Optional.empty();
     if (secret.isPresent()) {
       try {
         reconcile(cluster, secret.get(), report);
@@ -206,18 +237,40 @@ public final class Clusters {
       report.find(Condition.READY, refusal.get());
       return;
     }
-    Reconciliation reconciliation = reconciliation(cluster, secret.id(), Optional.of(secret), tls);
+    Reconciliation reconciliation =
+        reconciliation(cluster, secret.id(), Optional.of(secret), tls)
+            .on(OnlyNode.find(context.client(), cluster.getSpec()));
     try (Engine _ = reconciliation.engine()) {
-      List<HostAndPort> mds = reconciliation.manifests().mdsAddresses();
-      DriverContacts.tell(
-          context,
-          reconciliation.name(),
-          secret.contact(mds, tls.material(CertificateRole.NODE)),
-          secret.contact(mds, tls.material(CertificateRole.ADMIN)));
+      reconciliation.onlyNode().applyBudgets(reconciliation);
+      // A new driver would give empty volumes to claims whose records are not reserved yet (rule
+      // 61).
+      if (!secret.hasRestoredClaims()
+          && report.capacity == null
+          && new SavedVolumes(reconciliation).areAbsent()) {
+        // The driver's Secrets may come from a backup.
+        DriverContacts.forget(context, reconciliation.name());
+      }
+      boolean mayTell =
+          secret.hasRestoredClaims() || DriverContacts.knows(context, reconciliation.name());
+      if (mayTell) {
+        tellDriver(reconciliation, secret, tls);
+      }
       reconcile(reconciliation, secret, report);
+      if (!mayTell && secret.hasRestoredClaims()) {
+        tellDriver(reconciliation, secret, tls);
+      }
       report.find(ClusterTls.CONDITION, refusal.orElseGet(() -> tls.advance(reconciliation)));
     }
     report.tls = tls.summary();
+  }
+
+  private void tellDriver(Reconciliation reconciliation, ClusterSecret secret, ClusterTls tls) {
+    List<HostAndPort> mds = reconciliation.manifests().mdsAddresses();
+    DriverContacts.tell(
+        context,
+        reconciliation.name(),
+        secret.contact(mds, tls.material(CertificateRole.NODE)),
+        secret.contact(mds, tls.material(CertificateRole.ADMIN)));
   }
 
   /**
@@ -238,55 +291,6 @@ public final class Clusters {
     return true;
   }
 
-  /** Empty, and said so, when it is not the cluster's. */
-  private Optional<ClusterSecret> secret(KurveCluster cluster, Report report) {
-    String name = Manifests.secretName(Owned.name(cluster));
-    Optional<ClusterSecret> found = ClusterSecret.find(context, Owned.name(cluster));
-    if (report.clusterId != null) {
-      Optional<ClusterSecret> own =
-          found.filter(secret -> secret.id().toString().equals(report.clusterId));
-      if (own.isEmpty()) {
-        report.find(
-            Condition.READY,
-            Finding.not(
-                Reason.SecretLost,
-                "Secret %s of cluster %s is missing or belongs to another cluster; running pods continue, but nothing is recreated — restore the Secret"
-                    .formatted(name, report.clusterId)));
-      }
-      return own;
-    }
-    if (found.isEmpty() && hasRetainedEtcd(cluster)) {
-      report.find(
-          Condition.READY,
-          Finding.not(
-              Reason.SecretLost,
-              "the etcd volumes of an earlier cluster exist, but its Secret %s is missing — restore the Secret, or abandon that cluster: kubectl delete pvc,pv -l %s=%s"
-                  .formatted(name, Owned.CLUSTER, Owned.name(cluster))));
-      return Optional.empty();
-    }
-    ClusterSecret secret = found.orElseGet(() -> ClusterSecret.create(context, cluster));
-    if (!secret.shape().equals(ClusterSecret.shape(cluster.getSpec()))) {
-      report.find(
-          Condition.READY,
-          Finding.not(
-              Reason.Refused,
-              "a cluster of this name was retained with %s — apply the same settings, or use another name"
-                  .formatted(secret.shape())));
-      return Optional.empty();
-    }
-    report.clusterId = secret.id().toString();
-    report.write();
-    return Optional.of(secret);
-  }
-
-  private boolean hasRetainedEtcd(KurveCluster cluster) {
-    Owned owned = owned(cluster);
-    return Stream.<HasMetadata>concat(
-            owned.of(PersistentVolume.class, PodRole.ETCD).stream(),
-            owned.of(PersistentVolumeClaim.class, PodRole.ETCD).stream())
-        .anyMatch(volume -> !volume.isMarkedForDeletion());
-  }
-
   private void reconcile(Reconciliation reconciliation, ClusterSecret secret, Report report) {
     Owned owned = reconciliation.owned();
     owned.apply(ConfigMap.class, reconciliation.manifests().telemetry());
@@ -300,29 +304,85 @@ public final class Clusters {
     owned.apply(DaemonSet.class, reconciliation.manifests().daemonSet(PodRole.KEEPER));
     report.find(MasterKeyChecks.CONDITION, MasterKeyChecks.of(reconciliation));
     MetadataServers servers = new MetadataServers(reconciliation);
-    DiskRecoverySteps recovery = new DiskRecoverySteps(reconciliation, secret, report);
+    Memory memory =
+        memories.computeIfAbsent(
+            reconciliation.name(),
+            _ ->
+                new Memory(
+                    new StoreWatch(),
+                    new AbsenceTimers(),
+                    new AbsenceTimers(),
+                    new ClaimRecords()));
+    DiskRecoverySteps recovery =
+        new DiskRecoverySteps(reconciliation, secret, report, memory.stores());
+    Optional<Finding> earlier =
+        new EarlierClusters(reconciliation, secret, report, memory.stores()).obstacle();
+    if (report.foundClusters != null && earlier.isPresent()) {
+      report.find(Condition.READY, earlier.get());
+      report.find(Report.METASTORE, earlier.get());
+      return;
+    }
+    if (recovery.isReplacingEtcd()) {
+      new EtcdVolumes(reconciliation).leaveDepartedNodes(memory.members(), true);
+    }
     Finding etcd = servers.applyEtcd(secret, recovery.remedy());
     report.find(Report.METASTORE, etcd);
+
+    if (earlier.isPresent()) {
+      report.find(Condition.READY, etcd.holds() ? earlier.get() : etcd);
+      report.find(Report.UP_TO_DATE, roll(reconciliation, report));
+      return;
+    }
     if (!servers.applyMds(etcd.holds())) {
       report.find(Condition.READY, etcd);
-      if (!recovery.advance(Optional.empty())) {
+      if (recovery.advance(etcd, Optional.empty())) {
+        startChunkservers(reconciliation, recovery);
+      } else {
         report.find(Report.UP_TO_DATE, roll(reconciliation, report));
       }
       return;
     }
     Answer<ClusterStatus> answer = Answer.of(reconciliation.engine().inspection().status());
-    Optional<ClusterStatus> status = answer.value();
-    if (recovery.advance(status)) {
-      // The recovery waits for the chunkservers. Everything else waits for the recovery.
-      Disks known =
-          new Disks(
-              reconciliation, Optional.empty(), new PoolSetup(reconciliation, Optional.empty()));
-      Chunkservers.apply(reconciliation, known.reconcile(), Optional.empty(), Optional.empty());
-      return;
+    if (recovery.advance(etcd, answer.value())) {
+      startChunkservers(reconciliation, recovery);
+    } else {
+      serve(reconciliation, secret, report, memory, etcd, answer);
     }
+  }
+
+  /** The recovery waits for the chunkservers. Everything else waits for the recovery. */
+  private static void startChunkservers(Reconciliation reconciliation, DiskRecoverySteps recovery) {
+    Set<StoreId> stores =
+        recovery.isOrdered()
+            ? FoundStores.search(reconciliation).of(reconciliation.id()).stream()
+                .map(FoundStore::id)
+                .collect(Collectors.toSet())
+            : Set.of();
+    List<KurveDisk> own =
+        new Disks(
+                reconciliation,
+                Optional.empty(),
+                new PoolSetup(reconciliation, Optional.empty()),
+                stores)
+            .reconcile();
+    var _ = new DiskVolumes(reconciliation).apply(own);
+    Chunkservers.apply(reconciliation, own, Optional.empty(), Optional.empty());
+  }
+
+  private void serve(
+      Reconciliation reconciliation,
+      ClusterSecret secret,
+      Report report,
+      Memory memory,
+      Finding etcd,
+      Answer<ClusterStatus> answer) {
+    MetadataServers servers = new MetadataServers(reconciliation);
+    Optional<ClusterStatus> status = answer.value();
     if (status.isPresent()) {
       secret.withdrawOrder(context);
       VolumeHosts.ensure(reconciliation);
+      // The pod of a dead node stays ready for a minute. An MDS that answers proves the majority.
+      new EtcdVolumes(reconciliation).leaveDepartedNodes(memory.members(), false);
     }
     Optional<Answer<List<SharedFileSystem>>> fileSystems =
         status.map(_ -> Answer.of(reconciliation.engine().fileSystems().listFileSystems()));
@@ -335,7 +395,9 @@ public final class Clusters {
     PoolSetup pools = new PoolSetup(reconciliation, version);
     pools.createMissing();
     // Without the format, a disk could be claimed without its zone.
-    Disks disks = new Disks(reconciliation, registered.filter(_ -> version.isPresent()), pools);
+    Disks disks =
+        new Disks(reconciliation, registered.filter(_ -> version.isPresent()), pools, Set.of());
+    disks.followDepartures(memory.disks());
     List<KurveDisk> own = disks.reconcile();
     Optional<Finding> claimWaits = new DiskVolumes(reconciliation).apply(own);
     Chunkservers.apply(reconciliation, own, status, registered);
@@ -347,7 +409,14 @@ public final class Clusters {
     Optional<Finding> selectors = claimWaits.or(disks::selectors);
     selectors.ifPresent(finding -> report.find(Report.DISKS_FOUND, finding));
     Finding ready = Verdicts.ready(reconciliation, etcd, answer, disks.silentNodes(), selectors);
-    report.find(Condition.READY, ready);
+    version.ifPresent(known -> saveClaims(reconciliation, secret, report, memory.claims(), known));
+    boolean driverWaits =
+        !secret.hasRestoredClaims() && !DriverContacts.knows(context, reconciliation.name());
+    report.find(
+        Condition.READY,
+        ready.holds() && driverWaits
+            ? Finding.not(Reason.Recovering, "the PersistentVolumes are being restored")
+            : ready);
     report.find(Report.METASTORE, servers.seenThroughMds(etcd, ready));
     report.find(Report.HEALTHY, Verdicts.healthy(reconciliation, ready, metaservers, status, own));
     report.find(Kernels.CONDITION, Kernels.of(reconciliation));
@@ -363,7 +432,11 @@ public final class Clusters {
     fileSystems
         .flatMap(Answer::orNoneIfUnsupported)
         .ifPresent(known -> Mirrors.reconcile(reconciliation, status.orElseThrow(), known));
-    Finding rollout = roll(reconciliation, report);
+    pools
+        .existing(Pool.DEFAULT)
+        .ifPresent(pool -> secret.recordReplicas(context, reconciliation.spec(), pool.replicas()));
+    Finding rollout =
+        servers.growEtcd(secret, status.isPresent(), () -> roll(reconciliation, report));
     Finding upToDate =
         format.map(known -> Formats.follow(reconciliation, known, rollout, report)).orElse(rollout);
     report.find(Report.UP_TO_DATE, upToDate);
@@ -377,6 +450,26 @@ public final class Clusters {
     report.find(
         ObjectStores.CONDITION,
         ObjectStores.reconcile(reconciliation, fileSystems.flatMap(Answer::value)));
+  }
+
+  private void saveClaims(
+      Reconciliation reconciliation,
+      ClusterSecret secret,
+      Report report,
+      ClaimRecords records,
+      int format) {
+    if (format < ClusterFormat.WITH_METADATA_COPIES) {
+      secret.recordRestoredClaims(context);
+      return;
+    }
+    records
+        .synchronize(reconciliation, secret.claimStamp())
+        .ifPresent(finding -> {
+          if (finding.reason() != Reason.Refused) {
+            secret.recordRestoredClaims(context);
+          }
+          report.find(ClaimRecords.CONDITION, finding);
+        });
   }
 
   private static void show(

@@ -1,15 +1,19 @@
 package io.kurve.operator.cluster;
 
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.unit.Count;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.disk.DiskVolumes;
+import io.kurve.operator.disk.FoundStores;
 import io.kurve.operator.failover.VolumeUsers;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
@@ -31,7 +35,7 @@ import java.util.stream.Stream;
  * </pre>
  */
 final class DiskRecoverySteps {
-  private static final String CONDITION = "RecoveredFromDisks";
+  static final String CONDITION = "RecoveredFromDisks";
   private static final String MDS_OPTIONS = "from-disks";
   private static final String ETCD_EPOCH = "etcd-epoch";
   private static final String OUTDATED_PODS = "outdated-pods";
@@ -43,9 +47,27 @@ final class DiskRecoverySteps {
   private static final String STORE_WAS_EMPTY = "store-was-empty";
 
   private static final String RECOVERED_AT = "recovered-at";
-  private static final List<String> ORDER =
-      List.of(MDS_OPTIONS, PREVIOUS_EPOCH, STORE_WAS_EMPTY, RECOVERED_AT, ClusterSecret.NEW_ETCD);
 
+  /** Present in a Secret that replaces a lost Secret, until the order has a result. */
+  private static final String NEW_KEY = "new-key";
+
+  private static final String OLD_KEY_IN_USE = "old-key-in-use";
+  static final Map<String, String> AFTER_LOST_SECRET =
+      Map.of(NEW_KEY, "true", OLD_KEY_IN_USE, "true");
+
+  /** For an intact etcd to return with new certificates. */
+  private static final Duration MAX_RESTART_TIME = Duration.ofMinutes(10);
+
+  private static final List<String> ORDER =
+      List.of(
+          NEW_KEY,
+          MDS_OPTIONS,
+          PREVIOUS_EPOCH,
+          STORE_WAS_EMPTY,
+          RECOVERED_AT,
+          ClusterSecret.NEW_ETCD);
+
+  private static final String RESTARTING = "the servers are restarting with new credentials";
   private static final String RECOVERING = "METASTORE_RECOVERING";
 
   private final Reconciliation reconciliation;
@@ -53,23 +75,22 @@ final class DiskRecoverySteps {
   private final ClusterSecret secret;
   private final Report report;
   private final RecoveryAnnotations wanted;
+  private final StoreWatch watch;
 
-  DiskRecoverySteps(Reconciliation reconciliation, ClusterSecret secret, Report report) {
+  DiskRecoverySteps(
+      Reconciliation reconciliation, ClusterSecret secret, Report report, StoreWatch watch) {
+    this.watch = watch;
     this.reconciliation = reconciliation;
     this.context = reconciliation.context();
     this.secret = secret;
     this.report = report;
-    this.wanted =
-        new RecoveryAnnotations(
-            reconciliation.name(),
-            reconciliation.id(),
-            reconciliation.cluster().getMetadata().getAnnotations(),
-            report.earlierReason(CONDITION));
+    this.wanted = RecoveryAnnotations.of(reconciliation.cluster(), reconciliation.id(), report);
   }
 
   /** What to do about an etcd that has lost its data. */
   String remedy() {
-    return disksKeepCopies()
+    // Without a capacity, no MDS has reported the format yet.
+    return disksKeepCopies() || report.capacity == null
         ? wanted.nextStep()
         : "restore a copy of the metadata (docs/operate/metadata.md)";
   }
@@ -80,9 +101,15 @@ final class DiskRecoverySteps {
   }
 
   /** Takes the next step. Returns whether a recovery is under way. */
-  boolean advance(Optional<ClusterStatus> status) {
-    boolean ordered = !secret.text(MDS_OPTIONS).isEmpty();
+  boolean advance(Finding etcd, Optional<ClusterStatus> status) {
+    if (!secret.text(OLD_KEY_IN_USE).isEmpty()) {
+      restartWithNewCredentials();
+      return true;
+    }
+    boolean ordered = isOrdered();
     if (!wanted.ordersRecovery()) {
+      watch.reset();
+      secret.remove(context, List.of(NEW_KEY));
       if (ordered || !secret.text(OUTDATED_PODS).isEmpty()) {
         if (isReplacingEtcd()) {
           // Members that are only down must keep their data when they return.
@@ -103,25 +130,106 @@ final class DiskRecoverySteps {
       }
       return false;
     }
-    Optional<String> obstacle = ordered ? proceed(status) : begin(status);
+    Optional<String> obstacle = ordered ? proceed(status) : begin(etcd, status);
     obstacle.ifPresent(text -> {
       Finding waiting = Finding.not(Reason.Recovering, text + " — " + wanted.remedyWhileWaiting());
-      report.find(CONDITION, waiting);
+      // The condition would mark an order as spent that is not recorded yet.
+      if (isOrdered()) {
+        report.find(CONDITION, waiting);
+      }
       report.find(Condition.READY, waiting);
     });
     return obstacle.isPresent();
   }
 
-  private Optional<String> begin(Optional<ClusterStatus> status) {
+  boolean isOrdered() {
+    return !secret.text(MDS_OPTIONS).isEmpty();
+  }
 
-    Optional<Finding> refusal = wanted.refusal(status.isPresent(), disksKeepCopies());
-    if (refusal.isPresent()) {
-      report.find(CONDITION, refusal.get());
-      return Optional.empty();
+  /**
+   * Pods with old and new credentials refuse each other, so a roll would never end. The keepers
+   * hold the volumes meanwhile.
+   */
+  private void restartWithNewCredentials() {
+    Stream.of(
+            PodRole.MDS,
+            PodRole.CHUNKSERVER,
+            PodRole.METASERVER,
+            PodRole.DISK_AGENT,
+            PodRole.CLAIM_AGENT,
+            PodRole.VOLUME_HOST)
+        .flatMap(this::pods)
+        .forEach(reconciliation.owned()::delete);
+    secret.remove(context, List.of(OLD_KEY_IN_USE));
+    report.find(Condition.READY, Finding.not(Reason.Recovering, RESTARTING));
+  }
+
+  private Optional<String> begin(Finding etcd, Optional<ClusterStatus> status) {
+    if (status.isPresent()) {
+      return finish(unneeded(wanted.refusal(true, true).orElseThrow()));
     }
+    Instant created = Instant.parse(secret.secret().getMetadata().getCreationTimestamp());
+    if (!secret.text(NEW_KEY).isEmpty()
+        && etcd.reason() != Reason.MetastoreLost
+        && context.clock().instant().isBefore(created.plus(MAX_RESTART_TIME))) {
+      return Optional.of(RESTARTING);
+    }
+    if (!reconciliation.owned().of(StatefulSet.class, PodRole.CHUNKSERVER).isEmpty()) {
+      // Without a capacity, only an earlier order can have started these chunkservers.
+      return wanted
+          .refusal(false, disksKeepCopies() || report.capacity == null)
+          .map(this::finish)
+          .orElseGet(this::recordOrder);
+    }
+    // This KurveCluster may never have run on the disks.
+    var _ = new DiskVolumes(reconciliation).apply(List.of());
+    FoundStores stores = FoundStores.search(reconciliation);
+    return stores.obstacle(reconciliation.owned()).or(() -> beginOn(stores));
+  }
+
+  private Optional<String> beginOn(FoundStores stores) {
+    Optional<Finding> refusal = wanted.refusal(false, stores.keepCopies(reconciliation.id()));
+    if (refusal.isPresent()) {
+      return finish(refusal.get());
+    }
+    return switch (watch.observe(stores.of(reconciliation.id()), context.clock().instant())) {
+      case WATCHING -> Optional.of(StoreWatch.WATCHING);
+      case IN_USE -> finish(wanted.refused(StoreWatch.IN_USE));
+      case IDLE -> recordOrder();
+    };
+  }
+
+  /** The result if the metadata store has turned out to be intact. */
+  private Finding unneeded(Finding refusal) {
+    return secret.text(NEW_KEY).isEmpty()
+        ? refusal
+        : Finding.good(
+            "the Secret has been replaced, and the metadata was intact — remove the order: "
+                + wanted.removal());
+  }
+
+  private Optional<String> finish(Finding result) {
+    report.find(CONDITION, result);
+    // First, so that a restart of the operator leaves no recovery without a result.
+    report.write();
+    if (isOrdered()) {
+      withdraw();
+    } else {
+      secret.remove(context, List.of(NEW_KEY));
+    }
+    return Optional.empty();
+  }
+
+  private Optional<String> recordOrder() {
+    secret.put(context, order(!isMajority(pods(PodRole.ETCD).filter(Pods::isReady).count())));
+    return Optional.of("the recovery from the disks has been ordered");
+  }
+
+  /** The entries of the Secret that start a recovery. */
+  Map<String, String> order(boolean replaceEtcd) {
     Map<String, String> order =
         new HashMap<>(Map.of(MDS_OPTIONS, wanted.mdsOptions(), OUTDATED_PODS, ""));
-    if (ownsEtcd() && !isMajority(pods(PodRole.ETCD).filter(Pods::isReady).count())) {
+    if (ownsEtcd() && replaceEtcd) {
       long previous = Long.parseLong("0" + secret.text(ETCD_EPOCH));
       // The clock keeps the epoch rising after an older Secret has been restored.
       String epoch =
@@ -131,8 +239,7 @@ final class DiskRecoverySteps {
       order.put(STORE_WAS_EMPTY, "true");
       order.put(ClusterSecret.NEW_ETCD, epoch);
     }
-    secret.put(context, order);
-    return Optional.of("the recovery from the disks has been ordered");
+    return order;
   }
 
   /** Returns what the recovery is waiting for. */
@@ -165,17 +272,12 @@ final class DiskRecoverySteps {
             .findFirst();
     if (incomplete.isPresent()) {
       recordOnce(STORE_WAS_EMPTY, "true");
-    } else {
-      report.find(
-          CONDITION,
-          secret.text(STORE_WAS_EMPTY).isEmpty()
-              ? wanted.refused("the restarted MDS found the cluster in its metadata store")
-              : restartUsers());
-      // First, so that a restart of the operator leaves no recovery without a result.
-      report.write();
-      withdraw();
+      return incomplete;
     }
-    return incomplete;
+    return finish(
+        secret.text(STORE_WAS_EMPTY).isEmpty()
+            ? unneeded(wanted.refused("the restarted MDS found the cluster in its metadata store"))
+            : restartUsers());
   }
 
   /** Deletes the role's outdated pods. Returns how many of the other pods are ready. */
@@ -192,6 +294,7 @@ final class DiskRecoverySteps {
   private Finding restartUsers() {
     // A repeated pass must spare the pods that have replaced the deleted ones.
     recordOnce(RECOVERED_AT, context.clock().instant().truncatedTo(ChronoUnit.SECONDS).toString());
+    secret.put(context, Map.of(ClusterSecret.LAST_RECOVERY, secret.text(RECOVERED_AT)));
     List<String> left =
         VolumeUsers.restart(
             context.client(), reconciliation.id(), Instant.parse(secret.text(RECOVERED_AT)));
@@ -210,7 +313,7 @@ final class DiskRecoverySteps {
     }
   }
 
-  private boolean isReplacingEtcd() {
+  boolean isReplacingEtcd() {
     return !secret.text(PREVIOUS_EPOCH).isEmpty();
   }
 
@@ -219,7 +322,7 @@ final class DiskRecoverySteps {
   }
 
   private boolean isMajority(long members) {
-    return members > reconciliation.spec().etcd().members() / 2;
+    return members > reconciliation.manifests().etcdPods().size() / 2;
   }
 
   private boolean ownsEtcd() {

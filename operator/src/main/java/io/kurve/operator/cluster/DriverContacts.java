@@ -34,6 +34,12 @@ final class DriverContacts {
     }
   }
 
+  static boolean knows(OperatorContext context, String cluster) {
+    return Secrets.find(context, SECRET)
+        .filter(secret -> secret.getData().containsKey(cluster))
+        .isPresent();
+  }
+
   static void forget(OperatorContext context, String cluster) {
     write(context, SECRET, cluster, Optional.empty());
     write(context, ADMIN_SECRET, adminFile(cluster), Optional.empty());

@@ -70,8 +70,7 @@ public final class Metaservers {
       deployment().ifPresent(owned::delete);
       owned.of(PodDisruptionBudget.class, PodRole.METASERVER).forEach(owned::delete);
     } else if (keepsImage || (mdsSupports && mdsIsUpToDate())) {
-      owned.apply(
-          PodDisruptionBudget.class, manifests.budget(PodRole.METASERVER, count() - 1, true));
+      reconciliation.applyBudget(PodRole.METASERVER, count(), 1, true);
       owned.apply(Deployment.class, wanted);
     }
     return Optional.of(state());

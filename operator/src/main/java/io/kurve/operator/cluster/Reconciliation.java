@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.DiskAgent;
@@ -17,11 +18,13 @@ import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
+import io.kurve.operator.kubernetes.SpotLabels;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +36,21 @@ public record Reconciliation(
     ClusterId id,
     Owned owned,
     Manifests manifests,
-    Engine engine) {
+    Engine engine,
+    OnlyNode onlyNode) {
+  /** Autoscalers drain a node without a cordon. */
+  private static final Set<String> REMOVAL_TAINTS =
+      Set.of("karpenter.sh/disrupted", "ToBeDeletedByClusterAutoscaler");
+
+  Reconciliation on(OnlyNode state) {
+    return new Reconciliation(context, cluster, id, owned, manifests, engine, state);
+  }
+
+  /** Lets {@code spare} of the role's pods be evicted, unless Kubernetes has only one node. */
+  public void applyBudget(PodRole role, int pods, int spare, boolean unreadyMayGo) {
+    owned.apply(
+        PodDisruptionBudget.class, onlyNode.budget(manifests, role, pods, spare, unreadyMayGo));
+  }
 
   public String name() {
     return Owned.name(cluster);
@@ -69,7 +86,20 @@ public record Reconciliation(
   }
 
   public boolean isCordoned(@Nullable String name) {
-    return node(name).map(node -> node.getSpec().getUnschedulable()).orElse(false);
+    return node(name).filter(Reconciliation::isBeingDrained).isPresent();
+  }
+
+  public static boolean isBeingDrained(Node node) {
+    return Boolean.TRUE.equals(node.getSpec().getUnschedulable())
+        || node.isMarkedForDeletion()
+        || node.getSpec().getTaints().stream()
+            .anyMatch(taint -> REMOVAL_TAINTS.contains(taint.getKey()));
+  }
+
+  /** The label that marks a spot node, unless the spec selects nodes by that label. */
+  public Optional<String> unwantedSpotLabel(Node node) {
+    return SpotLabels.unselected(
+        node, Objects.requireNonNullElse(spec().chunkservers().nodeSelector(), Map.of()));
   }
 
   /** Ready, and open to that role by its labels and taints. */
@@ -118,7 +148,8 @@ public record Reconciliation(
           .ifPresent(found ->
               owned.apply(
                   PersistentVolume.class, manifests.localVolume(role, pod, hostname(found), path)));
-    } else if ("Released".equals(there.get().getStatus().getPhase())) {
+    } else if (!there.get().isMarkedForDeletion()
+        && "Released".equals(there.get().getStatus().getPhase())) {
       there.get().getSpec().getClaimRef().setUid(null);
       there.get().getSpec().getClaimRef().setResourceVersion(null);
       client().resource(there.get()).update();

@@ -1,8 +1,10 @@
 package io.kurve.operator.cluster;
 
 import io.kurve.core.id.ClusterId;
+import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Owned;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +25,22 @@ record RecoveryAnnotations(
 
   /** The image's launcher splits the options at spaces, and expands patterns. */
   private static final Pattern DISK_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*");
+
+  static RecoveryAnnotations of(KurveCluster cluster, ClusterId id, Report report) {
+    return new RecoveryAnnotations(
+        Owned.name(cluster),
+        id,
+        cluster.getMetadata().getAnnotations(),
+        report.earlierReason(DiskRecoverySteps.CONDITION));
+  }
+
+  /** Also reports that an order has been removed, so that the next order counts. */
+  boolean isNewOrder(Report report) {
+    if (!ordersRecovery()) {
+      withoutOrder().ifPresent(finding -> report.find(DiskRecoverySteps.CONDITION, finding));
+    }
+    return ordersRecovery() && !isSpent();
+  }
 
   boolean ordersRecovery() {
     return id.toString().equalsIgnoreCase(value(ORDER));

@@ -37,6 +37,10 @@ public final class Report {
   private final Map<String, Finding> findings = new TreeMap<>();
 
   @Nullable String clusterId;
+
+  /** Unlike the other fields, each pass finds these anew. */
+  @Nullable List<String> foundClusters;
+
   public @Nullable Integer formatVersion;
   @Nullable String capacity;
   @Nullable String used;
@@ -57,6 +61,7 @@ public final class Report {
             new ClusterState(
                 Phase.Creating,
                 "",
+                null,
                 null,
                 null,
                 null,
@@ -139,6 +144,7 @@ public final class Report {
         phase,
         first.map(Condition::message).orElse(""),
         clusterId,
+        foundClusters,
         formatVersion,
         capacity,
         used,

@@ -37,6 +37,7 @@ import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
 import io.kurve.operator.pool.PoolObjects;
 import io.kurve.operator.tls.ClusterTls;
+import io.kurve.operator.volume.SavedVolumes;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -234,6 +235,7 @@ public final class Teardown {
         .forEach(mirror -> reconciliation.client().resource(mirror).delete());
     PoolObjects.deleteAll(reconciliation);
     if (wipe) {
+      new SavedVolumes(reconciliation).deleteReserved();
       ObjectStores.deleteCopies(reconciliation);
       tls.delete();
       new EtcdSecrets(reconciliation).delete();

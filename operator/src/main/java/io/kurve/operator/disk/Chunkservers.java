@@ -5,7 +5,6 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.PersistentVolumeSpec;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
-import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
@@ -49,7 +48,10 @@ public final class Chunkservers {
             .filter(disk ->
                 sets.contains(reconciliation.manifests().chunkserverName(disk))
                     || Sightings.isOnClaim(disk)
-                    || !reconciliation.isCordoned(disk.getSpec().node()))
+                    || reconciliation
+                        .node(disk.getSpec().node())
+                        .filter(node -> !Reconciliation.isBeingDrained(node))
+                        .isPresent())
             .toList();
     served.forEach(disk -> sets.add(reconciliation.manifests().chunkserverName(disk)));
     // First: one more that is ready must not let two go.
@@ -78,13 +80,7 @@ public final class Chunkservers {
     boolean allDead =
         !unready.isEmpty()
             && unready.stream().allMatch(pod -> isDead(reconciliation, pod, registered));
-    reconciliation
-        .owned()
-        .apply(
-            PodDisruptionBudget.class,
-            reconciliation
-                .manifests()
-                .budget(PodRole.CHUNKSERVER, Math.max(0, chunkservers - (whole ? 1 : 0)), allDead));
+    reconciliation.applyBudget(PodRole.CHUNKSERVER, chunkservers, whole ? 1 : 0, allDead);
   }
 
   /** On a node whose kubelet is silent it may serve on: only the MDS knows. */
@@ -125,7 +121,11 @@ public final class Chunkservers {
   public static void removeSpare(
       Reconciliation reconciliation, List<KurveDisk> disks, List<DiskInfo> registered) {
     Owned owned = reconciliation.owned();
-    List<String> wanted = disks.stream().map(reconciliation.manifests()::chunkserverName).toList();
+    List<String> wanted =
+        disks.stream()
+            .filter(disk -> !isEmptiedAfterDrain(reconciliation, disk, registered))
+            .map(reconciliation.manifests()::chunkserverName)
+            .toList();
     for (StatefulSet set : owned.of(StatefulSet.class, PodRole.CHUNKSERVER)) {
       StoreId store =
           StoreId.parse(
@@ -145,6 +145,21 @@ public final class Chunkservers {
         remove(owned, Owned.name(set));
       }
     }
+  }
+
+  /**
+   * Such a pod would keep the budget closed until the Node is deleted. An uncordon brings the
+   * chunkserver back.
+   */
+  private static boolean isEmptiedAfterDrain(
+      Reconciliation reconciliation, KurveDisk disk, List<DiskInfo> registered) {
+    return reconciliation.spec().replacesNodes()
+        && !Sightings.isOnClaim(disk)
+        && Disks.claim(disk)
+            .flatMap(claim -> Disks.registration(registered, claim::covers))
+            .filter(info -> info.copysets() == 0 && info.state() == DiskState.OFFLINE)
+            .isPresent()
+        && reconciliation.isCordoned(disk.getSpec().node());
   }
 
   /**

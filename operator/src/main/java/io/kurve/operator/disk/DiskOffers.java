@@ -89,18 +89,28 @@ final class DiskOffers {
             .map(info -> info.labels().pool())
             .orElse(selected.pool());
     Optional<String> zone = survey.zone(disk, domain, pool);
-    if (now.store().isEmpty() && !selected.byName() && hasForeignVolumes(disk.getSpec().node())) {
+    boolean recovering = now.store().filter(survey.recovering()::contains).isPresent();
+    Optional<String> unwanted =
+        onClaim || now.store().isPresent()
+            ? Optional.empty()
+            : new StorageNodes(survey).objectionTo(disk.getSpec().node());
+    if (unwanted.isPresent()) {
+      leave(disk, Reason.NotSelected, unwanted.get());
+    } else if (now.store().isEmpty()
+        && !selected.byName()
+        && hasForeignVolumes(disk.getSpec().node())) {
       leave(
           disk,
           Reason.NotSelected,
           "another driver attaches volumes to this node, and a new volume looks like an empty"
               + " disk — select this disk by serial, WWN or its full by-id name");
-    } else if (survey.registered().isEmpty() || (!onClaim && !survey.silentNodes().isEmpty())) {
+    } else if (!recovering
+        && (survey.registered().isEmpty() || (!onClaim && !survey.silentNodes().isEmpty()))) {
       leave(
           disk,
           Reason.ClusterNotReady,
           "the disk will be claimed when the MDS and the disk agents of all nodes respond");
-    } else if (!survey.pools().takesDisks(pool)) {
+    } else if (!recovering && !survey.pools().takesDisks(pool)) {
       leave(
           disk,
           Reason.ClusterNotReady,
@@ -118,14 +128,17 @@ final class DiskOffers {
               DiskLinks.best(now.names()),
               now.obstacle().isPresent(),
               // One that no MDS has heard of may be of an order that was cut off.
-              known.isPresent(),
+              known.isPresent() || recovering,
               pool.equals(Pool.DEFAULT) ? null : pool,
               zone.or(() -> known.flatMap(info -> info.labels().zone())).orElse(null));
       statuses.write(
           disk,
           State.Claimed,
           claim,
-          Finding.not(Reason.Formatting, "the disk will be formatted as store " + claim.storeId()));
+          claim.formatted()
+              ? Finding.not(Reason.Joining, "the disk returns with store " + claim.storeId())
+              : Finding.not(
+                  Reason.Formatting, "the disk will be formatted as store " + claim.storeId()));
     }
   }
 
@@ -264,7 +277,8 @@ final class DiskOffers {
     String siblings = name.substring(0, name.lastIndexOf('-') + 1);
     List<StoreId> present = sightings.all().flatMap(one -> one.disk().store().stream()).toList();
     return survey.registered().orElse(List.of()).stream()
-        .filter(info -> info.diskName().startsWith(siblings) && info.copysets() > 0)
+        .filter(
+            info -> info.diskName().startsWith(siblings) && info.copysets() > 0 && !info.draining())
         .filter(info -> present.stream().noneMatch(one -> one.isOrSucceeds(info.replica().store())))
         .findFirst()
         .map(info ->
@@ -283,7 +297,10 @@ final class DiskOffers {
     String confirm = "if the contents may be destroyed: " + confirmation(disk);
     return switch (kind) {
       case PARTITION_TABLE -> "to use one partition, select that by its full byId name; " + confirm;
-      case FILE_SYSTEM, LVM, FOREIGN_SIGNATURE -> confirm;
+      case FILE_SYSTEM, LVM -> confirm;
+      case FOREIGN_SIGNATURE ->
+          "the data of an earlier Kurve cluster can be recovered (docs/operate/recover-from-disks.md); "
+              + confirm;
       case MOUNTED ->
           "free the disk, or select a free partition, logical volume or multipath map by its full byId name";
       case NO_STABLE_NAME ->

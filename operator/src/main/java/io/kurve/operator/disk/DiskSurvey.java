@@ -15,6 +15,7 @@ import io.kurve.operator.pool.PoolSetup;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
@@ -24,7 +25,8 @@ import java.util.stream.Stream;
  * What one reconciliation knows about a cluster's nodes and their disks.
  *
  * @param found by site, of those whose agent has answered; {@link #ask} fills it
- * @param registered empty while no MDS answers: then no disk is taken
+ * @param registered empty while no MDS answers: then only the stores in {@code recovering} are
+ *     taken
  */
 record DiskSurvey(
     Reconciliation reconciliation,
@@ -34,7 +36,8 @@ record DiskSurvey(
     Sightings sightings,
     DiskVolumes volumes,
     PoolSetup pools,
-    Optional<List<DiskInfo>> registered) {
+    Optional<List<DiskInfo>> registered,
+    Set<StoreId> recovering) {
   void ask() {
     Map<String, CompletionStage<List<FoundDisk>>> answers = new TreeMap<>();
     agents.forEach((node, agent) -> answers.put(node, agent.disks()));
@@ -78,7 +81,10 @@ record DiskSurvey(
   }
 
   Optional<String> zoneLabel(String pool) {
-    return reconciliation.spec().zoneLabel(pool).filter(_ -> pools.formatAllows());
+    return reconciliation
+        .spec()
+        .zoneLabel(pool)
+        .filter(_ -> pools.formatAllows() || !recovering.isEmpty());
   }
 
   /** Empty if the pool needs no zone, or the node has none. */

@@ -165,6 +165,18 @@ public final class DiskVolumes {
                         name)));
   }
 
+  void forgetDomain(String name) {
+    claim(name)
+        .ifPresent(claim -> {
+          reconciliation
+              .client()
+              .resource(claim)
+              .accept(latest -> latest.getMetadata().getAnnotations().remove(DOMAIN));
+          // The rest of this pass reads the listed object.
+          claim.getMetadata().getAnnotations().remove(DOMAIN);
+        });
+  }
+
   private void recordDomain(String name, String domain) {
     claim(name)
         .filter(_ -> domain(name).isEmpty())

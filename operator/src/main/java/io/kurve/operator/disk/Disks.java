@@ -10,10 +10,13 @@ import io.kurve.core.metadata.DiskFiles;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.Claim;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.cluster.AbsenceTimers;
 import io.kurve.operator.cluster.Reconciliation;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
+import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
 import io.kurve.operator.pool.PoolSetup;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,6 +25,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -59,10 +63,14 @@ public final class Disks {
   private final ClaimedDisks claimed;
 
   /**
-   * @param registered empty while no MDS answers: then no disk is taken
+   * @param registered empty while no MDS answers: then no disk is formatted
+   * @param recovering the stores that a recovery from the disks claims without an MDS
    */
   public Disks(
-      Reconciliation reconciliation, Optional<List<DiskInfo>> registered, PoolSetup pools) {
+      Reconciliation reconciliation,
+      Optional<List<DiskInfo>> registered,
+      PoolSetup pools,
+      Set<StoreId> recovering) {
     this.reconciliation = reconciliation;
     Map<String, DiskAgent> agents = reconciliation.agents();
     this.objects = new ArrayList<>(Pages.all(reconciliation.client().resources(KurveDisk.class)));
@@ -71,20 +79,39 @@ public final class Disks {
     Map<String, Node> nodes = new TreeMap<>();
     reconciliation.storageNodes().forEach(node -> nodes.put(Owned.name(node), node));
     this.survey =
-        new DiskSurvey(reconciliation, agents, nodes, found, sightings, volumes, pools, registered);
+        new DiskSurvey(
+            reconciliation,
+            agents,
+            nodes,
+            found,
+            sightings,
+            volumes,
+            pools,
+            registered,
+            recovering);
+    survey.ask();
     DiskStatuses statuses = new DiskStatuses(survey);
     this.offers = new DiskOffers(survey, statuses);
     this.claimed = new ClaimedDisks(survey, statuses);
   }
 
+  /** Call this before {@link #reconcile}. */
+  public void followDepartures(AbsenceTimers timers) {
+    objects.removeAll(new NodeDepartures(survey).follow(timers));
+  }
+
   /** Returns the cluster's own. */
   public List<KurveDisk> reconcile() {
-    survey.ask();
     found.forEach((site, disks) ->
         disks.stream()
             .filter(disk -> Selection.sees(reconciliation.spec(), disk))
             .forEach(disk -> ensureObject(site, disk)));
-    for (KurveDisk disk : List.copyOf(objects)) {
+    // Under maxNodes, the nodes that Kurve depends on anyway get the disks.
+    Set<String> withEtcd = Pods.nodesOf(reconciliation.owned().of(Pod.class, PodRole.ETCD));
+    for (KurveDisk disk :
+        objects.stream()
+            .sorted(Comparator.comparing(one -> !withEtcd.contains(one.getSpec().node())))
+            .toList()) {
       if (claim(disk).isEmpty() && !isForeignFile(disk)) {
         offer(disk);
       }

@@ -141,7 +141,7 @@ public final class EtcdSecrets {
 
   private boolean areInUse(EtcdCertificates certificates) {
     List<Pod> members = reconciliation.owned().of(Pod.class, PodRole.ETCD);
-    return members.size() == reconciliation.spec().etcd().members()
+    return members.size() == reconciliation.manifests().etcdPods().size()
         && members.stream().allMatch(Pods::isReady)
         && haveRevision(members, certificates.member().revision())
         && haveRevision(

@@ -6,10 +6,13 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.PersistentVolumeSpec;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.api.ZonesSpec;
+import io.kurve.operator.cluster.AbsenceTimers;
 import io.kurve.operator.cluster.Reconciliation;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
 import java.util.Collections;
@@ -17,14 +20,15 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
  * The volumes of etcd's members (ADR 067). A volume in a node's folder follows a change of {@code
- * etcd.dataDir} only while it is known to hold no metadata.
+ * etcd.dataDir} only while it is known to hold no metadata. A member whose node leaves gets an
+ * empty folder on another node (ADR 198).
  */
-final class EtcdVolumes {
+public final class EtcdVolumes {
 
   /** How a member ends whose volume is empty and would not survive a reboot. */
   private static final int EXIT_VOLATILE_AND_EMPTY = 4;
@@ -36,7 +40,7 @@ final class EtcdVolumes {
   private final Owned owned;
   private final Manifests manifests;
 
-  EtcdVolumes(Reconciliation reconciliation) {
+  public EtcdVolumes(Reconciliation reconciliation) {
     this.reconciliation = reconciliation;
     this.owned = reconciliation.owned();
     this.manifests = reconciliation.manifests();
@@ -64,7 +68,7 @@ final class EtcdVolumes {
         : Optional.of(
             Finding.not(
                 Reason.TooFewNodes,
-                "etcd needs %d ready nodes that match chunkservers.nodeSelector and the placements of etcd and chunkservers, but found %d — add nodes or tolerations, or recreate the cluster with etcd.members 1"
+                "etcd needs %d ready nodes that are not spot nodes and match chunkservers.nodeSelector and the placements of etcd and chunkservers, but found %d — add nodes or tolerations, or recreate the cluster with etcd.members 1"
                     .formatted(manifests.etcdPods().size(), placed)));
   }
 
@@ -102,15 +106,81 @@ final class EtcdVolumes {
 
   /** The pod goes last: its exit code makes the next pass finish what an interrupted one began. */
   private void dropIfElsewhere(String pod) {
-    String name = Manifests.volumeName(pod);
-    owned
-        .named(PersistentVolume.class, name)
-        .filter(volume -> !isInWantedFolder(volume.getSpec()))
-        .ifPresent(volume -> {
-          owned.delete(volume);
-          owned.named(PersistentVolumeClaim.class, name).ifPresent(owned::delete);
-          owned.named(Pod.class, pod).ifPresent(owned::delete);
-        });
+    if (volumeOf(pod).filter(volume -> !isInWantedFolder(volume.getSpec())).isPresent()) {
+      drop(pod);
+    }
+  }
+
+  /** The member's folder stays on its node. */
+  private void drop(String pod) {
+    volumeOf(pod).ifPresent(owned::delete);
+    owned.named(PersistentVolumeClaim.class, Manifests.volumeName(pod)).ifPresent(owned::delete);
+    owned.named(Pod.class, pod).ifPresent(owned::delete);
+  }
+
+  private Optional<PersistentVolume> volumeOf(String pod) {
+    return owned.named(PersistentVolume.class, Manifests.volumeName(pod));
+  }
+
+  /**
+   * Drops the volume of one member that a drain has evicted or whose Node is gone, so that {@link
+   * #place} chooses another node.
+   *
+   * @param dataIsGivenUp a recovery from the disks replaces all members, so no majority is needed
+   */
+  public void leaveDepartedNodes(AbsenceTimers timers, boolean dataIsGivenUp) {
+    Set<String> missing = new TreeSet<>();
+    Set<String> departed = new TreeSet<>();
+    int ready = 0;
+    for (String member : manifests.etcdPods()) {
+      Optional<Pod> pod = owned.named(Pod.class, member);
+      Optional<PersistentVolume> volume = volumeOf(member);
+      if (pod.filter(Pods::isReady).isPresent()) {
+        ready++;
+      } else if (volume.isPresent()) {
+        List<Node> homes =
+            Pages.all(
+                reconciliation
+                    .client()
+                    .nodes()
+                    .withLabel(Manifests.HOSTNAME, hostname(volume.get())));
+        if (homes.isEmpty()) {
+          missing.add(member);
+        } else if (homes.stream().allMatch(Reconciliation::isBeingDrained)
+            && pod.filter(found -> found.getSpec().getNodeName() == null).isPresent()
+            && nodeForEtcd().filter(target -> keepsSpread(homes.getFirst(), target)).isPresent()) {
+          departed.add(member);
+        }
+      }
+    }
+    departed.addAll(timers.gone(missing, reconciliation.context().clock().instant()));
+    if (dataIsGivenUp
+        || (reconciliation.spec().replacesNodes() && ready > manifests.etcdPods().size() / 2)) {
+      departed.stream().findFirst().filter(_ -> nodeForEtcd().isPresent()).ifPresent(this::drop);
+    }
+  }
+
+  private static String hostname(PersistentVolume volume) {
+    return volume
+        .getSpec()
+        .getNodeAffinity()
+        .getRequired()
+        .getNodeSelectorTerms()
+        .getFirst()
+        .getMatchExpressions()
+        .getFirst()
+        .getValues()
+        .getFirst();
+  }
+
+  List<Node> eligibleNodes() {
+    return reconciliation.storageNodes().stream()
+        .filter(node ->
+            reconciliation.takesPods(node, PodRole.ETCD)
+                && reconciliation.takesPods(node, PodRole.CHUNKSERVER)
+                && !Reconciliation.isBeingDrained(node)
+                && reconciliation.unwantedSpotLabel(node).isEmpty())
+        .toList();
   }
 
   /** Older clusters have {@code local} volumes, whose paths may mean a folder of the kubelet's. */
@@ -119,29 +189,43 @@ final class EtcdVolumes {
         && volume.getHostPath().getPath().equals(manifests.etcdFolder());
   }
 
+  /** A drain may be a reboot, for which two members must not end up in one zone. */
+  private boolean keepsSpread(Node from, Node to) {
+    return domain(from).equals(domain(to)) || !usedDomains().contains(domain(to));
+  }
+
+  private String domain(Node node) {
+    ZonesSpec zones = reconciliation.spec().zones();
+    return Owned.label(
+        node, zones == null ? reconciliation.spec().failureDomainLabel() : zones.label());
+  }
+
+  private Set<String> takenHosts() {
+    return owned.of(PersistentVolume.class, PodRole.ETCD).stream()
+        .map(EtcdVolumes::hostname)
+        .collect(Collectors.toSet());
+  }
+
+  /** Of the members that stay. */
+  private List<String> usedDomains() {
+    Set<String> taken = takenHosts();
+    return reconciliation.storageNodes().stream()
+        .filter(node ->
+            taken.contains(Reconciliation.hostname(node)) && !Reconciliation.isBeingDrained(node))
+        .map(this::domain)
+        .toList();
+  }
+
   /** One without a member; of a failure domain without one, if there is such. */
   private Optional<Node> nodeForEtcd() {
-    Set<String> taken =
-        owned.of(PersistentVolume.class, PodRole.ETCD).stream()
-            .flatMap(volume ->
-                volume.getSpec().getNodeAffinity().getRequired().getNodeSelectorTerms().stream())
-            .flatMap(term -> term.getMatchExpressions().getFirst().getValues().stream())
-            .collect(Collectors.toSet());
-    List<Node> nodes = reconciliation.storageNodes();
-    Function<Node, String> domain =
-        node -> Owned.label(node, reconciliation.spec().failureDomainLabel());
-    List<String> used =
-        nodes.stream()
-            .filter(node -> taken.contains(Reconciliation.hostname(node)))
-            .map(domain)
-            .toList();
-    return nodes.stream()
-        .filter(node ->
-            reconciliation.takesPods(node, PodRole.ETCD)
-                && reconciliation.takesPods(node, PodRole.CHUNKSERVER)
-                && !taken.contains(Reconciliation.hostname(node)))
+    Set<String> taken = takenHosts();
+    List<String> used = usedDomains();
+    Set<String> withDisks = Pods.nodesOf(owned.of(Pod.class, PodRole.CHUNKSERVER));
+    return eligibleNodes().stream()
+        .filter(node -> !taken.contains(Reconciliation.hostname(node)))
         .min(
-            Comparator.comparingInt((Node node) -> Collections.frequency(used, domain.apply(node)))
+            Comparator.comparingInt((Node node) -> Collections.frequency(used, domain(node)))
+                .thenComparing(node -> !withDisks.contains(Owned.name(node)))
                 .thenComparing(Owned::name));
   }
 }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
-import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.unit.Count;
 import io.kurve.operator.api.ExternalEtcd;
@@ -18,6 +17,8 @@ import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The servers of a cluster's metadata: etcd, then the MDS. */
 public final class MetadataServers {
@@ -68,7 +69,7 @@ public final class MetadataServers {
         return unplaced.get();
       }
     }
-    applySet(PodRole.ETCD, manifests.etcdPods());
+    applySet(PodRole.ETCD, manifests.etcdPods(), manifests.etcdPods().size());
     ObjectNode members = manifests.etcd();
     EtcdSecrets.annotateMembers(members, current);
     owned.apply(StatefulSet.class, members);
@@ -119,8 +120,19 @@ public final class MetadataServers {
     if (!etcdServes && owned.of(StatefulSet.class, PodRole.MDS).isEmpty()) {
       return false;
     }
-    applySet(PodRole.MDS, manifests.mdsPods());
+    int count = manifests.mdsPods().size();
+    if (isGrowing() || !allClientsKnowAllMds()) {
+      count =
+          Math.min(
+              count,
+              owned.of(StatefulSet.class, PodRole.MDS).stream()
+                  .mapToInt(set -> set.getSpec().getReplicas())
+                  .findFirst()
+                  .orElse(isGrowing() ? 1 : count));
+    }
+    applySet(PodRole.MDS, manifests.mdsPods(), count);
     ObjectNode servers = manifests.mds();
+    servers.withObject("/spec").put("replicas", count);
     certificates.ifPresent(current -> EtcdSecrets.annotateClients(servers, current));
     // Without certificates, a new MDS could not reach the cluster's own etcd.
     if (certificates.isPresent() || reconciliation.spec().etcd().external() != null) {
@@ -129,11 +141,58 @@ public final class MetadataServers {
     return true;
   }
 
-  private void applySet(PodRole role, List<String> pods) {
+  /**
+   * A client follows no leader that is missing from its list, so a further MDS starts only after
+   * the roll.
+   */
+  private boolean allClientsKnowAllMds() {
+    String last = manifests.mdsAddresses().getLast().toString();
+    return Stream.of(PodRole.CHUNKSERVER, PodRole.METASERVER, PodRole.VOLUME_HOST)
+        .flatMap(role -> owned.of(Pod.class, role).stream())
+        .filter(pod -> Pods.isRunning(pod) && !pod.isMarkedForDeletion())
+        .flatMap(pod -> Pods.option(pod, "--mds").stream())
+        .allMatch(addresses -> addresses.contains(last));
+  }
+
+  private boolean isGrowing() {
+    return manifests.etcdPods().size() < reconciliation.spec().etcd().members();
+  }
+
+  /**
+   * Adds one member once all members vote (rule 64). Otherwise takes a step of the roll, which a
+   * member that fails to start may need.
+   *
+   * @return holds when etcd has all its members and the roll is complete
+   */
+  public Finding growEtcd(ClusterSecret secret, boolean mdsAnswers, Supplier<Finding> roll) {
+    if (!isGrowing()) {
+      return roll.get();
+    }
+    int members = manifests.etcdPods().size();
+    int wanted = reconciliation.spec().etcd().members();
+    int nodes = new EtcdVolumes(reconciliation).eligibleNodes().size();
+    String growth = "etcd has %d of %d members".formatted(members, wanted);
+    if (nodes >= wanted
+        && mdsAnswers
+        && owned.of(Pod.class, PodRole.ETCD).stream().filter(Pods::isReady).count() == members) {
+      secret.addEtcdMember(reconciliation.context(), reconciliation.spec());
+      return Finding.not(Reason.Rolling, growth + "; the next member is being added");
+    }
+    Finding rollout = roll.get();
+    return nodes < wanted
+        ? Finding.not(
+            Reason.TooFewNodes,
+            "%s, and grows when %d storage nodes are ready instead of %d — add nodes"
+                .formatted(growth, wanted, nodes))
+        : Finding.not(Reason.Rolling, growth + "; " + rollout.message());
+  }
+
+  private void applySet(PodRole role, List<String> pods, int running) {
     pods.forEach(pod -> owned.apply(Service.class, manifests.service(role, pod)));
     owned.of(Service.class, role).stream()
         .filter(service -> !pods.contains(Owned.name(service)))
         .forEach(owned::delete);
-    owned.apply(PodDisruptionBudget.class, manifests.budget(role, pods.size() - 1, true));
+    // Two members of etcd need each other.
+    reconciliation.applyBudget(role, running, role == PodRole.ETCD && running == 2 ? 0 : 1, true);
   }
 }

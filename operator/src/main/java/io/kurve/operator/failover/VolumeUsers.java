@@ -8,12 +8,14 @@ import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The pods that use a cluster's volumes, whose devices fail after a recovery of the metadata. */
+/** The pods that use Kurve's volumes. */
 public final class VolumeUsers {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeUsers.class);
 
@@ -41,6 +43,18 @@ public final class VolumeUsers {
       }
     }
     return left;
+  }
+
+  /** The volumes of the node's pods that a drain leaves running. */
+  public static Set<String> handlesOfDaemons(KubernetesClient client, String node) {
+    Set<String> staying = new HashSet<>();
+    Set<String> leaving = new HashSet<>();
+    for (PodVolumes user : PodVolumes.on(client, node, Optional.empty())) {
+      (PodVolumes.controllerKind(user.pod()).equals(Optional.of("DaemonSet")) ? staying : leaving)
+          .addAll(user.move().volumes());
+    }
+    staying.removeAll(leaving);
+    return staying;
   }
 
   /** A policy that protects one pod must not hold up the recovery. */

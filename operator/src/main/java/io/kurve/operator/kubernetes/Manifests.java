@@ -54,10 +54,12 @@ public final class Manifests {
   private final String namespace;
   private final ClusterSpec spec;
   private final TlsStep tls;
+  private final int etcdMembers;
   private final Map<String, Object> values = new HashMap<>();
 
   /**
    * @param image for a cluster that names none
+   * @param etcdMembers fewer than in the spec while etcd grows
    */
   public Manifests(
       Templates templates,
@@ -65,7 +67,9 @@ public final class Manifests {
       ClusterId id,
       String namespace,
       String image,
-      TlsStep tls) {
+      TlsStep tls,
+      int etcdMembers) {
+    this.etcdMembers = etcdMembers;
     this.templates = templates;
     this.cluster = Owned.name(object);
     this.namespace = namespace;
@@ -116,7 +120,7 @@ public final class Manifests {
   }
 
   public List<String> etcdPods() {
-    return pods(cluster, PodRole.ETCD, spec.etcd().members());
+    return pods(cluster, PodRole.ETCD, etcdMembers);
   }
 
   public List<String> mdsPods() {
@@ -178,16 +182,21 @@ public final class Manifests {
 
   public ObjectNode etcd() {
     String storageClass = Objects.requireNonNullElse(spec.etcd().storageClassName(), "");
-    return workload(
-        PodRole.ETCD,
-        Map.of(
-            "replicas",
-            spec.etcd().members(),
-            "storageClass",
-            storageClass,
-            "memberSecret",
-            MetastoreAccess.memberSecret(cluster)),
-        List.of("spread"));
+    ObjectNode set =
+        workload(
+            PodRole.ETCD,
+            Map.of(
+                "replicas",
+                etcdMembers,
+                "storageClass",
+                storageClass,
+                "memberSecret",
+                MetastoreAccess.memberSecret(cluster)),
+            List.of("spread"));
+    if (!storageClass.isEmpty()) {
+      SpotLabels.avoid(set, false, spec, templates);
+    }
+    return set;
   }
 
   public ObjectNode mds() {
@@ -368,7 +377,9 @@ public final class Manifests {
               : new LabelSelectorRequirement(POOL, "In", List.of(pool)));
       layers.add("claim-spread");
     }
-    return workload(role, more, layers);
+    ObjectNode set = workload(role, more, layers);
+    SpotLabels.avoid(set, domain.isEmpty(), spec, templates);
+    return set;
   }
 
   private List<String> deviceLayers() {
@@ -408,6 +419,11 @@ public final class Manifests {
         "budget",
         role,
         Map.of("staying", staying, "unready", unreadyMayGo ? "AlwaysAllow" : "IfHealthyBudget"));
+  }
+
+  /** Allows no eviction of the operator. */
+  public ObjectNode operatorBudget() {
+    return templates.fill("operator-budget", Map.of());
   }
 
   private ObjectNode workload(PodRole role, Map<String, ?> more, List<String> layers) {

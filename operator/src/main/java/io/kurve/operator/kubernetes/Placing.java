@@ -27,7 +27,7 @@ public record Placing(Map<String, String> nodeSelector, List<Toleration> tolerat
   private static final String COMPUTE_TYPE = "eks.amazonaws.com/compute-type";
   private static final String FARGATE = "fargate";
 
-  static Placing of(ClusterSpec spec, PodRole role) {
+  public static Placing of(ClusterSpec spec, PodRole role) {
     Optional<ClusterSpec.Placement> said = role.changes(spec).map(ClusterSpec.RoleSpec::placement);
     return new Placing(
         said.map(ClusterSpec.Placement::nodeSelector).orElse(Map.of()),
@@ -67,7 +67,11 @@ public record Placing(Map<String, String> nodeSelector, List<Toleration> tolerat
         && node.getSpec().getTaints().stream()
             .filter(taint -> !taint.getEffect().equals("PreferNoSchedule"))
             .filter(taint -> !taint.getKey().equals(UNRESPONSIVE))
-            .allMatch(taint -> tolerations.stream().anyMatch(one -> tolerates(one, taint)));
+            .allMatch(this::tolerates);
+  }
+
+  public boolean tolerates(Taint taint) {
+    return tolerations.stream().anyMatch(one -> tolerates(one, taint));
   }
 
   private static boolean tolerates(Toleration toleration, Taint taint) {

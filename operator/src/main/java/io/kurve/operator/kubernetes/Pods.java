@@ -9,7 +9,9 @@ import io.fabric8.kubernetes.api.model.PodSpec;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** What a pod's status says. */
@@ -92,5 +94,19 @@ public final class Pods {
         + Owned.name(pod)
         + " is not ready: "
         + (pod.isMarkedForDeletion() ? "it is stopping" : why);
+  }
+
+  public static Set<String> nodesOf(List<Pod> pods) {
+    return pods.stream()
+        .flatMap(pod -> Stream.ofNullable(pod.getSpec().getNodeName()))
+        .collect(Collectors.toSet());
+  }
+
+  /** The value of an option in the containers' arguments. */
+  public static Optional<String> option(Pod pod, String name) {
+    return pod.getSpec().getContainers().stream()
+        .flatMap(
+            container -> container.getArgs().stream().dropWhile(word -> !word.equals(name)).skip(1))
+        .findFirst();
   }
 }

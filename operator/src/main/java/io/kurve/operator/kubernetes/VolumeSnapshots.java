@@ -1,5 +1,6 @@
 package io.kurve.operator.kubernetes;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResourceList;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
@@ -59,25 +60,110 @@ public final class VolumeSnapshots {
         (claimName.length() <= LONGEST_PREFIX ? claimName : Owned.digest(claimName))
             + "-"
             + snapshotName;
-    create(
-        kind(CONTENT),
-        object(
-            CONTENT,
+    createPair(
+        new Published(
+            namespace,
+            name,
             contentName(handle),
-            labels,
+            handle.toString(),
+            "Delete",
+            claim.getSpec().getVolumeMode(),
+            labels),
+        name);
+  }
+
+  /**
+   * A VolumeSnapshot and its content. The MDS stores this record as JSON, so its keys never change.
+   *
+   * @param volumeMode empty if the content names none
+   * @param labels of the content
+   */
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  public record Published(
+      String namespace,
+      String name,
+      String content,
+      String handle,
+      String deletionPolicy,
+      String volumeMode,
+      Map<String, String> labels) {}
+
+  /** The cluster's snapshots that are bound to a VolumeSnapshot. */
+  public List<Published> published(ClusterId cluster) {
+    return OptionalKinds.stream(kind(CONTENT))
+        .orElseGet(Stream::empty)
+        .filter(content ->
+            text(content, "spec", "driver").equals(VolumeHandle.CSI_DRIVER)
+                && isOf(cluster, content)
+                && !reference(content, "uid").isEmpty())
+        .filter(content -> !isRetained(content) || snapshotOf(content).isPresent())
+        .flatMap(content ->
+            Stream.of(
+                    text(content, "status", "snapshotHandle"),
+                    text(content, "spec", "source", "snapshotHandle"))
+                .filter(handle -> !handle.isEmpty())
+                .limit(1)
+                .map(handle ->
+                    new Published(
+                        reference(content, "namespace"),
+                        reference(content, "name"),
+                        Owned.name(content),
+                        handle,
+                        text(content, "spec", "deletionPolicy"),
+                        text(content, "spec", "sourceVolumeMode"),
+                        new TreeMap<>(content.getMetadata().getLabels()))))
+        .toList();
+  }
+
+  /**
+   * Creates the missing objects. If another VolumeSnapshot has taken the name, the snapshot becomes
+   * {@code NAME-recovered-ID}.
+   */
+  public void republish(Published saved) {
+    // First, because the content names its snapshot for good.
+    createSnapshot(saved, saved.name());
+    GenericKubernetesResource namesake =
+        kind(SNAPSHOT).inNamespace(saved.namespace()).withName(saved.name()).get();
+    boolean free =
+        namesake == null
+            || text(namesake, "spec", "source", "volumeSnapshotContentName")
+                .equals(saved.content());
+    createPair(
+        saved,
+        free
+            ? saved.name()
+            : (saved.name().length() <= LONGEST_PREFIX ? saved.name() : Owned.digest(saved.name()))
+                + "-recovered-"
+                + saved.handle().substring(saved.handle().lastIndexOf(':') + 1));
+  }
+
+  private void createPair(Published wanted, String name) {
+    Map<String, Object> spec =
+        new TreeMap<>(
             Map.of(
-                "driver", VolumeHandle.CSI_DRIVER,
-                "deletionPolicy", "Delete",
-                "source", Map.of("snapshotHandle", handle.toString()),
-                "sourceVolumeMode", claim.getSpec().getVolumeMode(),
-                "volumeSnapshotRef", Map.of("namespace", namespace, "name", name))));
+                "driver",
+                VolumeHandle.CSI_DRIVER,
+                "deletionPolicy",
+                wanted.deletionPolicy(),
+                "source",
+                Map.of("snapshotHandle", wanted.handle()),
+                "volumeSnapshotRef",
+                Map.of("namespace", wanted.namespace(), "name", name)));
+    if (!wanted.volumeMode().isEmpty()) {
+      spec.put("sourceVolumeMode", wanted.volumeMode());
+    }
+    create(kind(CONTENT), object(CONTENT, wanted.content(), wanted.labels(), spec));
+    createSnapshot(wanted, name);
+  }
+
+  private void createSnapshot(Published wanted, String name) {
     create(
-        kind(SNAPSHOT).inNamespace(namespace),
+        kind(SNAPSHOT).inNamespace(wanted.namespace()),
         object(
             SNAPSHOT,
             name,
-            labels,
-            Map.of("source", Map.of("volumeSnapshotContentName", contentName(handle)))));
+            wanted.labels(),
+            Map.of("source", Map.of("volumeSnapshotContentName", wanted.content()))));
   }
 
   /**

@@ -49,13 +49,16 @@ public final class PoolObjects {
    */
   public void reconcile(List<Pool> pools, KurvePool.Status whole) {
     List<String> shown = new ArrayList<>();
-    Optional<KurvePool> first = named(reconciliation.name()).or(this::createDefault);
+    Optional<KurvePool> first =
+        named(reconciliation.name())
+            .map(object -> withRaisedReplicas(object, pools))
+            .or(() -> createDefault(pools));
     if (first.isEmpty()) {
       return;
     }
     KurvePool.VolumeDefaults defaults = first.get().getSpec().volumeDefaults();
     ClusterSpec spec = reconciliation.spec();
-    if (first.get().getSpec().equals(spec(spec.allPools().getFirst(), defaults))) {
+    if (first.get().getSpec().equals(spec(spec.allPools().getFirst(), pools, defaults))) {
       Optional<Pool> pool = pools.stream().filter(one -> one.name().equals(Pool.DEFAULT)).findAny();
       show(
           first.get(),
@@ -69,7 +72,7 @@ public final class PoolObjects {
         shown.add(name);
         // A pool that has left the spec keeps its object until the MDS has removed it.
         spec.poolNamed(pool.name())
-            .map(wanted -> ensure(name, spec(wanted, defaults)))
+            .map(wanted -> ensure(name, spec(wanted, pools, defaults)))
             .or(() -> named(name))
             .ifPresent(object -> show(object, finding(pool), figures(pool)));
       }
@@ -84,18 +87,26 @@ public final class PoolObjects {
     objects.withName(reconciliation.name()).delete();
   }
 
+  private KurvePool withRaisedReplicas(KurvePool object, List<Pool> pools) {
+    KurvePool.Spec wanted =
+        spec(reconciliation.spec().allPools().getFirst(), pools, object.getSpec().volumeDefaults());
+    return object.getSpec().replicas() < wanted.replicas()
+        ? ensure(Owned.name(object), wanted)
+        : object;
+  }
+
   private Optional<KurvePool> named(String name) {
     return objects.stream().filter(object -> Owned.name(object).equals(name)).findAny();
   }
 
   /** With the defaults that the MDS has, so that a recreated object changes nothing. */
-  private Optional<KurvePool> createDefault() {
+  private Optional<KurvePool> createDefault(List<Pool> pools) {
     return Answer.of(reconciliation.engine().volumes().policy())
         .value()
         .map(policy ->
             create(
                 reconciliation.name(),
-                spec(reconciliation.spec().allPools().getFirst(), defaultsOf(policy))));
+                spec(reconciliation.spec().allPools().getFirst(), pools, defaultsOf(policy))));
   }
 
   private static KurvePool.VolumeDefaults defaultsOf(VolumePolicy policy) {
@@ -125,10 +136,14 @@ public final class PoolObjects {
     return reconciliation.client().resource(object).create();
   }
 
-  private KurvePool.Spec spec(PoolSpec pool, KurvePool.VolumeDefaults defaults) {
+  /** With the replicas that the MDS has accepted so far. */
+  private KurvePool.Spec spec(PoolSpec pool, List<Pool> pools, KurvePool.VolumeDefaults defaults) {
     return new KurvePool.Spec(
         reconciliation.name(),
-        pool.replicas(),
+        pools.stream()
+            .filter(one -> one.name().equals(pool.name()))
+            .map(Pool::replicas)
+            .reduce(pool.replicas(), Math::min),
         reconciliation.spec().failureDomainLabel(),
         pool.deviceClass(),
         defaults);

@@ -116,11 +116,13 @@ public final class PoolSetup {
       Pool pool, PoolSpec wanted, List<KurveDisk> disks, List<DiskInfo> registered) {
     FailureDomain domain = failureDomain(pool.name());
     boolean isDefault = pool.name().equals(Pool.DEFAULT);
-    if (!isDefault && pool.replicas() != wanted.replicas()) {
+    if (pool.replicas() < wanted.replicas()) {
+      change(mds.raiseReplicas(pool.name(), wanted.replicas()), "the replicas are not raised yet");
+    } else if (!isDefault && pool.replicas() > wanted.replicas()) {
       problems.add(
           Finding.not(
               Reason.Refused,
-              "pool %s has %s, which can't be changed to %d — remove the entry from spec.pools, and add it with the old number"
+              "pool %s has %s, which can't be changed to %d — raise the number in spec.pools"
                   .formatted(
                       pool.name(), Count.of(pool.replicas(), "replica"), wanted.replicas())));
     }
@@ -225,7 +227,7 @@ public final class PoolSetup {
     return spec.zoneLabel(pool).isPresent() ? FailureDomain.ZONE : FailureDomain.SERVER;
   }
 
-  private Optional<Pool> existing(String name) {
+  public Optional<Pool> existing(String name) {
     return pools.stream().flatMap(List::stream).filter(pool -> pool.name().equals(name)).findAny();
   }
 

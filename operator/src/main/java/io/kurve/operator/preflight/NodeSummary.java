@@ -3,7 +3,9 @@ package io.kurve.operator.preflight;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.Taint;
+import io.fabric8.kubernetes.api.model.storage.StorageClass;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.SpotLabels;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,9 +26,15 @@ record NodeSummary(
     boolean supported,
     boolean ready,
     boolean cordoned,
-    List<String> taints) {
+    List<String> taints,
+    Hosting hosting) {
 
-  static NodeSummary of(Node node) {
+  /**
+   * @param diskClass the StorageClass of the node's cloud; empty outside a cloud
+   */
+  record Hosting(Optional<String> diskClass, String zone, boolean spot) {}
+
+  static NodeSummary of(Node node, List<StorageClass> classes) {
     Map<String, String> labels = node.getMetadata().getLabels();
     return new NodeSummary(
         Owned.name(node),
@@ -45,11 +53,15 @@ record NodeSummary(
             .filter(taint -> !taint.getEffect().equals("PreferNoSchedule"))
             .map(Taint::getKey)
             .filter(key -> !key.startsWith("node.kubernetes.io/") && !key.startsWith("kurve.io/"))
-            .toList());
+            .toList(),
+        new Hosting(
+            CloudProvider.diskClass(node, classes),
+            Owned.label(node, "topology.kubernetes.io/zone"),
+            SpotLabels.unselected(node, Map.of()).isPresent()));
   }
 
   /** Whether a KurveCluster without tolerations stores data here, once the node is up. */
   boolean isForStorage() {
-    return supported && taints.isEmpty();
+    return supported && taints.isEmpty() && !hosting.spot();
   }
 }

@@ -2,6 +2,7 @@ package io.kurve.operator.preflight;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.DaemonSet;
+import io.fabric8.kubernetes.api.model.storage.StorageClass;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.failure.ErrorCode;
@@ -75,6 +76,7 @@ public final class ProbePods implements Surveyor {
   public Survey survey(Duration timeout) throws InterruptedException {
     try {
       DaemonSet plugin = nodePlugin();
+      List<StorageClass> classes = Pages.all(client.resources(StorageClass.class));
       return new Survey(
           plugin.getSpec().getTemplate().getSpec().getVolumes().stream()
               .filter(volume -> volume.getName().equals("kubelet"))
@@ -85,7 +87,9 @@ public final class ProbePods implements Surveyor {
               .map(cluster -> Owned.name(cluster))
               .toList(),
           probe(
-              Pages.stream(client.nodes(), NODES_PER_PAGE).map(NodeSummary::of).toList(),
+              Pages.stream(client.nodes(), NODES_PER_PAGE)
+                  .map(node -> NodeSummary.of(node, classes))
+                  .toList(),
               plugin,
               timeout));
     } catch (KubernetesClientException e) {

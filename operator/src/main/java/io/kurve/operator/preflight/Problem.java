@@ -37,6 +37,7 @@ record Problem(Code code, String text, String remedy) {
     NODE_UNSUPPORTED(Severity.WARNING),
     NODE_TAINTED(Severity.WARNING),
     NODE_CORDONED(Severity.WARNING),
+    SPOT_NODE(Severity.WARNING),
     NO_STABLE_NAME(Severity.WARNING),
     FOLDER_UNSUITABLE(Severity.WARNING),
     NO_REDUNDANCY(Severity.WARNING),

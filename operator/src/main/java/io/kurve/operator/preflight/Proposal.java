@@ -13,8 +13,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Chooses a KurveCluster for the nodes: on empty disks if enough nodes have one, otherwise in a
- * folder. Nodes that could not be checked still count, because the number of replicas is permanent.
+ * Chooses a KurveCluster for the nodes: on empty disks if enough nodes have one, otherwise on
+ * claims in a cloud, otherwise in a folder. Nodes that could not be checked still count, because
+ * the replicas should not depend on a passing fault.
  */
 final class Proposal {
   private static final int REDUNDANT_REPLICAS = 3;
@@ -51,14 +52,31 @@ final class Proposal {
     return nodesWithStorage + nodes.size() - checked.size() >= replicas();
   }
 
+  /** Empty unless all storage nodes are in the same cloud. */
+  private Optional<String> cloudClass() {
+    List<Optional<String>> classes =
+        nodes.stream().map(one -> one.node().hosting().diskClass()).distinct().toList();
+    return classes.size() == 1 ? classes.getFirst() : Optional.empty();
+  }
+
+  private boolean needsClaims() {
+    return lacksDisks() && cloudClass().isPresent();
+  }
+
   private boolean needsFolder() {
+    return lacksDisks() && !needsClaims();
+  }
+
+  private boolean lacksDisks() {
     return nodesWithDisks.isEmpty() || !maySuffice(nodesWithDisks.size());
   }
 
   private long nodesWithStorage() {
+    boolean onClaims = needsClaims();
     return checked.stream()
         .filter(one ->
-            nodesWithDisks.contains(one.node().name())
+            onClaims
+                || nodesWithDisks.contains(one.node().name())
                 || objection(one.facts().stateFolder()).isEmpty())
         .count();
   }
@@ -80,6 +98,12 @@ final class Proposal {
   }
 
   List<Problem> problemsOf(NodeResult result) {
+    if (result.node().hosting().spot()) {
+      return List.of(
+          Problem.Code.SPOT_NODE.problem(
+              "a spot node can use volumes, but stores no data",
+              "keep three other nodes for storage"));
+    }
     if (!(result instanceof NodeResult.Checked(NodeSummary node, NodeFacts facts))
         || !node.isForStorage()
         || !needsFolder()) {
@@ -140,15 +164,23 @@ final class Proposal {
     if (replicas() == 1) {
       lines.addAll(
           List.of(
-              "  # NO REDUNDANCY. etcd.members and pool.replicas can't be changed later.",
-              "  etcd: {members: 1}",
+              "  # NO REDUNDANCY. You can raise these numbers when you have three nodes.",
               "  mds: {replicas: 1}",
               "  pool: {replicas: 1}"));
+    }
+    if (needsClaims()) {
+      lines.add(
+          "  etcd: {members: %d, storageClassName: %s}"
+              .formatted(replicas(), new TextNode(cloudClass().orElseThrow())));
+    } else if (replicas() == 1) {
+      lines.add("  etcd: {members: 1}");
     }
     if (needsFolder()) {
       lines.addAll(folderLines());
     }
-    if (!disks.isEmpty()) {
+    if (needsClaims()) {
+      lines.addAll(claimLines());
+    } else if (!disks.isEmpty()) {
       lines.addAll(deviceLines());
     }
     return Optional.of(String.join("\n", lines) + "\n");
@@ -185,6 +217,22 @@ final class Proposal {
             + "Gi");
   }
 
+  private List<String> claimLines() {
+    List<String> lines = new ArrayList<>();
+    Set<String> zones =
+        nodes.stream().map(one -> one.node().hosting().zone()).collect(Collectors.toSet());
+    if (zones.size() >= replicas() && !zones.contains("")) {
+      lines.add("  failureDomainLabel: topology.kubernetes.io/zone");
+    }
+    lines.add(
+        "  # A node upgrade destroys the boot disks, so the data goes to volumes of the cloud. Check the class and the size.");
+    lines.add("  chunkservers:");
+    lines.add(
+        "    volumeClaims: {storageClassName: %s, count: %d, size: 100Gi}"
+            .formatted(new TextNode(cloudClass().orElseThrow()), replicas()));
+    return lines;
+  }
+
   private List<String> deviceLines() {
     // A selector applies on every node, and virtual machines often have the same disk names.
     Map<String, List<EmptyDisk>> bySelector = new TreeMap<>();
@@ -195,6 +243,11 @@ final class Proposal {
     lines.add(
         "  # Kurve FORMATS the empty disks with these names, on any node. Remove those that it must not use.");
     lines.add(margin + "chunkservers:");
+    if (cloudClass().isPresent()) {
+      lines.add(
+          "    maxNodes: %d # nodes that an autoscaler adds store no data"
+              .formatted(Math.max(replicas(), nodesWithDisks.size())));
+    }
     lines.add(margin + "  devices:");
     int selected = 0;
     for (List<EmptyDisk> same : bySelector.values()) {

@@ -13,6 +13,7 @@ import io.kurve.core.unit.Count;
 import io.kurve.operator.api.PoolSpec;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.cluster.Answer;
+import io.kurve.operator.cluster.OnlyNode;
 import io.kurve.operator.cluster.Reconciliation;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Manifests;
@@ -195,12 +196,17 @@ public final class Roll {
       return permit(pod).or(() -> deleteAsSeen(pod));
     }
     boolean closed =
-        reconciliation.owned().of(PodDisruptionBudget.class, PodRole.CHUNKSERVER).stream()
-            .anyMatch(budget -> budget.getStatus().getDisruptionsAllowed() == 0);
+        reconciliation.onlyNode() != OnlyNode.HELD
+            && reconciliation.owned().of(PodDisruptionBudget.class, PodRole.CHUNKSERVER).stream()
+                .anyMatch(budget -> budget.getStatus().getDisruptionsAllowed() == 0);
     return closed ? Optional.of(NO_EVICTION) : permit(pod).or(() -> evict(pod));
   }
 
   private Optional<String> evict(Pod pod) {
+    // Those budgets are closed only to order a drain.
+    if (reconciliation.onlyNode() == OnlyNode.HELD) {
+      return deleteAsSeen(pod);
+    }
     return reconciliation.client().pods().resource(pod).evict()
         ? Optional.empty()
         : Optional.of(NO_EVICTION);

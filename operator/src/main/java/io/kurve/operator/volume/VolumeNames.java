@@ -32,7 +32,7 @@ public final class VolumeNames {
         });
   }
 
-  private static Map<String, String> byHandle(
+  static Map<String, String> byHandle(
       ClusterId cluster, List<Provisioned> volumes, List<SharedFileSystem> fileSystems) {
     Map<String, String> names = new HashMap<>();
     volumes.forEach(

@@ -4,6 +4,9 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.ClusterId;
+import io.kurve.core.id.CopysetGeneration;
+import io.kurve.core.id.CopysetId;
+import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.StoreId;
@@ -16,8 +19,10 @@ import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.core.metadata.ClusterInspection.Health;
+import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.DiskAgent.FoundStore;
 import io.kurve.core.metadata.DiskAgent.Names;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskLabels;
@@ -38,6 +43,7 @@ import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.RebuildLimits;
+import io.kurve.core.metadata.SavedClaim;
 import io.kurve.core.metadata.ScrubPolicy;
 import io.kurve.core.metadata.ScrubStatus;
 import io.kurve.core.metadata.Scrubbing;
@@ -62,6 +68,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -89,6 +96,13 @@ public final class FakeEngine implements Engine {
   public final Map<String, String> starts = new TreeMap<>();
 
   public int markers;
+
+  /** By the address of the node's agent. */
+  final Map<String, List<FoundStore>> stores = new TreeMap<>();
+
+  final NavigableMap<String, SavedClaim> claims = new TreeMap<>();
+  final Set<ChunkserverId> draining = new TreeSet<>();
+  private final Map<StoreId, ChunkserverId> ids = new TreeMap<>();
 
   /** Gets the agent's address and the name of the call. */
   public BiConsumer<String, String> beforeAgentCall = (_, _) -> {};
@@ -243,6 +257,9 @@ public final class FakeEngine implements Engine {
     if (call.equals("disks")) {
       return List.copyOf(own);
     }
+    if (call.equals("stores")) {
+      return stores.getOrDefault(host, List.of());
+    }
     if (call.equals("fingerprint")) {
       return starts.getOrDefault(medium(host, (String) arguments[0]), "zeros");
     }
@@ -292,6 +309,32 @@ public final class FakeEngine implements Engine {
                   new TreeMap<>(hasEncryptedVolumes ? Map.of(1, 1) : Map.of()),
                   0,
                   Optional.empty()));
+      case "savedClaims" -> List.copyOf(claims.tailMap((String) arguments[0]).values());
+      case "saveClaims" -> {
+        ((List<?>) arguments[0])
+            .stream().map(SavedClaim.class::cast).forEach(claim -> claims.put(claim.key(), claim));
+        ((List<?>) arguments[1]).forEach(claims::remove);
+        yield true;
+      }
+      case "copysets" ->
+          List.of(
+              new CopysetPlacement(
+                  new CopysetKey(new CopysetId(1), new CopysetGeneration(1)),
+                  registered.stream()
+                      .map(this::info)
+                      .filter(disk -> disk.copysets() > 0)
+                      .map(disk ->
+                          new CopysetPlacement.Member(disk.replica(), disk.addresses().data()))
+                      .toList(),
+                  Optional.empty()));
+      case "removeDisk" -> {
+        draining.add((ChunkserverId) arguments[0]);
+        yield true;
+      }
+      case "drain" -> {
+        draining.remove((ChunkserverId) arguments[0]);
+        yield true;
+      }
       case "room" -> 1L << 30;
       case "policy" -> policy;
       case "changePolicy" -> {
@@ -420,6 +463,10 @@ public final class FakeEngine implements Engine {
     }
     if (call.equals("setSnapshotReserve")) {
       snapshotReserves.put(name, (Integer) arguments[1]);
+      return pool(name);
+    }
+    if (call.equals("raiseReplicas")) {
+      poolReplicas.put(name, (Integer) arguments[1]);
       return pool(name);
     }
     if (call.equals("createPool")) {
@@ -572,8 +619,11 @@ public final class FakeEngine implements Engine {
   private DiskInfo info(StoreId store) {
     String name = names.getOrDefault(store, "");
     HostAndPort nowhere = new HostAndPort("nowhere", 1);
+    ChunkserverId id =
+        ids.computeIfAbsent(
+            store, _ -> new ChunkserverId(ids.size() + (store.isSuccessor() ? 1000L : 1L)));
     return new DiskInfo(
-        new ReplicaId(new ChunkserverId(store.isSuccessor() ? 2 : 1), store),
+        new ReplicaId(id, store),
         "",
         name,
         offline.contains(name) || emptied.contains(store) ? DiskState.OFFLINE : DiskState.ONLINE,
@@ -583,7 +633,7 @@ public final class FakeEngine implements Engine {
         emptied.contains(store) ? 0 : 16,
         0,
         Instant.EPOCH,
-        false,
+        draining.contains(id),
         labels.getOrDefault(store, DiskLabels.DEFAULT));
   }
 

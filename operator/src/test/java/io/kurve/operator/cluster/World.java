@@ -51,6 +51,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -90,6 +91,7 @@ final class World implements AutoCloseable {
   /** How far the operator's clock is ahead. */
   Duration later = Duration.ZERO;
 
+  private final Set<Integer> nodes = new TreeSet<>();
   private final Set<String> cordoned = new HashSet<>();
 
   private final Set<String> written = new HashSet<>();
@@ -146,16 +148,32 @@ final class World implements AutoCloseable {
               .formatted(account, name));
     }
     for (int i = 1; i <= 3; i++) {
-      create(
-          "{apiVersion: v1, kind: Node, metadata: {name: %1$s, labels: {world: %2$s, kubernetes.io/hostname: %1$s}}, status: {conditions: [{type: Ready, status: 'True'}]}}"
-              .formatted(node(i), name));
-      admin
-          .nodes()
-          .withName(node(i))
-          .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"taints\":null}}");
+      addNode(i);
       plug(i, FakeEngine.disk(serial(i), Optional.empty(), Optional.empty()));
     }
     engine.mdsRuns = () -> pods(PodRole.MDS).stream().anyMatch(Pods::isReady);
+  }
+
+  void addNode(int number) {
+    nodes.add(number);
+    create(
+        "{apiVersion: v1, kind: Node, metadata: {name: %1$s, labels: {world: %2$s, kubernetes.io/hostname: %1$s}}, status: {conditions: [{type: Ready, status: 'True'}]}}"
+            .formatted(node(number), name));
+    admin
+        .nodes()
+        .withName(node(number))
+        .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"taints\":null}}");
+  }
+
+  void deleteNode(int number) {
+    nodes.remove(number);
+    admin.nodes().withName(node(number)).delete();
+    admin
+        .pods()
+        .inNamespace(name)
+        .withField("spec.nodeName", node(number))
+        .withGracePeriod(0)
+        .delete();
   }
 
   String node(int number) {
@@ -361,7 +379,7 @@ final class World implements AutoCloseable {
           .getMetadata()
           .getLabels()
           .put("pod-template-generation", set.getMetadata().getGeneration().toString());
-      for (int node : List.of(1, 2, 3)) {
+      for (int node : nodes) {
         String pod = Owned.name(set) + "-" + node;
         wanted.put(pod, () -> start(pod, set.getSpec().getTemplate(), revision, node));
       }
@@ -469,7 +487,9 @@ final class World implements AutoCloseable {
     boolean daemon =
         List.of("disk-agent", "keeper", "volume-host", "cache-cleaner")
             .contains(Owned.label(pod, Owned.ROLE));
-    boolean scheduled = daemon || !cordoned.contains(home);
+    boolean scheduled =
+        daemon
+            || (!cordoned.contains(home) && nodes.stream().map(this::node).anyMatch(home::equals));
     pod.getSpec().setNodeName(scheduled ? home : null);
     if (pod.getSpec().getVolumes().stream().noneMatch(volume -> volume.getName().equals("data"))) {
       pod.getSpec()
@@ -487,14 +507,13 @@ final class World implements AutoCloseable {
       return;
     }
     boolean runs = !broken.test(podName);
-    List<String> arguments = pod.getSpec().getContainers().getFirst().getArgs();
-    option(arguments, "--store-id")
+
+    Pods.option(pod, "--store-id")
         .ifPresent(store ->
             engine.labels.put(
                 StoreId.parse(store),
                 new DiskLabels(
-                    option(arguments, "--pool").orElse(Pool.DEFAULT),
-                    option(arguments, "--zone"))));
+                    Pods.option(pod, "--pool").orElse(Pool.DEFAULT), Pods.option(pod, "--zone"))));
     String state = runs ? "running: {}" : "terminated: {exitCode: 3, message: its final log line}";
     made.setStatus(
         admin
@@ -504,10 +523,6 @@ final class World implements AutoCloseable {
                     .formatted(node, runs ? "True" : "False", state),
                 PodStatus.class));
     admin.resource(made).updateStatus();
-  }
-
-  private static Optional<String> option(List<String> arguments, String name) {
-    return arguments.stream().dropWhile(word -> !word.equals(name)).skip(1).findFirst();
   }
 
   @Override

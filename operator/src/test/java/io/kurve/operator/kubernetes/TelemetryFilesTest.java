@@ -36,7 +36,8 @@ class TelemetryFilesTest {
         new ClusterId(new UUID(1, 2)),
         "ns",
         "image",
-        TlsStep.Disabled);
+        TlsStep.Disabled,
+        3);
   }
 
   private static List<JsonNode> servers(Manifests manifests) {

@@ -68,7 +68,8 @@ final class Installation {
             ClusterId.parse(ID),
             Helm.NAMESPACE,
             "kurve:1",
-            TlsStep.Required);
+            TlsStep.Required,
+            3);
     objects.addAll(manifests.meshServices());
     KurveDisk.Claim claim =
         new KurveDisk.Claim("kurve", ID, ID, "node1", "disk", false, true, null, null);

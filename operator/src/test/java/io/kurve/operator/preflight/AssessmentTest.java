@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.storage.StorageClass;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.kurve.core.failure.ExitCode;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
@@ -104,7 +105,8 @@ final class AssessmentTest {
                     spec: {taints: [{key: node.kubernetes.io/unreachable, effect: NoSchedule}]}
                     status: {allocatable: {memory: 8Gi}, conditions: [{type: Ready, status: Unknown}]}
                     """,
-                    Node.class));
+                    Node.class),
+            List.of());
     Assessment found =
         assess(
             node("a"),
@@ -117,7 +119,8 @@ final class AssessmentTest {
 
   @Test
   void taintedAndWindowsNodesStoreNothing() {
-    NodeSummary windows = new NodeSummary("w", "10.0", 0, false, true, false, List.of());
+    NodeSummary windows =
+        new NodeSummary("w", "10.0", 0, false, true, false, List.of(), Surveys.ON_PREMISES);
     Assessment found =
         assess(
             node("a", disk("x")),
@@ -135,7 +138,8 @@ final class AssessmentTest {
         assess(
             node("a"),
             new NodeResult.Checked(
-                new NodeSummary("b", "5.4.0", 1L << 30, true, true, false, List.of()),
+                new NodeSummary(
+                    "b", "5.4.0", 1L << 30, true, true, false, List.of(), Surveys.ON_PREMISES),
                 new NodeFacts(
                     List.of(
                         new KernelModule("fuse", ModuleState.MISSING),
@@ -181,5 +185,48 @@ final class AssessmentTest {
         Assessment.of(new Survey(Surveys.KUBELET, List.of("kurve", "kurve-2"), List.of(node("a"))));
     assertThat(found.manifest().orElseThrow()).contains("name: kurve-3\n");
     assertThat(codes(found)).contains("CLUSTER_EXISTS");
+  }
+
+  @Test
+  void cloudNodesGetClaimsInsteadOfTheirBootDisksAndSpotNodesDoNotCount() {
+    NodeResult spot = cloudNode("d", "SPOT");
+    JsonNode three =
+        Surveys.parse(
+            Assessment.of(
+                    Surveys.survey(
+                        cloudNode("a", ""), cloudNode("b", ""), cloudNode("c", ""), spot))
+                .manifest()
+                .orElseThrow());
+    assertThat(three.at("/spec/chunkservers/volumeClaims/storageClassName").asText())
+        .isEqualTo("fast");
+    assertThat(three.at("/spec/failureDomainLabel").asText()).endsWith("/zone");
+    assertThat(three.at("/spec").has("storage")).isFalse();
+
+    assertThat(
+            Assessment.of(Surveys.survey(cloudNode("a", ""), cloudNode("b", ""), spot)).problems())
+        .map(found -> found.problem().code())
+        .contains(Problem.Code.SPOT_NODE, Problem.Code.NO_REDUNDANCY);
+  }
+
+  private static NodeResult cloudNode(String zone, String capacityType) {
+    Node node =
+        new KubernetesSerialization()
+            .unmarshal(
+                """
+                metadata: {name: %1$s, labels: {topology.kubernetes.io/zone: %1$s, eks.amazonaws.com/capacityType: '%2$s'}}
+                spec: {providerID: 'aws:///%1$s/i-1'}
+                status: {nodeInfo: {kernelVersion: 6.8.0}}
+                """
+                    .formatted(zone, capacityType),
+                Node.class);
+    StorageClass fast =
+        new StorageClass()
+            .edit()
+            .withNewMetadata()
+            .withName("fast")
+            .endMetadata()
+            .withProvisioner("ebs.csi.aws.com")
+            .build();
+    return new NodeResult.Checked(NodeSummary.of(node, List.of(fast)), Surveys.facts(80));
   }
 }

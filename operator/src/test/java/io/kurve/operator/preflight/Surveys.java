@@ -17,6 +17,9 @@ import java.util.Optional;
 final class Surveys {
   static final String KUBELET = "/var/lib/kubelet";
 
+  static final NodeSummary.Hosting ON_PREMISES =
+      new NodeSummary.Hosting(Optional.empty(), "", false);
+
   private Surveys() {}
 
   static Survey survey(NodeResult... nodes) {
@@ -24,7 +27,8 @@ final class Surveys {
   }
 
   static NodeSummary summary(String name, String... taints) {
-    return new NodeSummary(name, "6.8.0", 8L << 30, true, true, false, List.of(taints));
+    return new NodeSummary(
+        name, "6.8.0", 8L << 30, true, true, false, List.of(taints), ON_PREMISES);
   }
 
   static Folder folder(String path, long freeGib) {

@@ -8,6 +8,7 @@ import io.kurve.mds.scrub.ScrubTable;
 import io.kurve.mds.state.Image;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentTable;
+import io.kurve.mds.volume.ClaimTable;
 import io.kurve.mds.volume.SnapshotTable;
 import io.kurve.mds.volume.VolumeTable;
 import java.util.List;
@@ -26,6 +27,7 @@ public final class Tables {
             new SnapshotTable(),
             new RepairTable(),
             new ScrubTable(),
+            new ClaimTable(),
             new FileSystemTable()));
   }
 

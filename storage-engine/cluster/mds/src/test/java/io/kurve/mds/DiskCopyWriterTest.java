@@ -39,11 +39,11 @@ final class DiskCopyWriterTest {
   void aChangeReachesTheDisksWithinTenSeconds() {
     cluster.awaitCurrentCopies();
     cluster.create("v", 16 * MIB);
-    assertThat(cluster.status().metadataCopies()).isEqualTo(new CopyStatus(3, false));
+    assertThat(cluster.status().metadataCopies()).isEqualTo(new CopyStatus(3, false, 0));
 
     cluster.run(Duration.ofSeconds(10));
 
-    assertThat(cluster.status().metadataCopies()).isEqualTo(new CopyStatus(3, true));
+    assertThat(cluster.status().metadataCopies()).isEqualTo(new CopyStatus(3, true, 0));
     assertThat(copyOn(3).volumes()).isEqualTo(1);
   }
 

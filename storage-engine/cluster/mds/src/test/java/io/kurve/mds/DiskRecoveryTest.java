@@ -5,6 +5,9 @@ import static io.kurve.mds.TestCluster.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.metadata.DiskCopies.CopyStatus;
+import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.SavedClaim;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.mds.backup.CopyImport;
@@ -16,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** An MDS fills an empty metadata store from the disks. */
@@ -206,5 +210,27 @@ final class DiskRecoveryTest {
     start(false);
     assertThat(reasonsLater()).contains("holds an intact copy", "kurve metadata import");
     assertThat(cluster.store.contents()).noneMatch(entry -> entry.key().startsWith(Keys.ALL));
+  }
+
+  @Test
+  void theRecordsOfClaimsReturnAndARepeatedCallChangesNothing() {
+    List<SavedClaim> claims =
+        Stream.of("a", "b", "c")
+            .map(name -> new SavedClaim(SavedClaim.Kind.VOLUME, "shop", name, "stamp", false, "{}"))
+            .toList();
+    Provisioning mds = cluster.mds.services().provisioning();
+    cluster.await(mds.saveClaims(claims, List.of()));
+    cluster.await(mds.saveClaims(List.of(), List.of("volume/shop/b")));
+    cluster.awaitCurrentCopies();
+    cluster.await(mds.saveClaims(claims.subList(0, 1), List.of("volume/shop/b")));
+    assertThat(cluster.refusal(mds.saveClaims(claims, List.of("volume/shop/a"))).code())
+        .isEqualTo(ErrorCode.INVALID_ARGUMENT);
+    assertThat(cluster.status().metadataCopies()).isEqualTo(new CopyStatus(3, true, 2));
+
+    loseStore();
+    start(false);
+    assertThat(reasonsLater()).doesNotContain("METASTORE");
+    assertThat(cluster.await(cluster.mds.services().provisioning().savedClaims("volume/shop/b", 9)))
+        .containsExactly(claims.getLast());
   }
 }

@@ -21,6 +21,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -35,6 +36,7 @@ import java.util.stream.Stream;
  */
 final class DiskFolder {
   private static final String PARTIAL = "partial";
+  private static final Pattern CLUSTER_FOLDER = Pattern.compile("[0-9a-f-]{36}");
   private static final long MEBIBYTE = 1 << 20;
 
   /** Looks up the file system under a folder. */
@@ -85,6 +87,28 @@ final class DiskFolder {
       files.add(
           planned(
               0, Optional.of(e + " — check that the folder is writable and supports direct I/O")));
+    }
+    return files;
+  }
+
+  /**
+   * The disk files of all clusters, in {@code PATH/CLUSTER_ID/disks}. The container mounts only its
+   * own cluster's folder.
+   */
+  List<Device> filesOfAllClusters(NodeRoot root) throws IOException {
+    Path parent = folder.resolve("../..").normalize();
+    List<Device> files = new ArrayList<>();
+    for (Path child : Sysfs.list(root.onNode(root.realPath(parent.toString())))) {
+      String name = String.valueOf(child.getFileName());
+      if (!CLUSTER_FOLDER.matcher(name).matches()) {
+        continue;
+      }
+      for (Path file : Sysfs.list(root.onNode(root.realPath(parent + "/" + name + "/disks")))) {
+        if (DiskFiles.isFile(String.valueOf(file.getFileName()))
+            && Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
+          files.add(device(file, Files.size(file), DiskFiles.MODEL, Optional.empty()));
+        }
+      }
     }
     return files;
   }

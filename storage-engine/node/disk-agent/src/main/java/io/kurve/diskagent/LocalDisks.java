@@ -13,6 +13,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.DiskAgent;
+import io.kurve.core.metadata.DiskAgent.FoundStore;
 import io.kurve.core.metadata.DiskFiles;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
@@ -63,6 +64,7 @@ final class LocalDisks implements DiskAgent {
   private final Optional<DiskFolder> folder;
   private final ClusterId cluster;
   private final Executor executor;
+  private final StoreSearch search;
 
   /** Of a disk that is being written: the order, which whoever gives it again waits for. */
   private final Map<String, Order> underWay = new TreeMap<>();
@@ -98,6 +100,7 @@ final class LocalDisks implements DiskAgent {
     this.folder = folder;
     this.cluster = cluster;
     this.executor = executor;
+    this.search = new StoreSearch(executor);
   }
 
   /** Only this device, which the agent's container was given. It goes by its file name. */
@@ -126,6 +129,19 @@ final class LocalDisks implements DiskAgent {
           order == null ? lookInTime(device) : CompletableFuture.completedFuture(order.disk()));
     }
     return CompletableFuture.completedStage(disks.stream().map(CompletableFuture::join).toList());
+  }
+
+  @Override
+  public CompletionStage<List<FoundStore>> stores() {
+    try {
+      List<Device> devices = new ArrayList<>(scan.scan());
+      if (folder.isPresent()) {
+        devices.addAll(folder.get().filesOfAllClusters(new NodeRoot(Path.of("/proc"))));
+      }
+      return CompletableFuture.completedStage(search.in(devices));
+    } catch (IOException e) {
+      throw unlisted(e);
+    }
   }
 
   @Override
@@ -374,12 +390,16 @@ final class LocalDisks implements DiskAgent {
       folder.ifPresent(files -> devices.addAll(files.list()));
       return devices;
     } catch (IOException e) {
-      throw new KurveException(
-          ErrorCode.UNAVAILABLE,
-          "the disks of this node can't be listed: " + e,
-          "the disk agent needs the node's /dev, /sys and processes",
-          e);
+      throw unlisted(e);
     }
+  }
+
+  private static KurveException unlisted(IOException e) {
+    return new KurveException(
+        ErrorCode.UNAVAILABLE,
+        "the disks of this node can't be listed: " + e,
+        "the disk agent needs the node's /dev, /sys and processes",
+        e);
   }
 
   private synchronized CompletableFuture<FoundDisk> lookInTime(Device device) {
@@ -428,7 +448,7 @@ final class LocalDisks implements DiskAgent {
     return found(device, obstacle, store);
   }
 
-  private static FoundDisk found(
+  static FoundDisk found(
       Device device, Optional<Obstacle> obstacle, Optional<DiskContent.Store> store) {
     long unusedBytes =
         store

@@ -28,13 +28,14 @@ final class NodeProbe {
       List.of("/var/snap/microk8s/common/var/lib/kubelet", "/var/lib/kubelet");
 
   private static final Pattern ROOT_DIR = Pattern.compile("root-dir[=\\x00](/[^\\x00]+)");
-  private static final int MAX_LINKS = 40;
 
   private final Path proc;
+  private final NodeRoot root;
   private final MountTable mounts;
 
   NodeProbe(Path proc) throws IOException {
     this.proc = proc;
+    this.root = new NodeRoot(proc);
     this.mounts =
         MountTable.parse(
             new String(Files.readAllBytes(proc.resolve("1/mountinfo")), StandardCharsets.UTF_8)
@@ -44,11 +45,12 @@ final class NodeProbe {
 
   NodeFacts facts(String podUid, List<FoundDisk> disks) throws IOException {
     // Without access, everything would look missing.
-    if (Sysfs.list(onNode(Path.of("/"))).isEmpty()) {
+    if (Sysfs.list(root.onNode(Path.of("/"))).isEmpty()) {
       throw new IOException("the node's root folder is not visible");
     }
     String release = Sysfs.text(proc.resolve("sys/kernel/osrelease"));
-    String installed = Sysfs.raw(onNode(realPath("/lib/modules/" + release + "/modules.dep")));
+    String installed =
+        Sysfs.raw(root.onNode(root.realPath("/lib/modules/" + release + "/modules.dep")));
     return new NodeFacts(
         List.of(
             driver("fuse", "fuse", installed),
@@ -63,7 +65,7 @@ final class NodeProbe {
   private KernelModule driver(String name, String device, String installed) {
     ModuleState state = state(name, isListed("misc", device), installed);
     boolean lacksDevice =
-        state != ModuleState.MISSING && !Files.exists(onNode(Path.of("/dev", device)));
+        state != ModuleState.MISSING && !Files.exists(root.onNode(Path.of("/dev", device)));
     return new KernelModule(name, lacksDevice ? ModuleState.NO_DEVICE : state);
   }
 
@@ -99,7 +101,7 @@ final class NodeProbe {
         .filter(point -> point.contains(ofPod))
         .forEach(point -> candidates.add(point.substring(0, point.indexOf(ofPod))));
     for (String candidate : candidates) {
-      if (Files.isDirectory(onNode(realPath(candidate + ofPod)))) {
+      if (Files.isDirectory(root.onNode(root.realPath(candidate + ofPod)))) {
         return Optional.of(folder(Path.of(candidate).normalize().toString()));
       }
     }
@@ -107,17 +109,17 @@ final class NodeProbe {
   }
 
   private Folder folder(String path) throws IOException {
-    Path real = realPath(path);
+    Path real = root.realPath(path);
     MountTable.Mount mount =
         mounts
             .holding(real)
             .orElseThrow(() -> new IOException("no mount of the node holds " + path));
     Path existing = real;
-    while (existing.getNameCount() > 0 && !Files.exists(onNode(existing))) {
+    while (existing.getNameCount() > 0 && !Files.exists(root.onNode(existing))) {
       existing = existing.resolve("..").normalize();
     }
     // Not a FileStore, which would look the path up among this container's mounts.
-    File space = onNode(existing).toFile();
+    File space = root.onNode(existing).toFile();
     FolderFileSystem fileSystem =
         new FolderFileSystem(
             mount.type(),
@@ -133,37 +135,5 @@ final class NodeProbe {
         fileSystem.totalBytes(),
         fileSystem.freeBytes(),
         fileSystem.unsuitable());
-  }
-
-  /**
-   * Follows links as the node would. The kernel would resolve an absolute one in this container.
-   */
-  private Path realPath(String path) throws IOException {
-    List<Path> remaining = names(Path.of(path));
-    Path real = Path.of("/");
-    int links = 0;
-    while (!remaining.isEmpty()) {
-      Path next = real.resolve(remaining.removeFirst()).normalize();
-      if (!Files.isSymbolicLink(onNode(next))) {
-        real = next;
-      } else if (++links > MAX_LINKS) {
-        throw new IOException(path + " leads through too many links");
-      } else {
-        remaining.addAll(0, names(real.resolve(Files.readSymbolicLink(onNode(next)))));
-        real = Path.of("/");
-      }
-    }
-    return real;
-  }
-
-  private static List<Path> names(Path path) {
-    List<Path> names = new ArrayList<>();
-    path.forEach(names::add);
-    return names;
-  }
-
-  /** The dot keeps the node's root from looking like a link. */
-  private Path onNode(Path absolute) {
-    return proc.resolve("1/root/." + absolute);
   }
 }

@@ -106,4 +106,20 @@ class DiskFolderTest {
         .isInstanceOf(KurveException.class);
     assertThat(folder).isEmptyDirectory();
   }
+
+  @Test
+  void theFilesOfOtherClustersAreFoundBehindAnAbsoluteLinkOfTheNode() throws IOException {
+    Path disks =
+        Files.createDirectories(folder.resolve("1/root/data/" + UUID.randomUUID() + "/disks"));
+    Files.createFile(disks.resolve("file-0123abcd-1"));
+    Files.createFile(disks.resolve("partial"));
+    Files.createSymbolicLink(folder.resolve("1/root/kurve"), Path.of("/data"));
+    DiskFolder own =
+        new DiskFolder(
+            Path.of("/kurve/" + CLUSTER + "/disks"), CLUSTER, new ByteSize(0), 0, _ -> fileSystem);
+
+    assertThat(own.filesOfAllClusters(new NodeRoot(folder)))
+        .map(file -> file.names().identity())
+        .containsExactly("file-0123abcd-1");
+  }
 }

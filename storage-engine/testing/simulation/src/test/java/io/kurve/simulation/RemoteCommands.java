@@ -1,6 +1,5 @@
 package io.kurve.simulation;
 
-import io.kurve.chunkserver.service.MetadataCopyService;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
@@ -156,40 +155,30 @@ record RemoteCommands(SimCluster cluster, SimProcess from) implements Chunkserve
   @Override
   public CompletionStage<Void> writeMetadataCopy(
       ReplicaId target, Authority authority, CopyPiece piece) {
-    return askCopies(
+    return askServer(
         target,
         "write copy " + piece.header().revision(),
-        copies -> copies.write(authority, piece));
+        server -> server.copies(target.store()).write(authority, piece));
   }
 
   @Override
   public CompletionStage<CopyPiece> readMetadataCopy(ReplicaId target, int index) {
-    return askCopies(target, "read copy", copies -> copies.read(index));
-  }
-
-  private <T> CompletionStage<T> askCopies(
-      ReplicaId target, String what, Function<MetadataCopyService, CompletionStage<T>> call) {
-    SimChunkserver to = cluster.chunkserver(target.store());
-    return cluster
-        .network()
-        .ask(
-            from,
-            to.process(),
-            SimNetwork.Kind.DOUBLED,
-            what,
-            () -> call.apply(to.copies(target.store())));
+    return askServer(target, "read copy", server -> server.copies(target.store()).read(index));
   }
 
   private <T> CompletionStage<T> ask(
       ReplicaId target, String what, Function<ChunkserverCommands, CompletionStage<T>> call) {
+    return askServer(
+        target,
+        what,
+        server -> call.apply(server.running().orElseThrow(SimCluster::notRunning).commands()));
+  }
+
+  private <T> CompletionStage<T> askServer(
+      ReplicaId target, String what, Function<SimChunkserver, CompletionStage<T>> call) {
     SimChunkserver to = cluster.chunkserver(target.store());
     return cluster
         .network()
-        .ask(
-            from,
-            to.process(),
-            SimNetwork.Kind.DOUBLED,
-            what,
-            () -> call.apply(to.running().orElseThrow(SimCluster::notRunning).commands()));
+        .ask(from, to.process(), SimNetwork.Kind.DOUBLED, what, () -> call.apply(to));
   }
 }

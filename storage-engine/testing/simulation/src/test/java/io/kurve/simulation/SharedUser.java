@@ -69,12 +69,14 @@ final class SharedUser {
     private @Nullable BlockVolume volume;
     private int inFlight;
     private boolean fenced;
+    private int storesLostBefore;
 
     Session(SimHost.Life life) {
       this.life = life;
     }
 
     void acquire() {
+      storesLostBefore = cluster.storesLost();
       var _ =
           life.opener()
               .open(model.name(), AccessMode.SHARED)
@@ -190,7 +192,8 @@ final class SharedUser {
 
     private void fenced() {
       AttachmentId mine = held().attachment();
-      if (!model.isFencedBySomebody(mine)) {
+      // A recovery ends every attachment.
+      if (!model.isFencedBySomebody(mine) && cluster.storesLost() == storesLostBefore) {
         throw new AssertionError(mine + " is told that it is fenced, and nobody fenced it");
       }
       if (!fenced && session == this) {

@@ -16,6 +16,7 @@ import io.kurve.chunkserver.service.ServicePools;
 import io.kurve.chunkserver.store.ChunkStore;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.core.data.ReplicaService;
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
@@ -283,25 +284,27 @@ final class SimChunkserver {
       register();
     }
 
-    private void register() {
+    private Newcomer newcomer() {
       Optional<ChunkserverId> id = memory.chunkserver();
       HostAndPort place = new HostAndPort(process.name(), 1);
-      Newcomer newcomer =
-          new Newcomer(
-              SimCluster.CLUSTER,
-              storeId,
-              id,
-              start,
-              new ChunkserverRegistry.Addresses(place, place, place),
-              "server-" + process.name(),
-              disk.name(),
-              Reporter.capacity(slots, new LogSpace(0, 64 << 20), ChunkserverHeap.BASE_BYTES),
-              memory.seen(),
-              id.map(known -> cluster.raft().durableIndexes(new ReplicaId(known, storeId)))
-                  .orElse(Map.of()));
+      return new Newcomer(
+          SimCluster.CLUSTER,
+          storeId,
+          id,
+          start,
+          new ChunkserverRegistry.Addresses(place, place, place),
+          "server-" + process.name(),
+          disk.name(),
+          Reporter.capacity(slots, new LogSpace(0, 64 << 20), ChunkserverHeap.BASE_BYTES),
+          memory.seen(),
+          id.map(known -> cluster.raft().durableIndexes(new ReplicaId(known, storeId)))
+              .orElse(Map.of()));
+    }
+
+    private void register() {
       var _ =
           registry
-              .register(newcomer)
+              .register(newcomer())
               .whenComplete((registration, failure) -> {
                 switch (registration) {
                   case Registration.Confirmed confirmed -> confirmed(confirmed.id());
@@ -380,6 +383,11 @@ final class SimChunkserver {
               .whenComplete((reply, failure) -> {
                 if (failure == null) {
                   obey(reply, opened);
+                } else if (cluster.storesLost() > 0
+                    && Set.of(ErrorCode.NOT_FOUND, ErrorCode.REFUSED)
+                        .contains(VolumeUser.codeOf(failure))) {
+                  // As the real heartbeat does, for an MDS that does not know this start.
+                  var _ = registry.register(newcomer());
                 }
               });
       var _ = loop.schedule(HEARTBEAT, () -> beat(reporter, opened));

@@ -8,6 +8,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ChunkserverRegistry;
 import io.kurve.core.metadata.VolumePolicy;
+import io.kurve.core.time.EventLoop;
 import io.kurve.mds.ClusterBootstrap;
 import io.kurve.mds.Tables;
 import io.kurve.mds.cluster.ClusterRecord;
@@ -40,7 +41,10 @@ final class SimCluster {
   private final SimWorld world;
   private final SimNetwork network;
   private final SimRaft raft;
-  private final InMemoryMetaStore store;
+  private final EventLoop storeLoop;
+  private InMemoryMetaStore store;
+  private int storesLost;
+  private boolean needsCopies;
   private final MoveCounts moves;
   private final DenseCounts dense = new DenseCounts();
   private final Supplier<Adapters> planted;
@@ -75,7 +79,8 @@ final class SimCluster {
     this.checkpointMillis = 500 + random.nextLong(4000);
     this.policy =
         new VolumePolicy(1000, Duration.ofMillis(random.chance(2) ? 0 : 1 + random.nextLong(8000)));
-    this.store = new InMemoryMetaStore(world.process("metastore").start());
+    this.storeLoop = world.process("metastore").start();
+    this.store = new InMemoryMetaStore(storeLoop);
     this.moves = new MoveCounts(store);
     for (int i = 1; i <= MDSES; i++) {
       mdses.add(new SimMds(this, i));
@@ -97,7 +102,12 @@ final class SimCluster {
 
   /** In a third of all runs, the stores learn format 3 at once. */
   boolean startsDense() {
-    return checkpointMillis % 3 == 0;
+    return needsCopies || checkpointMillis % 3 == 0;
+  }
+
+  /** Only a store that has learnt the newest format takes a copy of the metadata. */
+  void needCopies() {
+    needsCopies = true;
   }
 
   DenseCounts dense() {
@@ -129,6 +139,17 @@ final class SimCluster {
 
   InMemoryMetaStore store() {
     return store;
+  }
+
+  /** Each MDS restarts on an empty store, with the order to recover from the disks. */
+  void loseStore() {
+    mdses.forEach(mds -> mds.process().kill("the metadata store is lost"));
+    store = new InMemoryMetaStore(storeLoop);
+    storesLost++;
+  }
+
+  int storesLost() {
+    return storesLost;
   }
 
   MoveCounts moves() {

@@ -5,6 +5,7 @@ import io.kurve.core.time.EventLoop;
 import io.kurve.mds.Mds;
 import io.kurve.mds.leadership.MdsPorts;
 import io.kurve.mds.leadership.Timings;
+import io.kurve.mds.recovery.DiskRecoveryOrder;
 import io.kurve.mds.repair.RepairPolicy;
 import io.kurve.testkit.failure.HaltingFaultHandler;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
@@ -12,6 +13,7 @@ import io.kurve.testkit.security.FakeMasterKeys;
 import io.kurve.testkit.world.SimProcess;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** One MDS process; its state is in the metadata store. */
@@ -66,7 +68,11 @@ final class SimMds {
             new HostAndPort(process.name(), 7400),
             (operation, took, error) -> {});
     mds = started;
-    started.start();
+    if (cluster.storesLost() == 0) {
+      started.start();
+    } else {
+      started.startFromDisks(new DiskRecoveryOrder(SimCluster.CLUSTER, Set.of(), false));
+    }
   }
 
   private static Timings timings() {

@@ -9,6 +9,7 @@ import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.mds.cluster.RecoveryRecord;
 import io.kurve.mds.record.StoredRecord;
 import io.kurve.mds.repair.MoveRecord;
 import io.kurve.mds.repair.RetiredRecord;
@@ -60,6 +61,7 @@ final class Simulation {
   private final List<Tenant> tenants = new ArrayList<>();
   private final Optional<SnapshotUser> snapshots;
   private Optional<ScrubUser> scrub = Optional.empty();
+  private int storeLosses;
 
   /** What a run leaves: equal for equal seeds. */
   record Trace(
@@ -115,6 +117,21 @@ final class Simulation {
     return run(seed, simulation);
   }
 
+  /** The metadata store is lost up to three times, also during a recovery. */
+  static Trace runWithLostStores(long seed, FormattedDisks disks) {
+    Simulation simulation = new Simulation(seed, disks, () -> Adapters.NONE, false);
+    // Only an administrator gives a disk up, or sorts out the volumes that are newer than the copy.
+    simulation.kinds.removeAll(
+        Set.of(
+            Nemesis.Kind.WIPED_DISK,
+            Nemesis.Kind.OLD_DISK,
+            Nemesis.Kind.DELETES,
+            Nemesis.Kind.FULL_DISKS));
+    simulation.cluster.needCopies();
+    simulation.storeLosses = 1 + simulation.random.nextInt(3);
+    return run(seed, simulation);
+  }
+
   private static Trace run(long seed, Simulation simulation) {
     try {
       return simulation.run();
@@ -152,6 +169,18 @@ final class Simulation {
     if (kinds.contains(Nemesis.Kind.FULL_DISKS)) {
       tenants.add(new Tenant(cluster, "hog", 1 + random.nextInt(3), 24));
     }
+    if (storeLosses > 0) {
+      long revision = cluster.store().revision();
+      await(
+          "a copy that has the volumes",
+          () ->
+              cluster.chunkservers().stream()
+                  .allMatch(server ->
+                      server
+                          .running()
+                          .filter(life -> life.chunks().metadataCopyRevision() >= revision)
+                          .isPresent()));
+    }
     users.forEach(VolumeUser::begin);
     sharers.forEach(SharedUser::begin);
     tenants.forEach(Tenant::begin);
@@ -159,6 +188,12 @@ final class Simulation {
     scrub.ifPresent(ScrubUser::begin);
     Nemesis nemesis = new Nemesis(cluster, kinds);
     nemesis.begin();
+    while (cluster.storesLost() < storeLosses) {
+      world.run(
+          Duration.ofMillis(
+              random.nextLong(cluster.storesLost() == 0 && random.chance(2) ? 2000 : 15_000)));
+      cluster.loseStore();
+    }
     boolean early = world.runUntil(this::usersAreDone, CHAOS);
     nemesis.end();
     tenants.forEach(Tenant::end);
@@ -168,6 +203,15 @@ final class Simulation {
     // What nemeses began ends by itself: processes that were to restart later, links to be mended.
     world.run(Duration.ofSeconds(4));
     cluster.heal();
+    if (storeLosses > 0) {
+      await(
+          "the recovery from the disks",
+          () ->
+              cluster
+                  .records()
+                  .anyMatch(
+                      record -> record instanceof RecoveryRecord recovery && recovery.done()));
+    }
     if (kinds.contains(Nemesis.Kind.DRAINS)) {
       useAllDisks();
     }
@@ -378,17 +422,29 @@ final class Simulation {
           List<ReplicaId> voters = copyset.membership().voters();
           List<CopysetReplica> replicas = replicas(copyset.copyset(), voters);
           return replicas.size() == serversOf(voters).size()
-              && Nemesis.replicas(cluster, copyset.copyset()).size() == replicas.size()
+              && comparedReplicas(copyset.copyset()).size() == replicas.size()
               && replicas.stream().map(replica -> replica.machine().applied()).distinct().count()
                   == 1
               && replicas.stream().noneMatch(replica -> replica.machine().isInstalling());
         });
   }
 
+  /**
+   * A recovery leaves a replica that was being moved on its disk, outside its copyset (ADR 037).
+   */
+  private List<CopysetReplica> comparedReplicas(CopysetKey key) {
+    return storeLosses == 0
+        ? Nemesis.replicas(cluster, key)
+        : copysets()
+            .filter(copyset -> copyset.copyset().equals(key))
+            .flatMap(copyset -> replicas(key, copyset.membership().voters()).stream())
+            .toList();
+  }
+
   private void compareReplicas() {
     for (CopysetKey copyset : cluster.raft().copysets()) {
       List<Digest128> digests =
-          Nemesis.replicas(cluster, copyset).stream()
+          comparedReplicas(copyset).stream()
               .map(CopysetReplica::machine)
               .map(CopysetStateMachine::digest)
               .toList();

@@ -65,6 +65,13 @@ class SimulationTest {
     runSeeds(80, Simulation::runWithScrub);
   }
 
+  @Test
+  @Tag("long")
+  @Timeout(value = 1, unit = TimeUnit.HOURS)
+  void everyAcknowledgedWriteOutlivesTheMetadataStore() throws Exception {
+    runSeeds(40, Simulation::runWithLostStores);
+  }
+
   private static void runWithSnapshots(int defaultCount) throws Exception {
     List<Simulation.Trace> traces = runSeeds(defaultCount, Simulation::runWithSnapshots);
     if (traces.size() >= MANY_SNAPSHOT_SEEDS) {

@@ -1,8 +1,12 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
@@ -49,6 +53,26 @@ public interface DiskAgent {
    * @param path as listed: several paths to one disk have the same identity
    */
   CompletionStage<String> fingerprint(String path);
+
+  /**
+   * The stores of all clusters that a chunkserver has opened, on disks and beside the agent's
+   * folder. Reads only.
+   */
+  default CompletionStage<List<FoundStore>> stores() {
+    return CompletableFuture.failedStage(
+        new KurveException(ErrorCode.UNSUPPORTED, "this agent lists no stores", "upgrade it"));
+  }
+
+  /**
+   * @param disk with the store's id
+   * @param sequence from cluster format 4, this number rises every few seconds while a chunkserver
+   *     runs on the store
+   */
+  record FoundStore(FoundDisk disk, ClusterId cluster, int format, long sequence) {
+    public StoreId id() {
+      return disk.store().orElseThrow();
+    }
+  }
 
   /**
    * @param store of the agent's own cluster, if it holds one; then there is no obstacle for that

@@ -66,9 +66,10 @@ public final class DiskCopies {
   /**
    * @param disks how many of the disks that should keep a copy have one
    * @param current whether all of those disks have every change that calls for a new copy
+   * @param claims how many PersistentVolumeClaims a current copy knows
    */
-  public record CopyStatus(int disks, boolean current) {
-    public static final CopyStatus NONE = new CopyStatus(0, false);
+  public record CopyStatus(int disks, boolean current, int claims) {
+    public static final CopyStatus NONE = new CopyStatus(0, false, 0);
   }
 
   /** A disk that a recovery from a copy waits for. */

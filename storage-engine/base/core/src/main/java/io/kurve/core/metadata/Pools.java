@@ -44,4 +44,14 @@ public interface Pools {
    * that is neither drained nor removed. NOT_FOUND once it is gone. {@link Pool#DEFAULT} stays.
    */
   CompletionStage<Void> removePool(String name);
+
+  /**
+   * The new replicas are then built in the background. INVALID_ARGUMENT for a lower number, REFUSED
+   * if too few failure domains have a working disk, and NO_SPACE if the pool's volumes would no
+   * longer fit.
+   */
+  default CompletionStage<Pool> raiseReplicas(String pool, int replicas) {
+    return CompletableFuture.failedStage(
+        new KurveException(ErrorCode.UNSUPPORTED, "this service can't add replicas", "upgrade it"));
+  }
 }

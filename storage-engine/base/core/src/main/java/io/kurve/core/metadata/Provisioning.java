@@ -92,6 +92,16 @@ public interface Provisioning {
     return withoutClaims();
   }
 
+  /** At most {@code limit} records in the order of their keys, from {@code fromKey} inclusive. */
+  default CompletionStage<List<SavedClaim>> savedClaims(String fromKey, int limit) {
+    return withoutClaims();
+  }
+
+  /** Stores and removes records in one transaction. UNSUPPORTED below cluster format 4. */
+  default CompletionStage<Void> saveClaims(List<SavedClaim> changed, List<String> removedKeys) {
+    return withoutClaims();
+  }
+
   private static <T> CompletionStage<T> withoutClaims() {
     return CompletableFuture.failedStage(
         new KurveException(ErrorCode.UNSUPPORTED, "this service knows no claims", "upgrade it"));

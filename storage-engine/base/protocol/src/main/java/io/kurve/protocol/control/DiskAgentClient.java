@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.DiskAgent.FoundStore;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.security.CertificateRole;
 import io.kurve.protocol.convert.DiskMessages;
@@ -60,6 +61,11 @@ public final class DiskAgentClient implements DiskAgent, AutoCloseable {
   @Override
   public CompletionStage<String> fingerprint(String path) {
     return DiskAgentServices.FINGERPRINT.call(this::call, DiskMessages.name(path));
+  }
+
+  @Override
+  public CompletionStage<List<FoundStore>> stores() {
+    return DiskAgentServices.STORES.call(this::call, Nothing.getDefaultInstance());
   }
 
   private <A, B> CompletableFuture<B> call(MethodDescriptor<A, B> method, A request) {

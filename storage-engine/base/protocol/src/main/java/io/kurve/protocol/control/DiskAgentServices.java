@@ -3,6 +3,7 @@ package io.kurve.protocol.control;
 import io.grpc.ServerServiceDefinition;
 import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.DiskAgent.FoundStore;
 import io.kurve.protocol.convert.DiskMessages;
 import io.kurve.protocol.v1.DiskAgentGrpc;
 import io.kurve.protocol.v1.DiskFingerprint;
@@ -41,6 +42,13 @@ public record DiskAgentServices(DiskAgent agent) implements ControlServices {
           DiskMessages::fingerprint,
           DiskFingerprint::getDigest);
 
+  static final Rpc<DiskAgent, Nothing, List<FoundStore>> STORES =
+      Rpc.of(
+          DiskAgentGrpc.getStoresMethod(),
+          (service, _) -> service.stores(),
+          DiskMessages::stores,
+          DiskMessages::stores);
+
   static final Rpc<DiskAgent, DiskName, Void> UNMARK =
       Rpc.withoutResult(
           DiskAgentGrpc.getUnmarkMethod(), (service, request) -> service.unmark(request.getName()));
@@ -61,6 +69,6 @@ public record DiskAgentServices(DiskAgent agent) implements ControlServices {
     return Rpc.bind(
         DiskAgentGrpc.getServiceDescriptor(),
         agent,
-        List.of(DISKS, FORMAT, WIPE, MARK, UNMARK, FINGERPRINT));
+        List.of(DISKS, FORMAT, WIPE, MARK, UNMARK, FINGERPRINT, STORES));
   }
 }

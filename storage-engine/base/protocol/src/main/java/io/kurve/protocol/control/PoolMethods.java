@@ -9,6 +9,7 @@ import io.kurve.protocol.v1.Nothing;
 import io.kurve.protocol.v1.PoolList;
 import io.kurve.protocol.v1.PoolName;
 import io.kurve.protocol.v1.PoolsGrpc;
+import io.kurve.protocol.v1.RaiseReplicasRequest;
 import io.kurve.protocol.v1.SetFailureDomainRequest;
 import io.kurve.protocol.v1.SetSnapshotReserveRequest;
 import java.util.List;
@@ -85,6 +86,19 @@ record PoolMethods(Caller mds) implements Pools {
         mds, SetSnapshotReserveRequest.newBuilder().setPool(pool).setPercent(percent).build());
   }
 
+  private static final Rpc<Pools, RaiseReplicasRequest, Pool> RAISE_REPLICAS =
+      Rpc.of(
+          PoolsGrpc.getRaiseReplicasMethod(),
+          (service, request) -> service.raiseReplicas(request.getPool(), request.getReplicas()),
+          PoolMessages::pool,
+          PoolMessages::pool);
+
+  @Override
+  public CompletionStage<Pool> raiseReplicas(String pool, int replicas) {
+    return RAISE_REPLICAS.call(
+        mds, RaiseReplicasRequest.newBuilder().setPool(pool).setReplicas(replicas).build());
+  }
+
   private static final Rpc<Pools, PoolName, Void> REMOVE =
       Rpc.withoutResult(
           PoolsGrpc.getRemovePoolMethod(),
@@ -105,5 +119,6 @@ record PoolMethods(Caller mds) implements Pools {
               CREATE.requires(Precondition.READY),
               SET_FAILURE_DOMAIN.requires(Precondition.READY),
               SET_SNAPSHOT_RESERVE.requires(Precondition.READY),
+              RAISE_REPLICAS.requires(Precondition.READY),
               REMOVE.requires(Precondition.READY)));
 }

@@ -4,6 +4,7 @@ import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Claim;
 import io.kurve.core.metadata.Provisioning;
+import io.kurve.core.metadata.SavedClaim;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.protocol.convert.ClaimMessages;
@@ -20,6 +21,8 @@ import io.kurve.protocol.v1.ProvisionedList;
 import io.kurve.protocol.v1.ProvisioningGrpc;
 import io.kurve.protocol.v1.PublishRequest;
 import io.kurve.protocol.v1.RoomReply;
+import io.kurve.protocol.v1.SavedClaimList;
+import io.kurve.protocol.v1.SavedClaimsRequest;
 import io.kurve.protocol.v1.UnpublishRequest;
 import io.kurve.protocol.v1.VolumeRef;
 import java.time.Duration;
@@ -201,6 +204,31 @@ record ProvisioningMethods(Caller mds) implements Provisioning {
     return CLAIMS.call(mds, Nothing.getDefaultInstance());
   }
 
+  private static final Rpc<Provisioning, SavedClaimsRequest, List<SavedClaim>> SAVED_CLAIMS =
+      Rpc.of(
+          ProvisioningGrpc.getSavedClaimsMethod(),
+          (service, request) -> service.savedClaims(request.getFromKey(), request.getLimit()),
+          ClaimMessages::saved,
+          ClaimMessages::saved);
+
+  @Override
+  public CompletionStage<List<SavedClaim>> savedClaims(String fromKey, int limit) {
+    return SAVED_CLAIMS.call(
+        mds, SavedClaimsRequest.newBuilder().setFromKey(fromKey).setLimit(limit).build());
+  }
+
+  private static final Rpc<Provisioning, SavedClaimList, Void> SAVE_CLAIMS =
+      Rpc.withoutResult(
+          ProvisioningGrpc.getSaveClaimsMethod(),
+          (service, request) ->
+              service.saveClaims(ClaimMessages.saved(request), request.getRemovedKeysList()));
+
+  @Override
+  public CompletionStage<Void> saveClaims(List<SavedClaim> changed, List<String> removedKeys) {
+    return SAVE_CLAIMS.call(
+        mds, ClaimMessages.saved(changed).toBuilder().addAllRemovedKeys(removedKeys).build());
+  }
+
   static final MdsMethods.Service<Provisioning> TABLE =
       new MdsMethods.Service<>(
           Provisioning.class,
@@ -216,5 +244,7 @@ record ProvisioningMethods(Caller mds) implements Provisioning {
               RECORD_FILE_SYSTEM.requires(Precondition.READY),
               REPORT_FILE_SYSTEM.requires(Precondition.READY),
               ANNOUNCE_CLAIMS.requires(Precondition.READY),
+              SAVED_CLAIMS.requires(Precondition.READY),
+              SAVE_CLAIMS.requires(Precondition.READY),
               CLAIMS.requires(Precondition.READY)));
 }

@@ -1,7 +1,9 @@
 package io.kurve.protocol.convert;
 
 import io.kurve.core.metadata.Claim;
+import io.kurve.core.metadata.SavedClaim;
 import io.kurve.protocol.v1.ClaimList;
+import io.kurve.protocol.v1.SavedClaimList;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -56,5 +58,33 @@ public final class ClaimMessages {
             ? Optional.of(PlaceMessages.moment(message.getLastSuccess()))
             : Optional.empty(),
         message.hasProblem() ? Optional.of(message.getProblem()) : Optional.empty());
+  }
+
+  public static SavedClaimList saved(List<SavedClaim> claims) {
+    SavedClaimList.Builder list = SavedClaimList.newBuilder();
+    for (SavedClaim claim : claims) {
+      list.addClaims(
+          SavedClaimList.Entry.newBuilder()
+              .setSnapshot(claim.kind() == SavedClaim.Kind.SNAPSHOT)
+              .setNamespace(claim.namespace())
+              .setName(claim.name())
+              .setStamp(claim.stamp())
+              .setReserved(claim.reserved())
+              .setDetails(claim.details()));
+    }
+    return list.build();
+  }
+
+  public static List<SavedClaim> saved(SavedClaimList list) {
+    return list.getClaimsList().stream()
+        .map(in ->
+            new SavedClaim(
+                in.getSnapshot() ? SavedClaim.Kind.SNAPSHOT : SavedClaim.Kind.VOLUME,
+                in.getNamespace(),
+                in.getName(),
+                in.getStamp(),
+                in.getReserved(),
+                in.getDetails()))
+        .toList();
   }
 }

@@ -1,7 +1,9 @@
 package io.kurve.protocol.convert;
 
+import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
+import io.kurve.core.metadata.DiskAgent.FoundStore;
 import io.kurve.core.metadata.DiskAgent.Kind;
 import io.kurve.core.metadata.DiskAgent.Names;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
@@ -11,6 +13,7 @@ import io.kurve.protocol.v1.DiskName;
 import io.kurve.protocol.v1.DiskOrder;
 import io.kurve.protocol.v1.FoundDiskList;
 import io.kurve.protocol.v1.FoundDiskRecord;
+import io.kurve.protocol.v1.FoundStoreList;
 import io.kurve.protocol.v1.MarkOrder;
 import java.util.List;
 import java.util.Optional;
@@ -127,5 +130,29 @@ public final class DiskMessages {
                 ? Optional.of(new StoreId(Ids.uuid(record.getStore())))
                 : Optional.empty(),
             record.getUnusedBytes()));
+  }
+
+  public static FoundStoreList stores(List<FoundStore> stores) {
+    FoundStoreList.Builder list = FoundStoreList.newBuilder();
+    for (FoundStore store : stores) {
+      list.addStores(
+          FoundStoreList.Entry.newBuilder()
+              .setDisk(disk(store.disk()))
+              .setCluster(Ids.uuid(store.cluster().value()))
+              .setFormat(store.format())
+              .setSequence(store.sequence()));
+    }
+    return list.build();
+  }
+
+  public static List<FoundStore> stores(FoundStoreList list) {
+    return list.getStoresList().stream()
+        .map(in ->
+            new FoundStore(
+                disk(in.getDisk(), kind(in.getDisk())),
+                new ClusterId(Ids.uuid(in.getCluster())),
+                in.getFormat(),
+                in.getSequence()))
+        .toList();
   }
 }

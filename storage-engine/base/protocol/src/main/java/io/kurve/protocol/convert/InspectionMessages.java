@@ -44,6 +44,7 @@ public final class InspectionMessages {
         .setCapacityBytes(status.capacityBytes())
         .setUsedBytes(status.usedBytes())
         .setMetadataCopies(status.metadataCopies().disks())
+        .setMetadataCopiesClaims(status.metadataCopies().claims())
         .setMetadataCopiesCurrent(status.metadataCopies().current())
         .build();
   }
@@ -85,7 +86,10 @@ public final class InspectionMessages {
         reply.getReasonsList().stream().map(InspectionMessages::reason).toList(),
         reply.getCapacityBytes(),
         reply.getUsedBytes(),
-        new CopyStatus(reply.getMetadataCopies(), reply.getMetadataCopiesCurrent()));
+        new CopyStatus(
+            reply.getMetadataCopies(),
+            reply.getMetadataCopiesCurrent(),
+            reply.getMetadataCopiesClaims()));
   }
 
   public static DiskRecord disk(DiskInfo disk) {

@@ -64,7 +64,7 @@ public final class Rights {
         .allow("ReportFileSystem", admins(NODE))
         .allow("Provision AllProvisioned Room", admins(CLIENT))
         .allow("Claims", admins(CLIENT, METASERVER))
-        .allow("Publish Unpublish AnnounceClaims", admins());
+        .allow("Publish Unpublish AnnounceClaims SavedClaims SaveClaims", admins());
     table
         .grpc("Snapshots", Role.CLIENT, Role.CLI)
         .allow("SnapshotById ChangedBlocks CreateReader", admins(CLIENT, METASERVER))
@@ -99,7 +99,7 @@ public final class Rights {
     table
         .grpc("Pools", Role.CLIENT, Role.CLI)
         .allow("ListPools", admins(CLIENT))
-        .allow("CreatePool SetFailureDomain SetSnapshotReserve RemovePool", admins());
+        .allow("CreatePool SetFailureDomain SetSnapshotReserve RaiseReplicas RemovePool", admins());
     table
         .grpc("Scrubbing", Role.CLIENT, Role.CLI)
         .allow("ScrubPolicy ScrubStatus", admins(CLIENT))
@@ -129,7 +129,9 @@ public final class Rights {
         .allow("ChangeMembership PurgeReplica SnapshotStep ChangedBlocks Usage", EnumSet.of(MDS))
         .allow("Verify PrepareComparison Mark Digests", EnumSet.of(MDS))
         .allow("WriteMetadataCopy ReadMetadataCopy", EnumSet.of(MDS));
-    table.grpc("DiskAgent", Role.CLI).allow("Disks Format Wipe Mark Unmark Fingerprint", admins());
+    table
+        .grpc("DiskAgent", Role.CLI)
+        .allow("Disks Format Wipe Mark Unmark Fingerprint Stores", admins());
     table.grpc("VolumeHost", Role.CLI).allow("Attach Detach List Info Resize", admins(NODE));
     table.grpc("Mounts", Role.CLI).allow("Mount Unmount List Warmup", admins(NODE));
   }

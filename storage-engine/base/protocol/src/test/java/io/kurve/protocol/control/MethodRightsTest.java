@@ -85,8 +85,8 @@ final class MethodRightsTest extends RolesFixture {
                   "(ChunkserverCommands|ClusterRecovery|Maintenance|DiskAgent|VolumeHost|Mounts)/.*",
                   "Metadata/ExchangeSyncs",
                   "VolumeAdmin/(ChangePolicy|ConfirmClock|Drain|MasterKeys)",
-                  "Provisioning/(Publish|Unpublish|AnnounceClaims|ReportFileSystem)",
-                  "Pools/(Create|Set|Remove).*",
+                  "Provisioning/(Publish|Unpublish|AnnounceClaims|Saved?Claims|ReportFileSystem)",
+                  "Pools/(Create|Set|Raise|Remove).*",
                   "Scrubbing/(ChangeScrubPolicy|StartScrub)",
                   "FormatUpgrade/UpgradeFormat");
           case DISK_AGENT -> "";

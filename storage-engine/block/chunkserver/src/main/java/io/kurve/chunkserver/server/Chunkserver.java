@@ -237,7 +237,13 @@ public final class Chunkserver implements AutoCloseable {
 
   private void enrolAndBeat() {
     try {
-      Optional<Registration.Confirmed> confirmed = enrolment.enrol(this::newcomer, stop);
+      Optional<Registration.Confirmed> confirmed =
+          enrolment.enrol(
+              () -> {
+                store.chunks().markInUse();
+                return newcomer();
+              },
+              stop);
       if (confirmed.isEmpty()) {
         stopped.countDown();
         return;

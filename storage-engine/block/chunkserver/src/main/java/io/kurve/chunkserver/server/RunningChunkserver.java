@@ -48,6 +48,7 @@ final class RunningChunkserver {
   private static final Duration PEER_CALL = Duration.ofSeconds(10);
   private static final Duration HAND_OVER = Duration.ofSeconds(2);
   private static final Duration CHECKPOINT_LOOK = Duration.ofMillis(100);
+  private static final Duration IN_USE_INTERVAL = Duration.ofSeconds(5);
 
   /** At each look: a few milliseconds of a disk (ADR 043). */
   private static final int WRITTEN_BACK_BLOCKS = 100;
@@ -215,7 +216,12 @@ final class RunningChunkserver {
 
   /** Until it is told to stop. */
   void checkpoint(CountDownLatch stop) throws InterruptedException {
+    long markedNanos = System.nanoTime();
     while (!stop.await(CHECKPOINT_LOOK.toMillis(), TimeUnit.MILLISECONDS)) {
+      if (System.nanoTime() - markedNanos >= IN_USE_INTERVAL.toNanos()) {
+        chunks.markInUse();
+        markedNanos = System.nanoTime();
+      }
       checkpointer.run();
       copysets.extents().runOnce();
       chunks.writeSomeBack(WRITTEN_BACK_BLOCKS);

@@ -262,6 +262,21 @@ public final class ChunkStore implements SlotStore, AutoCloseable {
     }
   }
 
+  /**
+   * Raises the superblock's sequence, which shows other machines that the store is in use (rule
+   * 59).
+   */
+  public void markInUse() {
+    superblockLock.lock();
+    try {
+      if (format() >= ClusterFormat.WITH_METADATA_COPIES) {
+        commit(superblocks.current().controlSequence(), false);
+      }
+    } finally {
+      superblockLock.unlock();
+    }
+  }
+
   @Override
   public Map<CopysetKey, CopysetControl> controls() {
     return Collections.unmodifiableNavigableMap(newest.image().copysets());

@@ -17,8 +17,10 @@ public final class DiskContent {
   /**
    * @param everOpened by a chunkserver: before that it holds nothing
    * @param slotsEnd the offset behind its last slot, which is fixed when it is formatted
+   * @param sequence rises with each change of the superblock
    */
-  public record Store(StoreIdentity identity, boolean everOpened, long slotsEnd) {}
+  public record Store(
+      StoreIdentity identity, boolean everOpened, long slotsEnd, int format, long sequence) {}
 
   /** The store of which a superblock can be read. */
   public static Optional<Store> store(Disk disk) {
@@ -27,7 +29,12 @@ public final class DiskContent {
             copy instanceof Copy.Valid valid ? Stream.of(valid.superblock()) : Stream.empty())
         .max(Comparator.comparingLong(Superblock::generation))
         .map(newest ->
-            new Store(newest.identity(), newest.generation() > 0, newest.layout().slots().end()));
+            new Store(
+                newest.identity(),
+                newest.generation() > 0,
+                newest.layout().slots().end(),
+                newest.format(),
+                newest.sequence()));
   }
 
   /** What is there, in words; empty when both edges are zeros, but for a {@link DiskMarker}. */

@@ -198,4 +198,14 @@ final class MetadataCopyStoreTest {
     golden.assertWrites(ControlImage.encode(copy.control()));
     assertThat(ControlImage.decode(golden.read(), List.of())).isEqualTo(copy.control());
   }
+
+  @Test
+  void rule59AStoreInUseShowsAChangeAndKeepsItsCheckpoint() throws NoFreeSlot {
+    fill(1);
+    long before = DiskContent.store(disk).orElseThrow().sequence();
+    store.markInUse();
+    assertThat(DiskContent.store(disk).orElseThrow().sequence()).isGreaterThan(before);
+    cutPower();
+    assertThat(store.slotsUsed()).isEqualTo(1);
+  }
 }

@@ -21,6 +21,7 @@ import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.Names;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentsRecord;
+import io.kurve.mds.volume.ClaimTable;
 import io.kurve.mds.volume.RetentionClockRecord;
 import io.kurve.mds.volume.SegmentRecord;
 import java.time.Duration;
@@ -107,7 +108,8 @@ public final class DiskCopyWriter {
     List<ChunkserverRecord> holders = holders();
     return new CopyStatus(
         (int) holders.stream().filter(disk -> revisionOn(disk) > 0).count(),
-        isComplete.getAsBoolean() && !holders.isEmpty() && outdated(holders).isEmpty());
+        isComplete.getAsBoolean() && !holders.isEmpty() && outdated(holders).isEmpty(),
+        context.table(ClaimTable.class).claimCount());
   }
 
   /** Why the copies have been outdated for five minutes. */

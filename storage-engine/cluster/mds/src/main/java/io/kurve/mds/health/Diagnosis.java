@@ -400,6 +400,19 @@ final class Diagnosis {
         "is missing a replica: reads and writes continue",
         "are missing a replica: reads and writes continue",
         "start the chunkservers that are down");
+    Map<String, PoolLayout> pools = PoolLayout.all(image);
+    aggregate(
+        ReasonCode.COPYSET_DEGRADED,
+        copyset -> {
+          PoolLayout pool = pools.get(topologyTable.poolOf(copyset));
+          int voters = copyset.membership().voters().size();
+          return pool != null
+              && voters < pool.replicas()
+              && detector.votersServingLately(copyset) == voters;
+        },
+        "does not have all its replicas yet: reads and writes continue",
+        "do not have all their replicas yet: reads and writes continue",
+        "stop no server until the replicas are built");
   }
 
   private void sharedServers() {

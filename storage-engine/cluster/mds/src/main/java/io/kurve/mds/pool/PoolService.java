@@ -10,6 +10,7 @@ import io.kurve.core.metadata.Pools;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Count;
+import io.kurve.core.unit.Geometry;
 import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.health.PoolDiagnosis;
 import io.kurve.mds.leadership.Decision;
@@ -36,6 +37,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 
 /** See {@link Pools}. */
 public final class PoolService implements Pools {
@@ -86,11 +88,7 @@ public final class PoolService implements Pools {
   @Override
   public CompletionStage<Pool> createPool(String name, int replicas, FailureDomain failureDomain) {
     Pool.checkName(name);
-    if (replicas < 1 || replicas > Pool.MOST_REPLICAS) {
-      throw VolumeRules.invalid(
-          "pool %s can't have %d replicas".formatted(name, replicas),
-          "use 1 to " + Pool.MOST_REPLICAS);
-    }
+    checkReplicas(name, replicas);
     return context.gate().write(() -> decideCreate(new PoolRecord(name, replicas, failureDomain)));
   }
 
@@ -107,7 +105,7 @@ public final class PoolService implements Pools {
                     wanted.name(),
                     Count.of(existing.replicas(), "replica"),
                     existing.settings().failureDomain().label()),
-            "choose another name; `kurve pool set` changes the failure domain");
+            "choose another name; `kurve pool set` changes the failure domain and raises the replicas");
       }
       return Decision.reply(describe(spaces.of(wanted.name())));
     }
@@ -122,6 +120,66 @@ public final class PoolService implements Pools {
         context.table(ClusterTable.class).format() < ClusterFormat.WITH_SNAPSHOT_RESERVE
             ? wanted
             : wanted.withSnapshotReserve(Pool.DEFAULT_SNAPSHOT_RESERVE_PERCENT));
+  }
+
+  private static void checkReplicas(String name, int replicas) {
+    if (replicas < 1 || replicas > Pool.MOST_REPLICAS) {
+      throw VolumeRules.invalid(
+          "pool %s can't have %d replicas".formatted(name, replicas),
+          "use 1 to " + Pool.MOST_REPLICAS);
+    }
+  }
+
+  @Override
+  public CompletionStage<Pool> raiseReplicas(String pool, int replicas) {
+    checkReplicas(pool, replicas);
+    return context.gate().write(() -> decideReplicas(spaces.of(pool), replicas));
+  }
+
+  private Decision<Pool> decideReplicas(VolumeSpace space, int replicas) {
+    PoolLayout pool = space.pool().layout();
+    if (replicas == pool.replicas()) {
+      return Decision.reply(describe(space));
+    }
+    String refused = "pool %s can't have %s".formatted(pool.name(), Count.of(replicas, "replica"));
+    if (replicas < pool.replicas()) {
+      throw VolumeRules.invalid(
+          "%s: it has %d, and the number can only rise".formatted(refused, pool.replicas()),
+          "create another pool, and copy the data");
+    }
+    requireFormat(ClusterFormat.WITH_POOLS, refused);
+    Map<String, Long> slots =
+        slotsByDomain(
+            pool.disks().stream().filter(detector::isAvailable), pool.settings().failureDomain());
+    if (slots.size() < replicas) {
+      String domain = pool.settings().failureDomain().label();
+      throw new KurveException(
+          ErrorCode.REFUSED,
+          "%s: only %s a working disk"
+              .formatted(refused, Count.of(slots.size(), domain + " has", domain + "s have")),
+          "add disks of other %ss to the pool first; see `kurve disk list`".formatted(domain));
+    }
+    ByteSize capacity = PoolCapacity.of(slots.values(), replicas);
+    // With overcommit, the sizes can fit although the data does not.
+    if (!space.wouldFit(capacity.bytes())
+        || space.pool().stored() * Geometry.CHUNK_BYTES > capacity.bytes()) {
+      throw new KurveException(
+          ErrorCode.NO_SPACE,
+          "%s: it would hold only %s, which is too little for its volumes"
+              .formatted(refused, capacity.toExact()),
+          "add disks, or delete and purge volumes" + space.purgeHint());
+    }
+    return put(pool.settings().withReplicas(replicas));
+  }
+
+  private static Map<String, Long> slotsByDomain(
+      Stream<ChunkserverRecord> disks, FailureDomain kind) {
+    Map<String, Long> slots = new TreeMap<>();
+    disks.forEach(disk ->
+        (kind == FailureDomain.ZONE ? disk.zone() : Optional.of(disk.failureDomain()))
+            .ifPresent(domain ->
+                slots.merge(domain, (long) PoolCapacity.usableSlots(disk.slots()), Long::sum)));
+    return slots;
   }
 
   @Override
@@ -160,13 +218,9 @@ public final class PoolService implements Pools {
   /** With too few zones no replica is forced into one, so the capacity stays as it is. */
   private void requireFitInZones(VolumeSpace space) {
     PoolLayout pool = space.pool().layout();
-    Map<String, Long> slots = new TreeMap<>();
-    pool.disks().stream()
-        .filter(disk -> !spaces.isLeaving(disk))
-        .forEach(disk ->
-            disk.zone()
-                .ifPresent(zone ->
-                    slots.merge(zone, (long) PoolCapacity.usableSlots(disk.slots()), Long::sum)));
+    Map<String, Long> slots =
+        slotsByDomain(
+            pool.disks().stream().filter(disk -> !spaces.isLeaving(disk)), FailureDomain.ZONE);
     ByteSize capacity = PoolCapacity.of(slots.values(), pool.replicas());
     if (slots.size() >= pool.replicas()
         && capacity.bytes() < space.capacityBytes()

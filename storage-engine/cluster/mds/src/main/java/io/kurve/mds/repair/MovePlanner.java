@@ -290,7 +290,7 @@ final class MovePlanner implements Balancer.Copysets {
     return repairTable.moves().containsKey(copyset.copyset().id());
   }
 
-  /** It went on with one that was left. */
+  /** The pool's number has risen, or the copyset was recovered from one replica. */
   private boolean lacksReplicas(CopysetRecord copyset) {
     return copyset.membership().voters().size() < poolOf(copyset).replicas();
   }

@@ -37,6 +37,10 @@ public record PoolRecord(
     return new PoolRecord(name, replicas, failureDomain, Optional.of(percent));
   }
 
+  public PoolRecord withReplicas(int count) {
+    return new PoolRecord(name, count, failureDomain, snapshotReservePercent);
+  }
+
   public PoolRecord withFailureDomain(FailureDomain domain) {
     return new PoolRecord(name, replicas, domain, snapshotReservePercent);
   }

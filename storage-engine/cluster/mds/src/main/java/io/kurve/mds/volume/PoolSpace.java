@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,10 @@ public final class PoolSpace {
   private final PoolLayout layout;
   private final Function<CopysetId, Optional<ReplicaId>> movingFrom;
   private final Map<ChunkserverId, Disk> disks = new LinkedHashMap<>();
+
+  /** Where the replicas that a copyset lacks are expected to be built. */
+  private final Map<CopysetId, List<Disk>> planned = new HashMap<>();
+
   private final long[] freeByDomain;
   private final long ideal;
   private long stored;
@@ -111,6 +116,12 @@ public final class PoolSpace {
         member.replicas++;
       }
     }
+    for (CopysetRecord copyset : layout.copysets()) {
+      if (copyset.membership().voters().size() < layout.replicas()) {
+        CopysetId id = copyset.copyset().id();
+        planMissingReplicas(copyset, volumes.reservedChunks(id) + use.extentSlots(id), isLeaving);
+      }
+    }
     List<List<Disk>> domains = domains(isLeaving);
     this.freeByDomain = new long[domains.size()];
     for (int i = 0; i < domains.size(); i++) {
@@ -125,6 +136,27 @@ public final class PoolSpace {
                 .mapToLong(domain -> domain.stream().mapToLong(Disk::usable).sum())
                 .toArray(),
             layout.replicas());
+  }
+
+  /** Otherwise a pool whose number of replicas has just risen would have no capacity. */
+  private void planMissingReplicas(
+      CopysetRecord copyset, long slots, Predicate<ChunkserverRecord> isLeaving) {
+    for (int count = members(copyset).size(); count < layout.replicas(); count++) {
+      List<ChunkserverRecord> others = members(copyset).stream().map(Disk::record).toList();
+      disks.values().stream()
+          .filter(disk ->
+              !isLeaving.test(disk.record)
+                  && layout.domainOf(disk.record).isPresent()
+                  && !PoolLayout.sharesServer(disk.record, others))
+          .min(
+              Comparator.comparingInt((Disk disk) -> layout.zoneMates(disk.record, others))
+                  .thenComparingLong(disk -> slots == 0 ? disk.replicas : -disk.free()))
+          .ifPresent(disk -> {
+            disk.taken += slots;
+            disk.replicas++;
+            planned.computeIfAbsent(copyset.copyset().id(), _ -> new ArrayList<>()).add(disk);
+          });
+    }
   }
 
   /** Replicas that have nowhere to go stay on their disks, and in their zones. */
@@ -163,12 +195,14 @@ public final class PoolSpace {
     return Collections.unmodifiableCollection(disks.values());
   }
 
-  /** The disks that hold the copyset once its running move has ended. */
+  /**
+   * The disks that hold the copyset once its running move has ended and it has all its replicas.
+   */
   public List<Disk> members(CopysetRecord copyset) {
     // A move that only adds a replica names the learner as the one that it replaces.
     Optional<ReplicaId> leaving =
         movingFrom.apply(copyset.copyset().id()).filter(copyset.membership().voters()::contains);
-    List<Disk> members = new ArrayList<>();
+    List<Disk> members = new ArrayList<>(planned.getOrDefault(copyset.copyset().id(), List.of()));
     for (ReplicaId member : copyset.members()) {
       Disk disk = disks.get(member.chunkserver());
       if (disk != null && leaving.filter(member::equals).isEmpty()) {

@@ -5,14 +5,17 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Claim;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.Provisioning.Publication;
+import io.kurve.core.metadata.SavedClaim;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.unit.Count;
+import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.state.Change;
@@ -128,6 +131,28 @@ public final class Publications implements Provisioning {
   @Override
   public CompletionStage<Claim.Listing> claims() {
     return context.gate().read(claims::list);
+  }
+
+  @Override
+  public CompletionStage<List<SavedClaim>> savedClaims(String fromKey, int limit) {
+    return context.gate().read(() -> context.table(ClaimTable.class).page(fromKey, limit));
+  }
+
+  @Override
+  public CompletionStage<Void> saveClaims(List<SavedClaim> changed, List<String> removedKeys) {
+    return context
+        .gate()
+        .write(() -> {
+          if (context.table(ClusterTable.class).format() < ClusterFormat.WITH_METADATA_COPIES) {
+            throw new KurveException(
+                ErrorCode.UNSUPPORTED,
+                "claims are saved only from cluster format 4",
+                "set `spec.formatVersion` to 4");
+          }
+          return new Decision<>(
+              context.table(ClaimTable.class).changes(changed, removedKeys), () -> true);
+        })
+        .thenAccept(_ -> {});
   }
 
   @Override

@@ -31,6 +31,7 @@ import io.kurve.core.metadata.Provisioning.Access;
 import io.kurve.core.metadata.Provisioning.Publication;
 import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.RebuildLimits;
+import io.kurve.core.metadata.SavedClaim;
 import io.kurve.core.metadata.ScrubPolicy;
 import io.kurve.core.metadata.ScrubSteps;
 import io.kurve.core.metadata.SegmentMap;
@@ -71,6 +72,7 @@ import io.kurve.mds.topology.DurableRecord;
 import io.kurve.mds.topology.PoolRecord;
 import io.kurve.mds.volume.AttachmentsRecord;
 import io.kurve.mds.volume.Binned;
+import io.kurve.mds.volume.ClaimRecord;
 import io.kurve.mds.volume.CloneRecord;
 import io.kurve.mds.volume.FormerCopysetsRecord;
 import io.kurve.mds.volume.Holding;
@@ -147,6 +149,11 @@ public class RecordCodecTest {
             scrubs(),
             Stream.of(
                 Arguments.of("format-v1.hex", new FormatRecord(2)),
+                Arguments.of(
+                    "claim-v1.hex",
+                    new ClaimRecord(
+                        new SavedClaim(
+                            SavedClaim.Kind.SNAPSHOT, "shop", "data", "stamp", true, "{}"))),
                 Arguments.of(
                     "rebuild-limits-v1.hex",
                     new RebuildLimitsRecord(new RebuildLimits(100L << 20, 8))),

@@ -136,7 +136,7 @@ public final class PoolCommand {
               names = "--replicas",
               paramLabel = "N",
               defaultValue = "3",
-              description = "copies of the data, 1 to 7; can't be changed later (default: 3)")
+              description = "copies of the data, 1 to 7; can only rise later (default: 3)")
           int replicas,
       @Option(
               names = "--failure-domain",
@@ -164,7 +164,7 @@ public final class PoolCommand {
   @Command(
       name = "set",
       description = {
-        "Changes a pool's failure domain or snapshot reserve.",
+        "Changes a pool's replicas, failure domain or snapshot reserve.",
         "With zone, replicas that share a zone move apart in the background, and the capacity becomes what the smallest zones allow. Chunkservers name their zone with --zone."
       },
       mixinStandardHelpOptions = true)
@@ -182,6 +182,12 @@ public final class PoolCommand {
               description =
                   "how much of a volume's mapped size is kept free for writes after its snapshots, 0 to 100; a new pool has 20")
           @Nullable Integer reservePercent,
+      @Option(
+              names = "--replicas",
+              paramLabel = "N",
+              description =
+                  "raises the number of replicas, which can never be lowered; add the disks first")
+          @Nullable Integer replicas,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     Pool pool = null;
@@ -195,11 +201,17 @@ public final class PoolCommand {
       pool = setFailureDomain(cluster, name, failureDomain);
       changes.add("the failure domain of pool %s is the %s".formatted(name, failureDomain.label()));
     }
+    if (replicas != null) {
+      pool = VolumeCommand.call(pools(cluster).raiseReplicas(name, replicas));
+      changes.add(
+          "pool %s keeps %s; `kurve cluster status` shows any that are still being built"
+              .formatted(name, Count.of(replicas, "replica")));
+    }
     if (pool == null) {
       throw new KurveException(
           ErrorCode.INVALID_ARGUMENT,
           "no setting is given for pool " + name,
-          "give --failure-domain or --snapshot-reserve");
+          "give --replicas, --failure-domain or --snapshot-reserve");
     }
     session.console().result(output.json(), PoolView.of(pool), () -> String.join("\n", changes));
     return 0;

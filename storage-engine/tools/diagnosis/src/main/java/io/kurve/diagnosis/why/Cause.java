@@ -28,9 +28,7 @@ record Cause(String text, String remedy) {
     return quoting(
             condition.text("/message"),
             Remedies.ofCondition(condition.text("/reason"), name)
-                + (condition.text("/reason").equals("MetastoreLost")
-                    ? Remedies.ofLostMetadata(object, name)
-                    : ""))
+                + Remedies.ofRecovery(condition.text("/reason"), object, name))
         .as(
             condition.text("/reason").replaceAll("(?<=.)([A-Z])", "_$1").toUpperCase(Locale.ROOT),
             name);

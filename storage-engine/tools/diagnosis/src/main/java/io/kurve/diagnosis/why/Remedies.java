@@ -57,6 +57,8 @@ final class Remedies {
               "restore the cluster's Secret from your copy (docs/operate/metadata.md)";
           case "MetastoreLost" ->
               "restore the volumes of etcd's members, or a copy of the metadata (docs/operate/metadata.md)";
+          case "EarlierClusterFound" ->
+              "the disks hold data of the clusters in status.foundClusters (docs/operate/recover-from-disks.md); to start an empty cluster beside them, set spec.ignoreEarlierClusters";
           case "Recovering" ->
               "wait, and start the nodes that are down; for lost disks and nodes, see docs/operate/recover-from-disks.md";
           case "TooFewNodes" ->
@@ -100,12 +102,26 @@ final class Remedies {
     return remedy + "; see `kubectl describe " + object + "`";
   }
 
-  /** Continues the remedy for MetastoreLost. Empty if the disks keep no copies. */
-  static String ofLostMetadata(Resource cluster, String object) {
-    String id = cluster.text("/status/clusterId");
-    if (Integer.parseInt(cluster.text("/status/formatVersion", "1"))
-            < ClusterFormat.WITH_METADATA_COPIES
-        || !id.matches("[0-9a-f-]{36}")) {
+  /** Continues the remedy of a condition that a recovery from the disks ends. Otherwise empty. */
+  static String ofRecovery(String reason, Resource cluster, String object) {
+    String found =
+        cluster.text("/status/foundClusters/1").isEmpty()
+            ? cluster.text("/status/foundClusters/0")
+            : "";
+    String id =
+        switch (reason) {
+          case "EarlierClusterFound" -> found;
+          case "SecretLost" -> cluster.text("/status/clusterId", found);
+          // Without a capacity, no MDS has reported the format yet.
+          case "MetastoreLost" ->
+              Integer.parseInt(cluster.text("/status/formatVersion", "1"))
+                          >= ClusterFormat.WITH_METADATA_COPIES
+                      || cluster.text("/status/capacity").isEmpty()
+                  ? cluster.text("/status/clusterId")
+                  : "";
+          default -> "";
+        };
+    if (!id.matches("[0-9a-f-]{36}")) {
       return "";
     }
     return cluster.text("/metadata/annotations/kurve.io~1recover-from-disks").equals(id)

@@ -1,0 +1,26 @@
+package io.kurve.operator.cluster;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * How long nodes or disks have been missing. A restart of the operator only makes the wait longer.
+ */
+public final class AbsenceTimers {
+  /** A kubelet that is restarted registers its Node again within this time. */
+  private static final Duration GRACE = Duration.ofMinutes(1);
+
+  private final Map<String, Instant> since = new HashMap<>();
+
+  /** Takes all names that are missing now, and returns the names that count as gone. */
+  public Set<String> gone(Set<String> missing, Instant now) {
+    since.keySet().retainAll(missing);
+    return missing.stream()
+        .filter(name -> !now.isBefore(since.computeIfAbsent(name, _ -> now).plus(GRACE)))
+        .collect(Collectors.toSet());
+  }
+}

@@ -1,0 +1,235 @@
+package io.kurve.operator.volume;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import io.fabric8.kubernetes.api.model.ObjectReference;
+import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.api.model.PersistentVolumeSpec;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
+import io.kurve.core.metadata.FileSystemHandle;
+import io.kurve.core.metadata.SavedClaim;
+import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.core.metadata.VolumeHandle;
+import io.kurve.operator.cluster.Answer;
+import io.kurve.operator.cluster.Reconciliation;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
+import io.kurve.operator.kubernetes.Templates;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns a cluster's PersistentVolumes into records, and back. A record may come from a forged disk,
+ * so it only fills a template.
+ */
+public final class SavedVolumes {
+  /** Marks a PersistentVolume that a recovery has created. */
+  private static final String RECOVERED = "kurve.io/recovered";
+
+  private final Reconciliation reconciliation;
+  private final KubernetesClient client;
+  private final Templates templates;
+  private final List<PersistentVolume> volumes;
+  private final Map<String, List<PersistentVolume>> byHandle;
+  private @Nullable Set<String> existing;
+
+  /** The stored JSON. Its keys never change. */
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  record Details(
+      String volume,
+      String handle,
+      String storageClass,
+      @Nullable String attributesClass,
+      String reclaimPolicy,
+      List<String> mountOptions,
+      List<String> accessModes,
+      String volumeMode,
+      String size,
+      String fileSystem,
+      Map<String, String> attributes) {
+    static Details of(PersistentVolume volume) {
+      PersistentVolumeSpec spec = volume.getSpec();
+      return new Details(
+          Owned.name(volume),
+          spec.getCsi().getVolumeHandle(),
+          Objects.requireNonNullElse(spec.getStorageClassName(), ""),
+          spec.getVolumeAttributesClassName(),
+          spec.getPersistentVolumeReclaimPolicy(),
+          spec.getMountOptions(),
+          spec.getAccessModes(),
+          spec.getVolumeMode(),
+          String.valueOf(spec.getCapacity().get("storage")),
+          Objects.requireNonNullElse(spec.getCsi().getFsType(), ""),
+          new TreeMap<>(spec.getCsi().getVolumeAttributes()));
+    }
+  }
+
+  public SavedVolumes(Reconciliation reconciliation) {
+    this.reconciliation = reconciliation;
+    this.client = reconciliation.client();
+    this.templates = new Templates(client.getKubernetesSerialization());
+    this.volumes =
+        Pages.matching(
+            client.persistentVolumes(),
+            volume ->
+                volume.getSpec().getCsi() != null
+                    && volume.getSpec().getCsi().getDriver().equals(VolumeHandle.CSI_DRIVER)
+                    && volume
+                        .getSpec()
+                        .getCsi()
+                        .getVolumeHandle()
+                        .startsWith(reconciliation.id() + ":"));
+    this.byHandle =
+        volumes.stream()
+            .collect(
+                Collectors.groupingBy(
+                    volume -> volume.getSpec().getCsi().getVolumeHandle(),
+                    HashMap::new,
+                    Collectors.toCollection(ArrayList::new)));
+  }
+
+  Stream<SavedClaim> records(String stamp) {
+    // A claim that a pod owns ends with that pod.
+    Set<String> lasting =
+        volumes.isEmpty()
+            ? Set.of()
+            : Pages.stream(client.persistentVolumeClaims().inAnyNamespace())
+                .filter(claim ->
+                    claim.getMetadata().getOwnerReferences().stream()
+                        .noneMatch(owner -> owner.getKind().equals("Pod")))
+                .map(claim -> claim.getMetadata().getUid())
+                .collect(Collectors.toSet());
+    return volumes.stream()
+        .filter(volume -> volume.getSpec().getClaimRef() != null)
+        .flatMap(volume -> {
+          ObjectReference claim = volume.getSpec().getClaimRef();
+          boolean reserved = isReserved(volume);
+          return reserved || lasting.contains(claim.getUid())
+              ? Stream.of(
+                  new SavedClaim(
+                      SavedClaim.Kind.VOLUME,
+                      claim.getNamespace(),
+                      claim.getName(),
+                      stamp,
+                      reserved,
+                      client.getKubernetesSerialization().asJson(Details.of(volume))))
+              : Stream.empty();
+        });
+  }
+
+  private static boolean isReserved(PersistentVolume volume) {
+    ObjectReference claim = volume.getSpec().getClaimRef();
+    return claim != null
+        && claim.getUid() == null
+        && volume.getMetadata().getAnnotations().containsKey(RECOVERED)
+        && !volume.isMarkedForDeletion();
+  }
+
+  public boolean areAbsent() {
+    return volumes.isEmpty();
+  }
+
+  /** After a wipe, a later claim of the same name must not bind a volume that is gone. */
+  public void deleteReserved() {
+    volumes.stream()
+        .filter(SavedVolumes::isReserved)
+        .forEach(volume -> client.resource(volume).delete());
+  }
+
+  ClaimRecords.Outcome restore(SavedClaim record) {
+    Details details =
+        client.getKubernetesSerialization().unmarshal(record.details(), Details.class);
+
+    if (byHandle.getOrDefault(details.handle(), List.of()).stream()
+            .anyMatch(volume -> standsFor(volume, record, details))
+        || !existing().contains(details.handle())) {
+      return new ClaimRecords.Outcome.Settled();
+    }
+    Optional<String> obstacle =
+        FileSystemHandle.parse(details.handle())
+            .filter(_ -> !byHandle.containsKey(details.handle()))
+            .flatMap(this::forgetEarlierNodes);
+    if (obstacle.isPresent()) {
+      return new ClaimRecords.Outcome.Pending(obstacle.get());
+    }
+    Map<String, Object> values = new HashMap<>();
+    templates
+        .tree(details)
+        .properties()
+        .forEach(field -> values.put(field.getKey(), field.getValue()));
+    values.putAll(
+        Map.of(
+            "driver",
+            VolumeHandle.CSI_DRIVER,
+            "namespace",
+            record.namespace(),
+            "claim",
+            record.name(),
+            "claimUid",
+            ""));
+    // With the earlier claim's UID, Kubernetes would take the volume for released, and delete it.
+    PersistentVolume volume =
+        client
+            .getKubernetesSerialization()
+            .convertValue(templates.fill("restored-volume", values), PersistentVolume.class);
+    volume.getSpec().setVolumeAttributesClassName(details.attributesClass());
+    volume.getMetadata().getAnnotations().put(RECOVERED, "true");
+    byHandle
+        .computeIfAbsent(details.handle(), _ -> new ArrayList<>())
+        .add(client.resource(volume).create());
+    return new ClaimRecords.Outcome.Reserved();
+  }
+
+  /**
+   * A block volume has one PersistentVolume. A shared file system can have one for each of several
+   * claims.
+   */
+  private static boolean standsFor(PersistentVolume volume, SavedClaim record, Details details) {
+    ObjectReference claim = volume.getSpec().getClaimRef();
+    return FileSystemHandle.parse(details.handle()).isEmpty()
+        || Owned.name(volume).equals(details.volume())
+        || (claim != null
+            && record.namespace().equals(claim.getNamespace())
+            && record.name().equals(claim.getName()));
+  }
+
+  /**
+   * A file system keeps its own list of nodes, which no VolumeAttachment would ever end. Empty on
+   * success.
+   */
+  private Optional<String> forgetEarlierNodes(FileSystemHandle handle) {
+    SharedFileSystem fileSystem = handle.resolve(reconciliation.engine().fileSystems());
+    return fileSystem.report().filter(SharedFileSystem.Report::serving).isEmpty()
+        ? Optional.of("no metaserver serves it yet")
+        : Answer.failureOf(
+                reconciliation
+                    .engine()
+                    .fileSystemAccess()
+                    .unpublish(fileSystem.id(), Optional.empty()))
+            .map(KurveException::text);
+  }
+
+  private Set<String> existing() {
+    if (existing == null) {
+      existing =
+          VolumeNames.byHandle(
+                  reconciliation.id(),
+                  Stages.await(reconciliation.engine().provisioning().allProvisioned()),
+                  Stages.await(reconciliation.engine().fileSystems().listFileSystems()).stream()
+                      .filter(one -> one.state() == SharedFileSystem.State.READY)
+                      .toList())
+              .keySet();
+    }
+    return existing;
+  }
+}

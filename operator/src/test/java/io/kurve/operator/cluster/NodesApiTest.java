@@ -1,0 +1,161 @@
+package io.kurve.operator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.PersistentVolume;
+import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.kurve.operator.api.KurveDisk;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Pods;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Nodes that are deleted, reinstalled, added and drained. */
+@Tag("long")
+class NodesApiTest extends WorldFixture {
+
+  @Test
+  void aDeletedNodeIsRebuiltOnlyWithAMajorityAndLosesNothingWhenItReturns() {
+    ready();
+    leave(2);
+    leave(3);
+    aMinutePasses();
+    assertThat(world.engine.draining).isEmpty();
+
+    comeBack(2);
+    world.passes(2);
+    assertThat(world.engine.draining).hasSize(1);
+    assertThat(world.admin.resources(KurveDisk.class).list().getItems()).hasSize(2);
+
+    comeBack(3);
+    world.dying = true;
+    world.passes(4);
+    assertThat(state(3)).isEqualTo(KurveDisk.State.Active);
+    assertThat(world.engine.draining).isEmpty();
+    assertThat(world.engine.orders).isEmpty();
+  }
+
+  @Test
+  void anEmptyDiskIsFormattedAgainOnlyOnAnotherMachine() {
+    ready();
+    world.engine.offline.add(diskName(2));
+    world.disksOf(2).clear();
+    plug(2);
+    aMinutePasses();
+    assertThat(state(2)).isEqualTo(KurveDisk.State.Failed);
+
+    world.change("{'replaceNodes':false}");
+    world.deleteNode(2);
+    world.addNode(2);
+    aMinutePasses();
+    assertThat(world.engine.orders).isEmpty();
+
+    world.change("{'replaceNodes':null}");
+    world.passes(1);
+    assertThat(world.engine.orders).containsExactly("format " + world.serial(2));
+  }
+
+  @Test
+  void aReplacementGetsTheDiskAndTheMemberButASpotNodeGetsNeither() {
+    ready();
+    world.change("{'chunkservers':{'maxNodes':3}}");
+    for (int node : List.of(4, 5)) {
+      world.addNode(node);
+      plug(node);
+    }
+    world.patch(
+        Node.class, world.node(4), "{'metadata':{'labels':{'karpenter.sh/capacity-type':'spot'}}}");
+    world.passes(2);
+    assertThat(world.engine.orders).isEmpty();
+
+    leave(3);
+    world.broken = pod -> pod.endsWith("etcd-2");
+    world.admin.resource(world.pods(PodRole.ETCD).getLast()).withGracePeriod(0).delete();
+    aMinutePasses();
+    assertThat(world.engine.orders).containsExactly("format " + world.serial(5));
+    world.patch(
+        PersistentVolume.class,
+        "data-" + world.name + "-etcd-2",
+        "{'metadata':{'finalizers':null}}");
+    world.passes(1);
+    assertThat(
+            world
+                .owned()
+                .of(PersistentVolume.class, PodRole.ETCD)
+                .getLast()
+                .getSpec()
+                .getNodeAffinity()
+                .toString())
+        .contains(world.node(5));
+  }
+
+  @Test
+  void oneNodeIsHeldRolledAndGrownOneMemberAtATime() {
+    world.deleteNode(2);
+    world.deleteNode(3);
+    world.engine.replicas = 1;
+    world.engine.poolReplicas.put("default", 1);
+    world.apply("etcd: {members: 1}, mds: {replicas: 1}, pool: {replicas: 1},");
+    world.settle();
+    assertThat(world.owned().all(PodDisruptionBudget.class))
+        .hasSize(4)
+        .allMatch(budget -> budget.getStatus().getDisruptionsAllowed() == 0);
+
+    String first = world.pods(PodRole.MDS).getFirst().getMetadata().getUid();
+    world.change("{'etcd':{'members':3},'mds':{'replicas':3},'pool':{'replicas':3}}");
+    world.passes(4);
+    assertThat(world.condition(Report.UP_TO_DATE).reason()).isEqualTo(Reason.TooFewNodes);
+    assertThat(world.podUids()).doesNotContain(first);
+
+    world.broken = pod -> pod.endsWith("etcd-1");
+    world.addNode(2);
+    world.addNode(3);
+    world.passes(5);
+    assertThat(world.pods(PodRole.ETCD)).hasSize(2);
+    assertThat(world.pods(PodRole.MDS)).hasSize(1);
+
+    world.broken = _ -> false;
+    world.admin.resource(world.pods(PodRole.ETCD).getLast()).withGracePeriod(0).delete();
+    world.dying = true;
+    world.settle();
+    assertThat(world.pods(PodRole.ETCD)).hasSize(3);
+    assertThat(world.pods(PodRole.MDS)).hasSize(3);
+    assertThat(world.engine.poolReplicas).containsEntry("default", 3);
+    assertThat(world.owned().all(PodDisruptionBudget.class)).hasSize(3);
+  }
+
+  private void plug(int node) {
+    world.plug(node, FakeEngine.disk(world.serial(node), Optional.empty(), Optional.empty()));
+  }
+
+  private void leave(int node) {
+    world.deleteNode(node);
+    world.engine.offline.add(diskName(node));
+  }
+
+  private void comeBack(int node) {
+    world.addNode(node);
+    world.engine.offline.remove(diskName(node));
+    world.pods(PodRole.CHUNKSERVER).stream()
+        .filter(pod -> !Pods.isReady(pod))
+        .forEach(world.owned()::delete);
+  }
+
+  private void aMinutePasses() {
+    world.passes(2);
+    world.later = world.later.plusMinutes(1);
+    world.passes(1);
+  }
+
+  private String diskName(int node) {
+    return world.node(node) + "-" + world.serial(node);
+  }
+
+  private KurveDisk.State state(int node) {
+    return world.disk(node, world.serial(node)).getStatus().state();
+  }
+}

@@ -1,0 +1,41 @@
+package io.kurve.operator.volume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kurve.core.metadata.SavedClaim;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class ClaimRecordsTest {
+  private static SavedClaim claim(String name, String stamp) {
+    return new SavedClaim(SavedClaim.Kind.VOLUME, "shop", name, stamp, false, "{}");
+  }
+
+  @Test
+  void rule61AnEmptyKubernetesErasesOnlyTheRecordsOfItsOwnStamp() {
+    ClaimRecords.Plan plan =
+        ClaimRecords.plan(
+            List.of(
+                claim("deleted", "now"),
+                claim("purged", "old"),
+                claim("refused", "old"),
+                claim("restored", "old")),
+            List.of(claim("new", "now")),
+            "now",
+            record ->
+                switch (record.name()) {
+                  case "purged" -> new ClaimRecords.Outcome.Settled();
+                  case "refused" -> new ClaimRecords.Outcome.Pending("a policy");
+                  default -> new ClaimRecords.Outcome.Reserved();
+                });
+
+    assertThat(plan.records().values())
+        .as("the records that remain")
+        .containsExactly(
+            claim("new", "now"),
+            claim("refused", "old").reservedIn("old"),
+            claim("restored", "old").reservedIn("now"));
+    assertThat(plan.waiting())
+        .containsExactly("volume shop/refused (a policy)", "volume shop/restored");
+  }
+}
