@@ -31,6 +31,7 @@ class ExternalEtcdApiTest extends WorldFixture {
     assertWaits("has no password");
 
     secret("login", "username: u, password: p");
+    world.kubernetesActs();
     world.reconciliation();
     assertThat(world.condition(Report.METASTORE).reason()).isEqualTo(Reason.MdsUnreachable);
 
@@ -38,7 +39,8 @@ class ExternalEtcdApiTest extends WorldFixture {
     assertThat(world.condition(Report.METASTORE).holds()).isTrue();
     assertThat(world.owned().of(StatefulSet.class, PodRole.ETCD)).isEmpty();
     assertThat(world.owned().of(PersistentVolume.class, PodRole.ETCD)).isEmpty();
-    assertThat(world.secretKeys()).containsExactlyInAnyOrder("cluster-id", "cluster.key", "shape");
+    assertThat(world.secretKeys())
+        .containsExactlyInAnyOrder("cluster-id", "cluster.key", "shape", "restored-claims");
     assertThat(world.pods(PodRole.MDS).getFirst().getSpec().getContainers().getFirst().getArgs())
         .containsSequence("--metastore", "etcd:a:1,b:2", "--etcd-prefix", "/team/")
         .contains("--etcd-ca", "--etcd-cert", "--etcd-key", "--etcd-login");
@@ -55,7 +57,7 @@ class ExternalEtcdApiTest extends WorldFixture {
     assertRefused("{'external':{'clientCertSecret':'tls'}}", "needs caSecret");
     assertRefused("{'dataDir':'/data'}", "only one of");
     patchEtcd("{'external':{'endpoints':['b:2379']}}");
-    world.reconciliation();
+    world.passes(2);
     assertThat(world.owned().of(StatefulSet.class, PodRole.MDS)).hasSize(1);
   }
 
