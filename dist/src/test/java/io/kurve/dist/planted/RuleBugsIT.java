@@ -31,10 +31,16 @@ final class RuleBugsIT {
     logs.setLevel(null);
   }
 
-  /** With {@code -Dkurve.bugs=2/3}, the second of every three. */
+  /**
+   * With {@code -Dkurve.bugs=2/3}, the second of every three. With {@code -Dkurve.rules=5[6-9]|F7},
+   * those of the matching rules.
+   */
   static List<RuleBug> bugs() {
     String[] share = System.getProperty("kurve.bugs", "1/1").split("/");
-    List<RuleBug> all = RuleBug.all().toList();
+    List<RuleBug> all =
+        RuleBug.all()
+            .filter(bug -> bug.rule().matches(System.getProperty("kurve.rules", ".*")))
+            .toList();
     return IntStream.range(0, all.size())
         .filter(index -> index % Integer.parseInt(share[1]) == Integer.parseInt(share[0]) - 1)
         .mapToObj(all::get)

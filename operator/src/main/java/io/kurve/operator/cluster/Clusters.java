@@ -458,18 +458,10 @@ public final class Clusters {
       Report report,
       ClaimRecords records,
       int format) {
-    if (format < ClusterFormat.WITH_METADATA_COPIES) {
+    if (format < ClusterFormat.WITH_METADATA_COPIES
+        || records.synchronize(reconciliation, secret.claimStamp(), report)) {
       secret.recordRestoredClaims(context);
-      return;
     }
-    records
-        .synchronize(reconciliation, secret.claimStamp())
-        .ifPresent(finding -> {
-          if (finding.reason() != Reason.Refused) {
-            secret.recordRestoredClaims(context);
-          }
-          report.find(ClaimRecords.CONDITION, finding);
-        });
   }
 
   private static void show(

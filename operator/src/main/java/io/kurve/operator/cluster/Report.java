@@ -10,6 +10,7 @@ import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Statuses;
 import io.kurve.operator.pool.PoolSetup;
 import io.kurve.operator.tls.ClusterTls;
+import io.kurve.operator.volume.ClaimRecords;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -128,6 +129,7 @@ public final class Report {
                 Policies.CONDITION,
                 MasterKeyChecks.CONDITION,
                 ObjectStores.CONDITION,
+                ClaimRecords.SAVED,
                 ClusterTls.CONDITION)
             .flatMap(type -> Stream.ofNullable(byType.get(type)))
             .filter(one -> one.reason() != Reason.AsWanted)

@@ -90,7 +90,7 @@ public final class EtcdVolumes {
     }
     String setting = "set spec.etcd.dataDir to a folder on a disk of the nodes";
     return hasEnded(pod, EXIT_VOLATILE_WITH_DATA)
-        ? "the volume has data, so do not reboot its node; %s, and move the member (docs/operate/metadata.md)"
+        ? "the volume has data, so do not reboot its node; %s, and move the member (docs/operate/etcd.md)"
             .formatted(setting)
         : setting;
   }

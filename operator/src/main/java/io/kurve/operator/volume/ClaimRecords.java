@@ -8,18 +8,20 @@ import io.kurve.core.metadata.SavedClaim;
 import io.kurve.core.unit.Count;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.cluster.Reconciliation;
+import io.kurve.operator.cluster.Report;
 import io.kurve.operator.kubernetes.Finding;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,11 +34,16 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public final class ClaimRecords {
-  public static final String CONDITION = "ClaimsRestored";
+  public static final String SAVED = "ClaimsSaved";
+  private static final String RESTORED = "ClaimsRestored";
   private static final Logger LOG = LoggerFactory.getLogger(ClaimRecords.class);
   private static final Duration MIN_PAUSE = Duration.ofSeconds(10);
   private static final Duration PAUSE_PER_RECORD = Duration.ofMillis(10);
 
+  /** Longer than the election of an MDS. */
+  private static final Duration MAX_UNREPORTED_FAILURE = Duration.ofMinutes(1);
+
+  private @Nullable Instant failingSince;
   private Instant next = Instant.MIN;
   private String lastStamp = "";
 
@@ -53,44 +60,71 @@ public final class ClaimRecords {
 
   /**
    * @param waiting a line for each claim or snapshot that is not back yet
+   * @param tooLarge the claims and snapshots that get no record
    */
-  record Plan(Map<String, SavedClaim> records, List<String> waiting) {}
+  record Plan(Map<String, SavedClaim> records, List<String> waiting, List<String> tooLarge) {
+    Finding restored() {
+      return waiting.isEmpty()
+          ? Finding.good("no recovered volume or snapshot is waiting")
+          : Finding.not(
+              Reason.WaitingForClaims,
+              "%s not back yet — apply the applications' manifests: %s"
+                  .formatted(count(waiting), String.join(", ", waiting)));
+    }
 
-  /** Empty if no round is due, or the MDS has not answered. */
-  public Optional<Finding> synchronize(Reconciliation reconciliation, String stamp) {
+    Finding saved() {
+      return tooLarge.isEmpty()
+          ? Finding.good("the metadata has the claims and snapshots")
+          : Finding.not(
+              Reason.MetadataCopyFailed,
+              "%s too large for the metadata, and would not return in a new Kubernetes — shorten the attributes or labels to %d bytes: %s"
+                  .formatted(
+                      count(tooLarge), SavedClaim.MAX_DETAILS_BYTES, String.join(", ", tooLarge)));
+    }
+
+    private static String count(List<String> lines) {
+      return Count.of(lines.size(), "claim or snapshot is", "claims or snapshots are");
+    }
+  }
+
+  /** Returns whether a round was due and has succeeded. */
+  public boolean synchronize(Reconciliation reconciliation, String stamp, Report report) {
     Instant now = reconciliation.context().clock().instant();
     if (stamp.equals(lastStamp) && now.isBefore(next)) {
-      return Optional.empty();
+      return false;
     }
     try {
       Plan plan = round(reconciliation, stamp);
+      failingSince = null;
       lastStamp = stamp;
       next = now.plus(MIN_PAUSE).plus(PAUSE_PER_RECORD.multipliedBy(plan.records().size()));
-      return Optional.of(
-          plan.waiting().isEmpty()
-              ? Finding.good("no recovered volume or snapshot is waiting")
-              : Finding.not(
-                  Reason.WaitingForClaims,
-                  "%s not back yet — apply the applications' manifests: %s"
-                      .formatted(
-                          Count.of(
-                              plan.waiting().size(),
-                              "claim or snapshot is",
-                              "claims or snapshots are"),
-                          String.join(", ", plan.waiting()))));
+      report.find(RESTORED, plan.restored());
+      report.find(SAVED, plan.saved());
+      return true;
     } catch (KurveException e) {
-      LOG.warn(
-          "the claims of cluster {} are left for the next pass: {}",
-          reconciliation.name(),
-          e.oneLine());
-      return Optional.empty();
+      reportFailure(reconciliation, report, e.oneLine());
     } catch (KubernetesClientException e) {
-      return Optional.of(
+      reportFailure(
+          reconciliation,
+          report,
+          e.getMessage() + " — check the API server and the operator's permissions");
+    }
+    return false;
+  }
+
+  private void reportFailure(Reconciliation reconciliation, Report report, String cause) {
+    LOG.warn(
+        "the claims of cluster {} are left for the next pass: {}", reconciliation.name(), cause);
+    Instant now = reconciliation.context().clock().instant();
+    if (failingSince == null) {
+      failingSince = now;
+    }
+    if (now.isAfter(failingSince.plus(MAX_UNREPORTED_FAILURE))) {
+      report.find(
+          SAVED,
           Finding.not(
-              Reason.Refused,
-              "the claims can't be listed, and so are neither saved nor restored: "
-                  + e.getMessage()
-                  + " — check the API server and the operator's permissions"));
+              Reason.MetadataCopyFailed,
+              "claims are neither saved to the metadata nor restored from it: " + cause));
     }
   }
 
@@ -137,11 +171,10 @@ public final class ClaimRecords {
       Function<SavedClaim, Outcome> restore) {
     Map<String, SavedClaim> records = new TreeMap<>();
     Map<String, String> waiting = new TreeMap<>();
+    List<String> tooLarge = new ArrayList<>();
     for (SavedClaim record : present) {
       if (record.isTooLarge()) {
-        LOG.warn(
-            "{} is too large to be saved, and must be bound by hand after a recovery",
-            record.key());
+        tooLarge.add(describe(record.key()));
         continue;
       }
       // A claim that is bound to another volume keeps that volume.
@@ -168,9 +201,12 @@ public final class ClaimRecords {
     }
     return new Plan(
         records,
-        waiting.entrySet().stream()
-            .map(line -> line.getKey().replaceFirst("/", " ") + line.getValue())
-            .toList());
+        waiting.entrySet().stream().map(line -> describe(line.getKey()) + line.getValue()).toList(),
+        tooLarge);
+  }
+
+  private static String describe(String key) {
+    return key.replaceFirst("/", " ");
   }
 
   private static Map<String, SavedClaim> read(Provisioning mds) {

@@ -14,6 +14,7 @@ import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.volume.ClaimRecords;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -103,8 +104,16 @@ class EarlierClustersApiTest extends WorldFixture {
     assertThat(world.engine.claims.values()).singleElement().matches(SavedClaim::reserved);
 
     deleteVolume();
+    world.engine.refusesClaims = true;
     world.later = Duration.ofSeconds(40);
     world.passes(1);
+    assertThat(world.condition(ClaimRecords.SAVED).holds()).isTrue();
+    world.later = Duration.ofMinutes(2);
+    world.passes(1);
+    assertThat(world.condition(ClaimRecords.SAVED).message()).contains("etcd is full");
+    world.engine.refusesClaims = false;
+    world.passes(1);
+    assertThat(world.condition(ClaimRecords.SAVED).holds()).isTrue();
     assertThat(world.engine.claims).isEmpty();
     assertThat(volume.get()).isNull();
   }

@@ -141,6 +141,7 @@ public final class FakeEngine implements Engine {
   final Map<StoreId, String> names = new TreeMap<>();
   List<ClusterInspection.Reason> troubles = List.of();
   BooleanSupplier mdsRuns = () -> false;
+  boolean refusesClaims;
   Consumer<StoreId> beforeFormat = _ -> {};
   Runnable beforeFence = () -> {};
   int replicas = 3;
@@ -311,6 +312,9 @@ public final class FakeEngine implements Engine {
                   Optional.empty()));
       case "savedClaims" -> List.copyOf(claims.tailMap((String) arguments[0]).values());
       case "saveClaims" -> {
+        if (refusesClaims) {
+          throw new KurveException(ErrorCode.NO_SPACE, "etcd is full", "defragment etcd");
+        }
         ((List<?>) arguments[0])
             .stream().map(SavedClaim.class::cast).forEach(claim -> claims.put(claim.key(), claim));
         ((List<?>) arguments[1]).forEach(claims::remove);

@@ -38,4 +38,27 @@ final class ClaimRecordsTest {
     assertThat(plan.waiting())
         .containsExactly("volume shop/refused (a policy)", "volume shop/restored");
   }
+
+  @Test
+  void aRecordThatIsTooLargeIsNamedAndHoldsUpNoOther() {
+    SavedClaim large =
+        new SavedClaim(
+            SavedClaim.Kind.SNAPSHOT,
+            "shop",
+            "large",
+            "now",
+            false,
+            "x".repeat(SavedClaim.MAX_DETAILS_BYTES + 1));
+
+    ClaimRecords.Plan plan =
+        ClaimRecords.plan(
+            List.of(),
+            List.of(large, claim("small", "now")),
+            "now",
+            _ -> new ClaimRecords.Outcome.Settled());
+
+    assertThat(plan.records().values()).containsExactly(claim("small", "now"));
+    assertThat(plan.saved().holds()).isFalse();
+    assertThat(plan.saved().message()).endsWith(": snapshot shop/large");
+  }
 }
