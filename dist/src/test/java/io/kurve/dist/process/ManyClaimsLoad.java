@@ -2,6 +2,7 @@ package io.kurve.dist.process;
 
 import io.kurve.admin.ClusterFile;
 import io.kurve.core.failure.Stages;
+import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.SavedClaim;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.protocol.control.MdsClient;
@@ -20,14 +21,16 @@ import java.util.stream.IntStream;
  * Kubernetes. Each line of input then changes a record.
  */
 final class ManyClaimsLoad {
-  private static final String DETAILS =
-      """
-      {"volume":"%s","handle":"%s:%d","storageClass":"kurve","reclaimPolicy":"Delete","mountOptions":[],\
-      "accessModes":["ReadWriteOnce"],"volumeMode":"Filesystem","size":"16Mi","fileSystem":"ext4",\
-      "attributes":{"storage.kubernetes.io/csiProvisionerIdentity":"1700000000000-1234-csi.kurve.io"}}\
-      """;
-
   private ManyClaimsLoad() {}
+
+  private static String details(String volume, ClusterId cluster, int number) {
+    return """
+    {"volume":"%s","handle":"%s:%d","storageClass":"kurve","reclaimPolicy":"Delete","mountOptions":[],\
+    "accessModes":["ReadWriteOnce"],"volumeMode":"Filesystem","size":"16Mi","fileSystem":"ext4",\
+    "attributes":{"storage.kubernetes.io/csiProvisionerIdentity":"1700000000000-1234-csi.kurve.io"}}\
+    """
+        .formatted(volume, cluster, number);
+  }
 
   /** The arguments are the playground's kurve.yaml and the number of volumes. */
   public static void main(String[] arguments) {
@@ -47,8 +50,7 @@ final class ManyClaimsLoad {
                     String name = "pvc-" + UUID.randomUUID();
                     Stages.await(
                         mds.volumes().create(name, new NewVolume(name, 16 << 20, 4096, false)));
-                    return claim(
-                        "data-" + number, DETAILS.formatted(name, cluster.cluster(), number));
+                    return claim("data-" + number, details(name, cluster.cluster(), number));
                   }))
           .gather(Gatherers.windowFixed(SavedClaim.MAX_CHANGES))
           .forEach(claims -> save(mds, claims));

@@ -158,6 +158,7 @@ public final class ClaimRecords {
         .filter(key -> !plan.records().containsKey(key))
         .gather(Gatherers.windowFixed(SavedClaim.MAX_CHANGES))
         .forEach(removed -> Stages.await(mds.saveClaims(List.of(), removed).thenApply(_ -> true)));
+    Stages.await(mds.saveClaims(List.of(), List.of()).thenApply(_ -> true));
     return plan;
   }
 

@@ -15,7 +15,9 @@ import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.cluster.RevisionsRecord;
 import io.kurve.mds.filesystem.Assignments;
 import io.kurve.mds.filesystem.FileSystemFaults;
+import io.kurve.mds.filesystem.FileSystemRecord;
 import io.kurve.mds.filesystem.FileSystemService;
+import io.kurve.mds.filesystem.FileSystemSnapshotRecord;
 import io.kurve.mds.filesystem.FileSystemTable;
 import io.kurve.mds.filesystem.FileSystemViews;
 import io.kurve.mds.filesystem.HostReports;
@@ -60,6 +62,7 @@ import io.kurve.mds.volume.AttachmentLeases;
 import io.kurve.mds.volume.AttachmentTakeover;
 import io.kurve.mds.volume.Attachments;
 import io.kurve.mds.volume.BackingVolumes;
+import io.kurve.mds.volume.ClaimRounds;
 import io.kurve.mds.volume.Fencing;
 import io.kurve.mds.volume.Grants;
 import io.kurve.mds.volume.KeyRotation;
@@ -69,14 +72,17 @@ import io.kurve.mds.volume.Publications;
 import io.kurve.mds.volume.PublishedVolumes;
 import io.kurve.mds.volume.Purge;
 import io.kurve.mds.volume.RecycleBin;
+import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.SyncRounds;
 import io.kurve.mds.volume.VolumeKeyRecord;
+import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeTable;
 import io.kurve.mds.volume.Volumes;
 import io.kurve.protocol.control.MdsServices;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -233,7 +239,15 @@ final class LeaderServices {
     this.emptySegments = new EmptySegments(context, detector, this::isNewestForMost);
     this.scrub = new ScrubService(context, detector, this::isNewest);
     ErasePermits erasePermits = new ErasePermits(context, detector, behind, scrub);
-    this.copies = new DiskCopyWriter(context, detector, this::isNewestForMost);
+    ClaimRounds claimRounds =
+        new ClaimRounds(
+            image,
+            Set.of(
+                VolumeRecord.class,
+                SnapshotRecord.class,
+                FileSystemRecord.class,
+                FileSystemSnapshotRecord.class));
+    this.copies = new DiskCopyWriter(context, detector, this::isNewestForMost, claimRounds);
     this.services =
         new MdsServices(
             attachments,
@@ -262,7 +276,7 @@ final class LeaderServices {
                     new FileSystemFaults(image.table(FileSystemTable.class), assignments, hosts))),
             new RecoveryService(recovery, lostMajorities),
             new MaintenanceService(permits, drains, new RebuildLimitsService(context)),
-            new Publications(context, volumes),
+            new Publications(context, volumes, claimRounds),
             new FileSystemService(context, fileSystems, snapshots.backing(), dataKeys),
             new MetaserverService(context, fileSystems),
             snapshots,

@@ -157,4 +157,22 @@ final class DiskCopyWriterTest {
 
     assertThat(copyOn(1).volumes()).isEqualTo(1);
   }
+
+  @Test
+  void withAnOperatorACopyIsCurrentOnlyAfterARoundThatBeganAfterTheChange() {
+    endRoundOfClaims();
+    cluster.create("v", 16 * MIB);
+    endRoundOfClaims();
+    cluster.run(Duration.ofSeconds(10));
+    assertThat(copyOn(3).volumes()).isEqualTo(1);
+    assertThat(cluster.status().metadataCopies().current()).isFalse();
+
+    endRoundOfClaims();
+
+    assertThat(cluster.status().metadataCopies().current()).isTrue();
+  }
+
+  private void endRoundOfClaims() {
+    cluster.await(cluster.mds.services().provisioning().saveClaims(List.of(), List.of()));
+  }
 }

@@ -97,7 +97,10 @@ public interface Provisioning {
     return withoutClaims();
   }
 
-  /** Stores and removes records in one transaction. UNSUPPORTED below cluster format 4. */
+  /**
+   * Stores and removes records in one transaction. A call without any ends a round over all claims.
+   * UNSUPPORTED below cluster format 4.
+   */
   default CompletionStage<Void> saveClaims(List<SavedClaim> changed, List<String> removedKeys) {
     return withoutClaims();
   }

@@ -21,6 +21,7 @@ import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.Names;
 import io.kurve.mds.topology.TopologyTable;
 import io.kurve.mds.volume.AttachmentsRecord;
+import io.kurve.mds.volume.ClaimRounds;
 import io.kurve.mds.volume.ClaimTable;
 import io.kurve.mds.volume.RetentionClockRecord;
 import io.kurve.mds.volume.SegmentRecord;
@@ -72,6 +73,7 @@ public final class DiskCopyWriter {
   private final LeaderContext context;
   private final FailureDetector detector;
   private final BooleanSupplier isComplete;
+  private final ClaimRounds claimRounds;
 
   /** A load does not show when records were removed, so each term begins with a copy. */
   private long loadedRevision;
@@ -88,7 +90,11 @@ public final class DiskCopyWriter {
    *     (rule 57)
    */
   public DiskCopyWriter(
-      LeaderContext context, FailureDetector detector, BooleanSupplier isComplete) {
+      LeaderContext context,
+      FailureDetector detector,
+      BooleanSupplier isComplete,
+      ClaimRounds claimRounds) {
+    this.claimRounds = claimRounds;
     this.context = context;
     this.detector = detector;
     this.isComplete = isComplete;
@@ -108,7 +114,10 @@ public final class DiskCopyWriter {
     List<ChunkserverRecord> holders = holders();
     return new CopyStatus(
         (int) holders.stream().filter(disk -> revisionOn(disk) > 0).count(),
-        isComplete.getAsBoolean() && !holders.isEmpty() && outdated(holders).isEmpty(),
+        isComplete.getAsBoolean()
+            && !holders.isEmpty()
+            && outdated(holders).isEmpty()
+            && !claimRounds.areBehind(),
         context.table(ClaimTable.class).claimCount());
   }
 
@@ -245,7 +254,8 @@ public final class DiskCopyWriter {
   }
 
   private List<ChunkserverRecord> outdated(List<ChunkserverRecord> holders) {
-    long needed = Math.max(loadedRevision, context.image().lastChangeExcept(ROUTINE));
+    long needed =
+        Math.max(loadedRevision, context.image().lastChange(type -> !ROUTINE.contains(type)));
     return holders.stream().filter(disk -> revisionOn(disk) < needed).toList();
   }
 

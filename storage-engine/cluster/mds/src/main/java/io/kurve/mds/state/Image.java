@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * The contents of the metadata store in memory, as the tables of the features. Only {@link #replay}
@@ -68,10 +68,10 @@ public final class Image {
     return revision;
   }
 
-  /** The revision of the last replayed change to a record of any other type. */
-  public long lastChangeExcept(Set<Class<?>> ignored) {
+  /** The revision of the last replayed change to a record of these types. */
+  public long lastChange(Predicate<Class<?>> types) {
     return changedAt.entrySet().stream()
-        .filter(last -> !ignored.contains(last.getKey()))
+        .filter(last -> types.test(last.getKey()))
         .mapToLong(Map.Entry::getValue)
         .max()
         .orElse(0);

@@ -47,14 +47,16 @@ import java.util.function.Predicate;
 public final class Publications implements Provisioning {
 
   private final LeaderContext context;
+  private final ClaimRounds claimRounds;
   private final AttachmentTable attachmentTable;
   private final VolumeTable volumeTable;
   private final Volumes volumes;
   private final FileSystemReports reports;
   private final AnnouncedClaims claims;
 
-  public Publications(LeaderContext context, Volumes volumes) {
+  public Publications(LeaderContext context, Volumes volumes, ClaimRounds claimRounds) {
     this.context = context;
+    this.claimRounds = claimRounds;
     this.attachmentTable = context.table(AttachmentTable.class);
     this.volumeTable = context.table(VolumeTable.class);
     this.volumes = volumes;
@@ -148,6 +150,9 @@ public final class Publications implements Provisioning {
                 ErrorCode.UNSUPPORTED,
                 "claims are saved only from cluster format 4",
                 "set `spec.formatVersion` to 4");
+          }
+          if (changed.isEmpty() && removedKeys.isEmpty()) {
+            claimRounds.roundEnded();
           }
           return new Decision<>(
               context.table(ClaimTable.class).changes(changed, removedKeys), () -> true);
