@@ -241,7 +241,7 @@ final class LeaderServices {
     ErasePermits erasePermits = new ErasePermits(context, detector, behind, scrub);
     ClaimRounds claimRounds =
         new ClaimRounds(
-            image,
+            context,
             Set.of(
                 VolumeRecord.class,
                 SnapshotRecord.class,

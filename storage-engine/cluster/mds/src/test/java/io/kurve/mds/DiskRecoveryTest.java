@@ -221,6 +221,10 @@ final class DiskRecoveryTest {
     Provisioning mds = cluster.mds.services().provisioning();
     cluster.await(mds.saveClaims(claims, List.of()));
     cluster.await(mds.saveClaims(List.of(), List.of("volume/shop/b")));
+    cluster.run(Duration.ofSeconds(10));
+    assertThat(cluster.status().metadataCopies().current())
+        .as("a new leader waits for the operator")
+        .isFalse();
     cluster.awaitCurrentCopies();
     cluster.await(mds.saveClaims(claims.subList(0, 1), List.of("volume/shop/b")));
     assertThat(cluster.refusal(mds.saveClaims(claims, List.of("volume/shop/a"))).code())

@@ -1,6 +1,7 @@
 package io.kurve.mds.volume;
 
-import io.kurve.mds.state.Image;
+import io.kurve.mds.leadership.LeaderContext;
+import java.time.Duration;
 import java.util.Set;
 
 /**
@@ -9,7 +10,11 @@ import java.util.Set;
  * after a change counts.
  */
 public final class ClaimRounds {
-  private final Image image;
+  /** How long a new leader expects the operator that has saved claims with an earlier leader. */
+  private static final Duration MAX_FIRST_WAIT = Duration.ofSeconds(45);
+
+  private final LeaderContext context;
+  private final long startNanos;
   private final Set<Class<?>> claimable;
   private long revisionAtLastRound;
   private long coveredRevision;
@@ -17,18 +22,22 @@ public final class ClaimRounds {
   /**
    * @param claimable the types of the records that can have a claim or a VolumeSnapshot
    */
-  public ClaimRounds(Image image, Set<Class<?>> claimable) {
-    this.image = image;
+  public ClaimRounds(LeaderContext context, Set<Class<?>> claimable) {
+    this.context = context;
+    this.startNanos = context.loop().nanoTime();
     this.claimable = claimable;
   }
 
   void roundEnded() {
     coveredRevision = revisionAtLastRound;
-    revisionAtLastRound = image.revision();
+    revisionAtLastRound = context.image().revision();
   }
 
   /** False without an operator. */
   public boolean areBehind() {
-    return revisionAtLastRound != 0 && image.lastChange(claimable::contains) > coveredRevision;
+    return revisionAtLastRound == 0
+        ? context.loop().nanoTime() - startNanos < MAX_FIRST_WAIT.toNanos()
+            && context.table(ClaimTable.class).claimCount() > 0
+        : context.image().lastChange(claimable::contains) > coveredRevision;
   }
 }

@@ -95,6 +95,9 @@ final class Remedies {
               "remove the schedule's label from the claim, and copy its files instead";
           case "SnapshotFailed" ->
               "check the free space in `kurve pool list` and the volume's number of snapshots, or the condition FileSystemsUpToDate for a shared claim, then start a run";
+          case String other
+              when other.equals("MetadataCopyFailed") && object.startsWith("kurvecluster/") ->
+              "follow the message of the condition ClaimsSaved";
           case "BackupFailed", "MetadataCopyFailed" ->
               "check the object store, its keys and the bucket's rules, then start a run (docs/use/schedules.md)";
           default -> "read the object's conditions and events";
