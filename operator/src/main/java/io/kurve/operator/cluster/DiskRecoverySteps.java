@@ -13,6 +13,7 @@ import io.kurve.operator.failover.VolumeUsers;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
+import io.kurve.operator.rollout.Verdicts;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -259,7 +260,9 @@ final class DiskRecoverySteps {
                   .toString()));
     }
     if (isReplacingEtcd() && !isMajority(restart(PodRole.ETCD))) {
-      return Optional.of("the recovery needs a majority of new members of etcd");
+      return Optional.of(
+          "the recovery needs a majority of new members of etcd"
+              + Verdicts.notReady(pods(PodRole.ETCD).toList()).map("; "::concat).orElse(""));
     }
     secret.remove(context, List.of(PREVIOUS_EPOCH));
     if (restart(PodRole.MDS) == 0 || status.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.kurve.operator.etcd;
 
+import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
@@ -15,9 +16,11 @@ import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -35,6 +38,8 @@ public final class EtcdVolumes {
 
   /** The same, but the volume has the member's data. */
   private static final int EXIT_VOLATILE_WITH_DATA = 5;
+
+  private static final int EXIT_NOT_WRITABLE = 6;
 
   private final Reconciliation reconciliation;
   private final Owned owned;
@@ -61,6 +66,10 @@ public final class EtcdVolumes {
       }
       reconciliation.ensureLocalVolume(
           PodRole.ETCD, pod, this::nodeForEtcd, manifests.etcdFolder());
+      owned
+          .named(Pod.class, pod)
+          .filter(member -> !Pods.isReady(member))
+          .ifPresent(this::repairFolder);
     }
     int placed = owned.of(PersistentVolume.class, PodRole.ETCD).size();
     return placed >= manifests.etcdPods().size()
@@ -70,6 +79,30 @@ public final class EtcdVolumes {
                 Reason.TooFewNodes,
                 "etcd needs %d ready nodes that are not spot nodes and match chunkservers.nodeSelector and the placements of etcd and chunkservers, but found %d — add nodes or tolerations, or recreate the cluster with etcd.members 1"
                     .formatted(manifests.etcdPods().size(), placed)));
+  }
+
+  /**
+   * Kubernetes recreates a deleted folder for root, and only the start of the node's disk agent
+   * gives the folder to etcd's user.
+   */
+  private void repairFolder(Pod member) {
+    Pods.lastEnd(member)
+        .filter(end -> end.getExitCode() == EXIT_NOT_WRITABLE)
+        .map(ContainerStateTerminated::getStartedAt)
+        .map(Instant::parse)
+        .ifPresent(attempt ->
+            owned.of(Pod.class, PodRole.DISK_AGENT).stream()
+                .filter(agent ->
+                    Objects.equals(agent.getSpec().getNodeName(), member.getSpec().getNodeName()))
+                .filter(agent -> !agent.isMarkedForDeletion() && hasRunSinceBefore(agent, attempt))
+                .forEach(owned::delete));
+  }
+
+  private static boolean hasRunSinceBefore(Pod pod, Instant moment) {
+    return pod.getStatus().getContainerStatuses().stream()
+        .map(container -> container.getState().getRunning())
+        .anyMatch(
+            running -> running != null && Instant.parse(running.getStartedAt()).isBefore(moment));
   }
 
   /** Why the first of these members that has refused its volume did so, and the remedy. */

@@ -55,6 +55,26 @@ class EtcdApiTest extends WorldFixture {
     assertThat(volumes()).singleElement().matches(PersistentVolume::isMarkedForDeletion);
   }
 
+  @Test
+  void aMemberThatCannotWriteRestartsOnlyAnOlderDiskAgentOfItsNode() {
+    ready();
+    String node = world.pods(PodRole.ETCD).getFirst().getSpec().getNodeName();
+    end(0, 6);
+    assertThat(agentsLeftIfStartedAt("2020-01-03T00:00:00Z")).hasSize(3).contains(node);
+    assertThat(agentsLeftIfStartedAt("2020-01-01T00:00:00Z")).hasSize(2).doesNotContain(node);
+  }
+
+  private List<String> agentsLeftIfStartedAt(String time) {
+    world
+        .pods(PodRole.DISK_AGENT)
+        .forEach(agent -> setState(agent, "running: {startedAt: '" + time + "'}"));
+    world.reconciliation();
+    return world.pods(PodRole.DISK_AGENT).stream()
+        .filter(agent -> !agent.isMarkedForDeletion())
+        .map(agent -> agent.getSpec().getNodeName())
+        .toList();
+  }
+
   private void setDataDir(String folder) {
     world.patch(KurveCluster.class, world.name, "{'spec':{'etcd':{'dataDir':'" + folder + "'}}}");
     world.reconciliation();
@@ -65,14 +85,19 @@ class EtcdApiTest extends WorldFixture {
   }
 
   private void end(int member, int exitCode) {
-    Pod pod = world.pods(PodRole.ETCD).get(member);
+    setState(
+        world.pods(PodRole.ETCD).get(member),
+        "terminated: {exitCode: %d, startedAt: '2020-01-02T00:00:00Z'}".formatted(exitCode));
+  }
+
+  private void setState(Pod pod, String state) {
     pod.setStatus(
         world
             .admin
             .getKubernetesSerialization()
             .unmarshal(
-                "---\n{phase: Running, containerStatuses: [{name: kurve, state: {terminated: {exitCode: %d}}}]}"
-                    .formatted(exitCode),
+                "---\n{phase: Running, containerStatuses: [{name: kurve, state: {%s}}]}"
+                    .formatted(state),
                 PodStatus.class));
     world.admin.resource(pod).updateStatus();
   }

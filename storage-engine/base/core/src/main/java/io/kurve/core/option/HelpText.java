@@ -36,7 +36,7 @@ final class HelpText {
     List<String> parts = new ArrayList<>();
     for (Option<?> option : syntax.options()) {
       if (option.isRequired(Set.of()) && option.condition() instanceof Condition.Always) {
-        parts.add(form(option));
+        parts.add(withAlternative(option, syntax));
       }
     }
     if (parts.size() < syntax.options().size()) {
@@ -80,5 +80,14 @@ final class HelpText {
       line.append(' ').append(part);
     }
     return lines.append(line).append('\n').toString();
+  }
+
+  private static String withAlternative(Option<?> required, Syntax syntax) {
+    return syntax.options().stream()
+        .filter(other ->
+            required.requirement().equals(new Option.Requirement.RequiredWithout(other.name())))
+        .findFirst()
+        .map(other -> "(" + form(other) + " | " + form(required) + ")")
+        .orElse(form(required));
   }
 }

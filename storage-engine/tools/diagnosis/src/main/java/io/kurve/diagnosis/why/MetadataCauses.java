@@ -72,6 +72,13 @@ record MetadataCauses(Inventory inventory, Resource cluster) {
     return new Cause(
         text + "; " + obstacles.stream().map(Cause::text).collect(Collectors.joining("; ")),
         firstCheck
-            + obstacles.stream().map(Cause::remedy).distinct().collect(Collectors.joining("; ")));
+            + obstacles.stream().map(Cause::remedy).distinct().collect(Collectors.joining("; "))
+            + (role.equals("etcd") ? lastResort() : ""));
+  }
+
+  private String lastResort() {
+    String recovery =
+        Remedies.ofRecovery("MetastoreLost", cluster, "kurvecluster/" + cluster.name());
+    return recovery.isEmpty() ? "" : recovery + ", but only if most members are permanently gone";
   }
 }

@@ -154,6 +154,10 @@ class WhyClusterTest extends KubernetesFixture {
     assertThat(first().cure())
         .contains("`kubectl uncordon node1`", "power node3 on")
         .doesNotContain("delete");
+
+    String id = "c1c2c3c4-0000-4000-8000-000000000001";
+    change("KurveCluster/kurve", "{status: {formatVersion: 4, clusterId: " + id + "}}");
+    assertThat(first().cure()).contains("recover-from-disks=" + id + "`, but only if");
   }
 
   @Test
