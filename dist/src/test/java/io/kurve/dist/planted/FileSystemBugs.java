@@ -253,7 +253,7 @@ final class FileSystemBugs {
               "REPLACED_FILE_SYSTEM_STILL_SERVED",
               "mds",
               "filesystem/FileSystemClones",
-              "old.in(new Phase.Retained(false))",
+              "old.retained(false)",
               "old",
               "FileSystemSnapshotsTest",
               "f27InS3ARollbackFencesTheOldIdAndKeepsTheNameAndTheSnapshots",

@@ -3,6 +3,8 @@ package io.kurve.dist.process;
 import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.ExitCode;
 import io.kurve.core.object.Bucket;
 import io.kurve.objectstore.S3ObjectStore;
 import io.kurve.testkit.object.S3TestServer;
@@ -10,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -67,7 +70,9 @@ final class FileSystemRecoveryIT {
                   second.json("fs", "recovery-point", "list", "--s3", data).get("recovery_points"))
               .hasSize(2);
           List<String> slices = keys(bucket, ".*/\\p{XDigit}{16}-\\p{XDigit}{16}");
+          String oldPrefix = keys(bucket, ".*/owner").getFirst().replace("owner", "");
           second.json("fs", "import", "web", "--s3", data);
+          second.json("fs", "snapshot", "create", "web@imported");
           assertThat(keys(bucket, ".*/keep/.*")).hasSize(1);
           assertThat(keys(bucket, ".*/\\p{XDigit}{16}-\\p{XDigit}{16}"))
               .containsAll(slices)
@@ -92,10 +97,23 @@ final class FileSystemRecoveryIT {
           assertHasFiles(second, "local", mount);
           assertThat(second.json("volume", "list").findValuesAsText("name")).containsOnly("demo");
 
+          second.json("fs", "rollback", "web@imported");
+          second.assertRefused(
+              ExitCode.of(ErrorCode.IN_USE).number(),
+              "web (retained), web (ready)",
+              "fs",
+              "prefixes",
+              data + "/" + oldPrefix);
           second.json("fs", "flatten", "web");
-          Deadline.await("the keep mark is gone", () -> keys(bucket, ".*/keep/.*").isEmpty());
-          slices.forEach(slice -> await(bucket.delete(slice)));
-          second.json("fs", "check", "web");
+          assertThat(keys(bucket, ".*/keep/.*")).isEmpty();
+          assertThat(second.json("fs", "prefixes", oldPrefix).get("prefixes")).isEmpty();
+          assertThat(second.json("fs", "prefixes").get("prefixes")).hasSize(3);
+          keys(bucket, oldPrefix + ".*").forEach(object -> await(bucket.delete(object)));
+          second.json("fs", "check", "web", "--data");
+          second.json("fs", "rollback", "web@imported");
+          // The mount has the objects in its cache, but the check reads the bucket.
+          second.json("fs", "check", "web", "--data");
+          assertHasFiles(second, "web", mount);
         }
       }
     }
@@ -139,14 +157,38 @@ final class FileSystemRecoveryIT {
     }
   }
 
+  @Test
+  void aRestoreWaitsOutABucketThatIsBusyAtItsEnd(@TempDir Path folder) throws Exception {
+    Path authority = folder.resolve("ca.pem");
+    Map<String, String> variables = new HashMap<>(S3TestServer.KEYS);
+    variables.put("AWS_CA_BUNDLE", authority.toString());
+    try (S3TestServer server = S3TestServer.start(folder);
+        FaultyS3 proxy = new FaultyS3(server.address(), authority);
+        TestPlayground playground = up(folder.resolve("cluster"), variables)) {
+      String data = server.createBucket("data");
+      Path mount = folder.resolve("files");
+      playground.json("fs", "create", "web", "--size", "64MiB", "--s3", proxy.endpoint() + "/data");
+      playground.json("fs", "mount", "web", mount.toString());
+      write(mount, "file", 200_000);
+      playground.json("fs", "unmount", mount.toString());
+      playground.json("fs", "snapshot", "create", "web@a");
+      playground.json("fs", "backup", "create", "web@a", "--s3", data);
+      proxy.plan("PUT \\S+/probe ", FaultyS3.Fault.BUSY, 15);
+
+      playground.json("fs", "backup", "restore", "web@a", "copy", "--s3", data);
+
+      assertThat(playground.log("metaserver-1")).containsPattern("file system copy: .*503");
+      assertHasFiles(playground, "copy", mount);
+    }
+  }
+
   private static TestPlayground up(Path folder) throws Exception {
+    return up(folder, S3TestServer.KEYS);
+  }
+
+  private static TestPlayground up(Path folder, Map<String, String> variables) throws Exception {
     return TestPlayground.upWithVariables(
-        Files.createDirectories(folder),
-        S3TestServer.KEYS,
-        "--size",
-        "64MiB",
-        "--disk-size",
-        "2GiB");
+        Files.createDirectories(folder), variables, "--size", "64MiB", "--disk-size", "2GiB");
   }
 
   private void write(Path mount, String name, int length) throws IOException {

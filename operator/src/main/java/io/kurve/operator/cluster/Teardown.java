@@ -148,6 +148,7 @@ public final class Teardown {
         .value()
         .orElse(List.of())
         .stream()
+        .filter(fileSystem -> fileSystem.state() != SharedFileSystem.State.RETAINED)
         .flatMap(fileSystem ->
             fileSystem.report().stream()
                 .flatMap(report -> report.sessions().stream())

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.metadata.FileSystemSnapshot;
+import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.FileSystemSnapshots.Adoption;
 import io.kurve.core.metadata.FileSystems.NewFileSystem;
 import io.kurve.core.metadata.Pool;
@@ -96,5 +97,42 @@ class EncryptedFileSystemsTest extends FileSystemFixture {
 
     assertThat(code(files().createFileSystem("home", encrypted("home", MASTER_KEY))))
         .isEqualTo(ErrorCode.ALREADY_EXISTS);
+  }
+
+  @Test
+  void withoutItsKeyAFileSystemIsNeitherRolledBackNorCloned() {
+    cluster.masterKeys.put(MASTER_KEY, 1, "first");
+    SharedFileSystem home =
+        persist(() -> files().createFileSystem("r", encrypted("home", MASTER_KEY)));
+    FileSystemSnapshot snapshot = snapshot(home, "s");
+    cluster.masterKeys.remove(MASTER_KEY, 1);
+
+    assertThat(
+            List.of(
+                code(files().rollbackFileSystem("back", snapshot.id())),
+                code(
+                    files()
+                        .cloneFileSystem(
+                            "c",
+                            newClone(
+                                new FileSystemSnapshots.Source.OfSnapshot(snapshot.id()), "c")))))
+        .containsOnly(ErrorCode.KEY_UNAVAILABLE);
+    assertThat(all()).extracting(SharedFileSystem::id).containsExactly(home.id());
+  }
+
+  @Test
+  void aWrappingFromBeforeARotationOpensWithoutTheRetiredVersion() {
+    cluster.masterKeys.put(MASTER_KEY, 1, "first");
+    WrappedKey old =
+        persist(() -> files().createFileSystem("r", encrypted("home", MASTER_KEY)))
+            .wrappedKey()
+            .orElseThrow();
+    DataKey key = cluster.await(files().unwrapKey(old));
+    cluster.masterKeys.put(MASTER_KEY, 2, "second");
+    eventually(() ->
+        records(VolumeKeyRecord.class).stream().allMatch(one -> one.wrapped().version() == 2));
+    cluster.masterKeys.remove(MASTER_KEY, 1);
+
+    assertThat(cluster.await(files().unwrapKey(old))).isEqualTo(key);
   }
 }

@@ -2,6 +2,8 @@ package io.kurve.mds;
 
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.BucketFault;
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.MetadataService;
@@ -46,7 +48,8 @@ final class FakeMetaserver {
   Optional<BucketFault> bucketFault = Optional.empty();
   int newestFormat = SharedFileSystem.NEWEST_FORMAT;
   boolean confirmsPins = true;
-  Optional<String> damage = Optional.empty();
+  boolean flattens = true;
+  Optional<ErrorCode> openingFailure = Optional.empty();
   boolean paused;
   boolean stopping;
   private final TestCluster cluster;
@@ -83,9 +86,9 @@ final class FakeMetaserver {
                     formats.getOrDefault(id.fileSystem(), SharedFileSystem.FIRST_FORMAT),
                     new SharedFileSystem.Pins(
                         pins.getOrDefault(id.fileSystem(), Map.of()).keySet(), 0))));
-    if (damage.isPresent()) {
-      reports.replaceAll((_, _) -> Report.notServing(damage));
-    }
+    openingFailure.ifPresent(code ->
+        reports.replaceAll(
+            (_, _) -> Report.failed(new KurveException(code, "it does not open", ""))));
     var _ =
         registry()
             .metaserverHeartbeat(
@@ -114,7 +117,7 @@ final class FakeMetaserver {
     } else if (fileSystem.state() == State.PURGING && bucketFailure.isEmpty()) {
       emptied.add(fileSystem.id());
       var _ = registry().prefixEmptied(id);
-    } else if (fileSystem.state() == State.READY) {
+    } else if (fileSystem.state() == State.READY || fileSystem.state() == State.RETAINED) {
       serve(assignment);
     }
   }
@@ -129,7 +132,9 @@ final class FakeMetaserver {
         var _ = registry().pinOrderDone(assignment.id(), order);
       }
     }
-    if (fileSystem.ancestry().flattening() && !fileSystem.ancestry().ancestors().isEmpty()) {
+    if (flattens
+        && fileSystem.ancestry().flattening()
+        && !fileSystem.ancestry().ancestors().isEmpty()) {
       var _ = registry().flattened(assignment.id());
     }
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.SnapshotId;
 import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.Ancestry.Ancestor;
@@ -34,6 +35,7 @@ import io.kurve.mds.filesystem.FileSystemSnapshotRecord;
 import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -291,9 +293,18 @@ class FileSystemSnapshotsTest extends FileSystemFixture {
   }
 
   @Test
-  void aFileSystemThatIsTooDamagedToOpenCanBeRolledBack() {
+  void onlyDamageLetsARollbackSkipTheCheckForMounts() {
     FileSystemSnapshot snapshot = snapshot(create("home", Optional.empty()), "s");
-    server.damage = Optional.of("no superblock can be read");
+    for (ErrorCode passing :
+        EnumSet.complementOf(EnumSet.of(ErrorCode.BAD_STORE, ErrorCode.DATA_LOST))) {
+      server.openingFailure = Optional.of(passing);
+      cluster.run(Duration.ofSeconds(2));
+      assertThat(code(files().rollbackFileSystem("back", snapshot.id())))
+          .as("with %s", passing)
+          .isEqualTo(ErrorCode.IN_USE);
+    }
+    assertThat(all()).extracting(SharedFileSystem::id).containsExactly(snapshot.fileSystem());
+    server.openingFailure = Optional.of(ErrorCode.BAD_STORE);
     cluster.run(A_WHILE);
 
     assertThat(persist(() -> files().rollbackFileSystem("back", snapshot.id())).id())
@@ -321,8 +332,9 @@ class FileSystemSnapshotsTest extends FileSystemFixture {
   void aRollbackWhoseFirstStartFailsIsTriedAgain() {
     FileSystemSnapshot snapshot = snapshot(create("web", BUCKET), "s");
     server.bucketFailure = Optional.of("403");
-    assertThat(code(files().rollbackFileSystem("back", snapshot.id())))
-        .isEqualTo(ErrorCode.UNAVAILABLE);
+    KurveException waiting = cluster.refusal(files().rollbackFileSystem("back", snapshot.id()));
+    assertThat(waiting.code()).isEqualTo(ErrorCode.UNAVAILABLE);
+    assertThat(waiting.text()).startsWith("the rollback is committed");
     cluster.run(A_WHILE);
     assertThat(code(files().deleteFileSystem(snapshot.fileSystem(), Optional.empty(), false)))
         .isEqualTo(ErrorCode.UNAVAILABLE);

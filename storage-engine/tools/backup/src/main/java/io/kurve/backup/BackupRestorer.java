@@ -77,11 +77,7 @@ public final class BackupRestorer {
       Progress progress) {
     try (Download download =
         new Download(repository, selection, key, cluster.id() + "/" + name, progress)) {
-      EncryptedVolumes.requireConsent(download.description(), encryption);
-      warnOfLeftovers(
-          use -> use.attachments().isEmpty() && !use.volume().name().equals(temporaryName(name)),
-          progress);
-      return restore(download, name, pool, encryption.masterKey());
+      return restore(download, name, pool, encryption, progress);
     } catch (KurveException failure) {
       if (isPermanent(failure)) {
         try {
@@ -92,6 +88,20 @@ public final class BackupRestorer {
       }
       throw failure;
     }
+  }
+
+  /** For a caller that holds the backup's lease already. */
+  Restored restore(
+      Download download,
+      String name,
+      String pool,
+      EncryptedVolumes.Choice encryption,
+      Progress progress) {
+    EncryptedVolumes.requireConsent(download.description(), encryption);
+    warnOfLeftovers(
+        use -> use.attachments().isEmpty() && !use.volume().name().equals(temporaryName(name)),
+        progress);
+    return restore(download, name, pool, encryption.masterKey());
   }
 
   static boolean isPermanent(KurveException failure) {

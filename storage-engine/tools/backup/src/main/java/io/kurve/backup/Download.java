@@ -71,6 +71,11 @@ final class Download implements AutoCloseable {
                 "wait for `kurve backup create` to end or repeat it, or use another backup"));
   }
 
+  /** Keeps both backups for as long as either is being read. */
+  void leaseWith(Download other) {
+    lease.pairWith(other.lease);
+  }
+
   /** From the authenticated manifest. */
   Description description() {
     return manifest.description();

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Backups of shared file systems (F28, ADR 169). Each is two backups of one cut: first of the data
@@ -107,28 +108,26 @@ public final class FileSystemBackups {
       Buckets buckets,
       Progress progress) {
     String holder = "restore " + target.cluster().id() + "/" + destination.name();
-    try (Download download = new Download(metadata, usable(selection), key, holder, progress)) {
+    try (Download download = new Download(metadata, usable(selection), key, holder, progress);
+        Download part = dataOf(download, key, holder, progress)) {
       Backup backup = download.authenticated();
-      Backup part = parts.partOf(backup);
       FileSystems.NewFileSystem wanted = wanted(backup, destination);
-      StagedFileSystem staged = new StagedFileSystem(target, wanted, backup.id(), key, progress);
+      StagedFileSystem staged = new StagedFileSystem(target, wanted, backup.id(), progress);
       SharedFileSystem restored =
           staged.create(
               metadata,
-              backup,
+              download,
               List.of(),
               (prefix, restoredMetadata) -> {
                 if (wanted.bucket().isEmpty()) {
                   return Optional.of(staged.restore(data, part, "data").id());
                 }
-                try (Download slices =
-                    new Download(data, Selection.of(part), key, holder, progress)) {
-                  Slices objects = buckets.slicesIn(wanted.bucket().get(), prefix);
-                  if (wanted.masterKey().isPresent()) {
-                    staged.read(restoredMetadata, objects::useKeyOf);
-                  }
-                  SliceWriter.restore(slices, objects);
+
+                Slices objects = buckets.slicesIn(wanted.bucket().get(), prefix);
+                if (wanted.masterKey().isPresent()) {
+                  staged.read(restoredMetadata, objects::useKeyOf);
                 }
+                SliceWriter.restore(part, objects);
                 return Optional.empty();
               },
               prefix ->
@@ -136,8 +135,18 @@ public final class FileSystemBackups {
                       .bucket()
                       .ifPresent(
                           bucket -> prefix.folder(buckets.repository(bucket), "").deleteAll()));
-      return new Restored(shown(backup, part), restored);
+      return new Restored(shown(backup, part.backup()), restored);
     }
+  }
+
+  /** Leases the data before any metadata is read, so that a deletion in between spares both. */
+  private Download dataOf(
+      Download ofMetadata, Optional<EncryptionKey> key, String holder, Progress progress) {
+    Download part =
+        new Download(
+            data, Selection.of(parts.partOf(ofMetadata.authenticated())), key, holder, progress);
+    part.leaseWith(ofMetadata);
+    return part;
   }
 
   /** Of several backups of one snapshot, one whose data is damaged is the last resort. */
@@ -186,9 +195,11 @@ public final class FileSystemBackups {
 
   /** See {@link Backups#verify}. */
   public Backup verify(Selection selection, Optional<EncryptionKey> key, Progress progress) {
-    Backup backup = backups.verify(usable(selection), key, progress);
-    return shown(
-        backup, new Backups(data).verify(Selection.of(parts.partOf(backup)), key, progress));
+    String holder = metadata.newId(Stream.empty()).value();
+    try (Download download = new Download(metadata, usable(selection), key, holder, progress);
+        Download part = dataOf(download, key, holder, progress)) {
+      return shown(download.verify(), part.verify());
+    }
   }
 
   /** See {@link Backups#delete}. */

@@ -108,10 +108,10 @@ public final class Importer {
                   authentic.authenticated(),
                   masterKey.or(() -> wrapped.map(WrappedKey::masterKey))));
       SharedFileSystem imported =
-          new StagedFileSystem(target, wanted, point.id(), key, progress)
+          new StagedFileSystem(target, wanted, point.id(), progress)
               .create(
                   source.repository(),
-                  point,
+                  authentic,
                   ancestors,
                   (prefix, _) -> {
                     new KeepMarks(repository, prefix).write(ancestors);

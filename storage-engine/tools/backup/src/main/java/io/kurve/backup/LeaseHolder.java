@@ -21,6 +21,7 @@ final class LeaseHolder implements AutoCloseable {
   private final Progress progress;
   private Optional<Leases.Lease> held = Optional.empty();
   private Instant due = Instant.MIN;
+  private volatile Optional<LeaseHolder> partner = Optional.empty();
 
   /**
    * @param name a command ends the leases that an earlier one with this name has left
@@ -33,7 +34,18 @@ final class LeaseHolder implements AutoCloseable {
     this.progress = progress;
   }
 
-  synchronized void renewIfDue() {
+  /** From now on, a renewal of either lease renews both. */
+  void pairWith(LeaseHolder other) {
+    partner = Optional.of(other);
+    other.partner = Optional.of(this);
+  }
+
+  void renewIfDue() {
+    renewOwnIfDue();
+    partner.ifPresent(LeaseHolder::renewOwnIfDue);
+  }
+
+  private synchronized void renewOwnIfDue() {
     if (repository.now().isBefore(due)) {
       return;
     }

@@ -33,7 +33,7 @@ final class StagedFileSystem {
   private final FileSystemTarget target;
   private final ClusterAccess cluster;
   private final FileSystems.NewFileSystem wanted;
-  private final Optional<EncryptionKey> key;
+
   private final Progress progress;
   private final String namePrefix;
 
@@ -41,12 +41,11 @@ final class StagedFileSystem {
       FileSystemTarget target,
       FileSystems.NewFileSystem wanted,
       BackupId backup,
-      Optional<EncryptionKey> key,
       Progress progress) {
     this.target = target;
     this.cluster = target.cluster();
     this.wanted = wanted;
-    this.key = key;
+
     this.progress = progress;
     String name = wanted.name();
     String attempt =
@@ -72,7 +71,7 @@ final class StagedFileSystem {
    */
   SharedFileSystem create(
       Repository repository,
-      Backup metadata,
+      Download metadata,
       List<Ancestry.Ancestor> ancestors,
       BiFunction<FileSystemPrefix, Volume, Optional<VolumeId>> prepare,
       Consumer<FileSystemPrefix> undo) {
@@ -111,7 +110,7 @@ final class StagedFileSystem {
     }
   }
 
-  Volume restore(Repository repository, Backup backup, String part) {
+  Volume restore(Repository repository, Download backup, String part) {
     String name = namePrefix + part;
     return staged()
         .filter(volume -> volume.name().equals(name))
@@ -119,10 +118,9 @@ final class StagedFileSystem {
         .orElseGet(() ->
             new BackupRestorer(repository, cluster)
                 .restore(
-                    Selection.of(backup),
+                    backup,
                     name,
                     wanted.pool(),
-                    key,
                     new EncryptedVolumes.Choice(wanted.masterKey(), false),
                     progress)
                 .volume());

@@ -32,6 +32,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class FileSystemBackupsTest {
@@ -420,5 +421,30 @@ final class FileSystemBackupsTest {
             List.of(new Ancestry.Ancestor(rig.cluster.id(), uuid, 6)));
     new GoldenFile(FileSystemBackupsTest.class, "file-system-labels-v2.hex")
         .assertWrites(labels.addTo(Map.of()).toString().getBytes(StandardCharsets.UTF_8));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false,false", "false,true", "true,false", "true,true"})
+  void aDeletionWhileTheMetadataIsReadSparesTheData(boolean onVolumes, boolean onlyVerify) {
+    useVolumes(onVolumes);
+    snapshot("a", 5000, 100);
+    create(rig.bucket, "a");
+    FaultyBucket view =
+        rig.view()
+            .at(
+                "GET .*/file-systems/metadata/" + Rig.DATA,
+                () -> backups(rig.bucket).delete(named("a"), Rig.WEEK));
+
+    if (onlyVerify) {
+      assertThat(backups(view).verify(named("a"), rig.key, rig.progress).state())
+          .isEqualTo(Backup.State.COMPLETE);
+    } else {
+      resume(view, "a", Optional.empty());
+      assertIsRestored("a");
+    }
+
+    assertThat(listed()).isEmpty();
+    backups(rig.bucket).prune(Optional.empty(), DAILY, 1, Rig.WEEK);
+    assertThat(rig.keys("p/kurve-backups/.*")).isEmpty();
   }
 }

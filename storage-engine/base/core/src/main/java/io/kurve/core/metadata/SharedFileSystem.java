@@ -1,6 +1,7 @@
 package io.kurve.core.metadata;
 
 import io.kurve.core.failure.BucketFault;
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
@@ -232,6 +233,7 @@ public record SharedFileSystem(
    * @param bucketFault present if the problem is one; an earlier release reports none
    * @param notices about harmful settings of its bucket
    * @param format that its metadata volume has durably
+   * @param damaged its stored metadata cannot be read, so no later attempt will open it either
    */
   public record Report(
       boolean serving,
@@ -242,11 +244,27 @@ public record SharedFileSystem(
       Optional<BucketFault> bucketFault,
       List<Reason> notices,
       int format,
-      Pins pins) {
+      Pins pins,
+      boolean damaged) {
 
     public Report {
       sessions = List.copyOf(sessions);
       notices = List.copyOf(notices);
+    }
+
+    /** Not damaged. Released clients link against this form. */
+    public Report(
+        boolean serving,
+        long usedBytes,
+        long inodes,
+        List<Session> sessions,
+        Optional<String> problem,
+        Optional<BucketFault> bucketFault,
+        List<Reason> notices,
+        int format,
+        Pins pins) {
+      this(
+          serving, usedBytes, inodes, sessions, problem, bucketFault, notices, format, pins, false);
     }
 
     public Report(
@@ -269,12 +287,21 @@ public record SharedFileSystem(
 
     public Report withFormat(int stored, Pins held) {
       return new Report(
-          serving, usedBytes, inodes, sessions, problem, bucketFault, notices, stored, held);
+          serving,
+          usedBytes,
+          inodes,
+          sessions,
+          problem,
+          bucketFault,
+          notices,
+          stored,
+          held,
+          damaged);
     }
 
     public Report withNotices(List<Reason> found) {
       return new Report(
-          serving, usedBytes, inodes, sessions, problem, bucketFault, found, format, pins);
+          serving, usedBytes, inodes, sessions, problem, bucketFault, found, format, pins, damaged);
     }
 
     public Report withProblem(Problem found) {
@@ -287,11 +314,22 @@ public record SharedFileSystem(
           found.bucketFault(),
           notices,
           format,
-          pins);
+          pins,
+          damaged);
     }
 
     public static Report failed(KurveException failure) {
-      return notServing(Optional.empty()).withProblem(Problem.of(failure));
+      return new Report(
+          false,
+          0,
+          0,
+          List.of(),
+          Optional.of(failure.oneLine()),
+          failure.bucketFault(),
+          List.of(),
+          FIRST_FORMAT,
+          Pins.NONE,
+          failure.code() == ErrorCode.BAD_STORE || failure.code() == ErrorCode.DATA_LOST);
     }
 
     /** Of a file system that is being formatted, opened or purged, or that cannot be opened. */

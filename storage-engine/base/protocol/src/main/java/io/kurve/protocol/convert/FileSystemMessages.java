@@ -287,6 +287,7 @@ public final class FileSystemMessages {
     ServingReport.Builder record =
         ServingReport.newBuilder()
             .setServing(report.serving())
+            .setDamaged(report.damaged())
             .setUsedBytes(report.usedBytes())
             .setInodes(report.inodes())
             .setFormat(formatField(report.format()))
@@ -323,7 +324,8 @@ public final class FileSystemMessages {
             .or(() -> optional(record.getBucketDenied(), BucketFault.DENIED)),
         HostReportMessages.notices(record.getNotices()),
         formatOf(record.getFormat()),
-        new SharedFileSystem.Pins(Set.copyOf(record.getPinsList()), record.getHeldBytes()));
+        new SharedFileSystem.Pins(Set.copyOf(record.getPinsList()), record.getHeldBytes()),
+        record.getDamaged());
   }
 
   static CacheMode cacheMode(SharedFileSystem.CacheMode mode) {

@@ -2,6 +2,8 @@ package io.kurve.protocol.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.VolumeId;
@@ -55,7 +57,7 @@ class FileSystemSnapshotCallsTest extends ControlFixture {
   private static final List<Ancestor> ANCESTORS =
       List.of(new Ancestor(new ClusterId(new UUID(5, 6)), new UUID(7, 8), 35));
   private static final Report REPORT =
-      Report.notServing(Optional.empty())
+      Report.failed(new KurveException(ErrorCode.BAD_STORE, "no superblock", ""))
           .withFormat(2, new SharedFileSystem.Pins(Set.of(45L, 46L), 4096));
   private static final SharedFileSystem CLONE =
       new SharedFileSystem(

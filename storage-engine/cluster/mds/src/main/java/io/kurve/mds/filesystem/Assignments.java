@@ -228,7 +228,7 @@ public final class Assignments {
       // yet.
       return List.of(new Change.Put(fileSystem.withFormat(SharedFileSystem.FIRST_FORMAT)));
     }
-    if (!fileSystem.phase().needsMetaserver() || chosen.isEmpty()) {
+    if (!fileSystem.needsMetaserver() || chosen.isEmpty()) {
       return List.of();
     }
     load.merge(chosen.get(), 1, Integer::sum);
@@ -240,7 +240,7 @@ public final class Assignments {
 
   private Optional<String> whyRelease(
       FileSystemRecord fileSystem, String holder, boolean hasSuccessor) {
-    if (!fileSystem.phase().needsMetaserver()) {
+    if (!fileSystem.needsMetaserver()) {
       return Optional.of("the file system is deleted or rolled back");
     }
     if (heard(fileSystem).filter(known -> known.last().stopping()).isPresent()

@@ -109,7 +109,8 @@ record Creations(LeaderContext context, FileSystemTable table, FileSystemViews v
       case Phase.Creating _ ->
           throw new KurveException(
               ErrorCode.UNAVAILABLE,
-              "the MDS is waiting for a metaserver to "
+              (record.descent().replaced().isEmpty() ? "" : "the rollback is committed; ")
+                  + "the MDS is waiting for a metaserver to "
                   + (record.descent().cloned() ? "start" : "format")
                   + " file system "
                   + name

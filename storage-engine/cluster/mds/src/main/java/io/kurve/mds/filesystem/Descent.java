@@ -4,6 +4,9 @@ import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.Ancestry.Ancestor;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The stored form of an {@link Ancestry}.
@@ -21,6 +24,8 @@ public record Descent(
 
   public static final Descent NONE =
       new Descent(false, Optional.empty(), List.of(), false, List.of());
+
+  private static final int REMEMBERED_ROLLBACKS = 32;
 
   public Descent {
     ancestors = List.copyOf(ancestors);
@@ -56,8 +61,24 @@ public record Descent(
     return replaced.stream().map(Replaced::fileSystem).toList();
   }
 
-  Descent nowFlattening() {
-    return new Descent(cloned, parent, ancestors, true, replaced);
+  /**
+   * The list for a successor. It keeps the first id for CSI handles, the latest for retries, and
+   * those that still have a record.
+   */
+  List<Replaced> replacedAnd(Replaced last, LongPredicate hasRecord) {
+    return Stream.concat(
+            IntStream.range(0, replaced.size())
+                .filter(index ->
+                    index == 0
+                        || index >= replaced.size() - REMEMBERED_ROLLBACKS
+                        || hasRecord.test(replaced.get(index).fileSystem()))
+                .mapToObj(replaced::get),
+            Stream.of(last))
+        .toList();
+  }
+
+  Descent withFlattening(boolean now) {
+    return new Descent(cloned, parent, ancestors, now, replaced);
   }
 
   /** The objects are copied; the volumes may still depend on the parent. */

@@ -17,6 +17,7 @@ import io.kurve.mds.cluster.Ids;
 import io.kurve.mds.filesystem.FileSystemRecord.Origin;
 import io.kurve.mds.filesystem.FileSystemSnapshotRecord.Purpose;
 import io.kurve.mds.filesystem.FileSystemSnapshotRecord.State;
+import io.kurve.mds.keys.DataKeys;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.snapshot.BackingSnapshots;
@@ -49,9 +50,15 @@ final class FileSystemClones {
   private final BackingVolumes volumes;
   private final FileSystemCuts cuts;
   private final Creations creations;
+  private final DataKeys dataKeys;
 
   FileSystemClones(
-      LeaderContext context, SnapshotCatalog catalog, FileSystemCuts cuts, Creations creations) {
+      LeaderContext context,
+      SnapshotCatalog catalog,
+      FileSystemCuts cuts,
+      Creations creations,
+      DataKeys dataKeys) {
+    this.dataKeys = dataKeys;
     this.context = context;
     this.table = catalog.table();
     this.catalog = catalog;
@@ -78,7 +85,13 @@ final class FileSystemClones {
                     case Source.OfFileSystem(long id) -> table.currentNamed(id);
                   };
               return blocks.inTurn(
-                  source.volumes(), () -> unless(done, () -> build(requestId, clone, source)));
+                  source.volumes(),
+                  () ->
+                      unless(
+                          done,
+                          () ->
+                              requireKey(source, "cloned")
+                                  .thenCompose(_ -> build(requestId, clone, source))));
             })
         .thenCompose(_ -> creations.await(requestId, clone.name()));
   }
@@ -89,6 +102,14 @@ final class FileSystemClones {
         .gate()
         .read(done)
         .thenCompose(yes -> yes ? CompletableFuture.allOf() : work.get());
+  }
+
+  /** Without the key, no metaserver could start the result. */
+  private CompletionStage<Void> requireKey(FileSystemRecord source, String action) {
+    return volumes
+        .keyOf(source.origin().metadataVolume())
+        .map(key -> dataKeys.verify("file system " + source.name() + " can't be " + action, key))
+        .orElseGet(CompletableFuture::allOf);
   }
 
   /** A clone that was flattened no longer records its source. */
@@ -210,14 +231,15 @@ final class FileSystemClones {
     Supplier<FileSystemRecord> unmounted =
         () -> {
           FileSystemRecord now = table.named(before.id());
-          // One that is CREATING has never been mounted. One that can't be opened serves no mount,
+          // One that is CREATING has never been mounted. A damaged one serves no mount,
           // and a rollback is the way back from its damage.
-          if (now.phase() instanceof Phase.Ready && !mounts.cannotBeOpened(now)) {
+          if (now.phase() instanceof Phase.Ready && !mounts.isDamaged(now)) {
             mounts.refuseMounted(now);
           }
           return now;
         };
-    return Polling.decide(context, () -> Decision.reply(unmounted.get()))
+    return requireKey(before, "rolled back")
+        .thenCompose(_ -> Polling.decide(context, () -> Decision.reply(unmounted.get())))
         .thenCompose(checked ->
             copy(
                 checked.name(),
@@ -234,10 +256,13 @@ final class FileSystemClones {
                         "try again");
                   }
                   Origin was = old.origin();
-                  List<Descent.Replaced> replaced = new ArrayList<>(old.descent().replaced());
-                  replaced.add(new Descent.Replaced(old.id(), was.requestId()));
+                  List<Descent.Replaced> replaced =
+                      old.descent()
+                          .replacedAnd(
+                              new Descent.Replaced(old.id(), was.requestId()),
+                              former -> table.byId(former).isPresent());
                   return List.of(
-                      new Change.Put(old.in(new Phase.Retained(false))),
+                      new Change.Put(old.retained(false)),
                       new Change.Put(
                           new FileSystemRecord(
                               id,

@@ -47,6 +47,9 @@ import java.util.stream.Stream;
  * Steps 1 to 3 hold the turn of the volumes. {@link SnapshotSweep} deletes what a failure leaves.
  */
 final class FileSystemCuts {
+  /** The ancestors of a clone must fit into its superblock. Flattening begins much earlier. */
+  private static final int MAX_ANCESTORS = 20;
+
   private final LeaderContext context;
   private final FileSystemTable table;
   private final SnapshotCatalog catalog;
@@ -228,6 +231,13 @@ final class FileSystemCuts {
     }
     if (!(source.phase() instanceof Phase.Ready)) {
       throw unavailable(source, "it is still being created");
+    }
+    if (source.descent().ancestors().size() >= MAX_ANCESTORS) {
+      throw new KurveException(
+          ErrorCode.REFUSED,
+          "file system %s can't be snapshotted: it has %d generations of origins"
+              .formatted(source.name(), source.descent().ancestors().size()),
+          "wait for `kurve fs flatten " + source.name() + "`");
     }
     // Retries would otherwise pile up pins that nobody releases.
     boolean broken =

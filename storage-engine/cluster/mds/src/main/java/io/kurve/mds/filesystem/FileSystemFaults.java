@@ -24,9 +24,7 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments, H
 
   public List<Fault> find() {
     return Stream.concat(
-            table.all().stream()
-                .filter(record -> record.phase().needsMetaserver())
-                .flatMap(this::of),
+            table.all().stream().filter(record -> record.needsMetaserver()).flatMap(this::of),
             new HostFaults(hosts).disks(Optional.empty()))
         .toList();
   }
@@ -90,7 +88,7 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments, H
         report.problem().stream().map(line -> problem(record, kindOf(report.bucketFault()), line));
     Stream<Fault> mounts =
         report.sessions().stream()
-            .filter(session -> !session.isLive())
+            .filter(session -> !session.isLive() && !(record.phase() instanceof Phase.Retained))
             .map(session ->
                 new Fault(
                     Kind.MOUNT_UNRESPONSIVE,
@@ -113,7 +111,9 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments, H
         record.phase() instanceof Phase.Emptying
             ? "%s; or leave its objects behind with `kurve fs purge %s --keep-objects`"
                 .formatted(remedy, record.name())
-            : remedy);
+            : record.phase() instanceof Phase.Retained
+                ? "until its snapshots are flattened or deleted, keep their origin; " + remedy
+                : remedy);
   }
 
   static Kind kindOf(Optional<BucketFault> reported) {
@@ -127,6 +127,9 @@ public record FileSystemFaults(FileSystemTable table, Assignments assignments, H
   }
 
   private static String subject(FileSystemRecord record) {
+    if (record.phase() instanceof Phase.Retained) {
+      return "file system " + record.name() + " from before a rollback";
+    }
     return (record.phase().hasName() ? "file system " : "deleted file system ") + record.name();
   }
 }

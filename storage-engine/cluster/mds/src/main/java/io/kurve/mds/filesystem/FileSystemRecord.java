@@ -66,6 +66,21 @@ public record FileSystemRecord(
     return new FileSystemRecord(id, origin, name, quotaBytes, phase, next, descent);
   }
 
+  /**
+   * Ends any flattening, so that the metaserver that has served its mounts is fenced (rule F27).
+   */
+  FileSystemRecord retained(boolean keepObjects) {
+    return in(new Phase.Retained(keepObjects)).with(descent.withFlattening(false));
+  }
+
+  boolean needsMetaserver() {
+    return switch (phase) {
+      case Phase.Creating _, Phase.Ready _, Phase.Emptying _ -> true;
+      case Phase.Retained _ -> descent.flattening() && !descent.ancestors().isEmpty();
+      case Phase.Deleted _, Phase.Destroying _ -> false;
+    };
+  }
+
   /** The ids that it has had, oldest first. */
   List<Long> ids() {
     return Stream.concat(descent.replacedIds().stream(), Stream.of(id)).toList();

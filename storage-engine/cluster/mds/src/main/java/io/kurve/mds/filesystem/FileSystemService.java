@@ -67,7 +67,7 @@ public final class FileSystemService implements FileSystems {
     this.formats = new FileSystemFormats(context, table, views);
     this.catalog = new SnapshotCatalog(table, views, blocks);
     this.cuts = new FileSystemCuts(context, catalog);
-    this.clones = new FileSystemClones(context, catalog, cuts, creations);
+    this.clones = new FileSystemClones(context, catalog, cuts, creations, dataKeys);
   }
 
   @Override
@@ -259,7 +259,7 @@ public final class FileSystemService implements FileSystems {
 
   @Override
   public CompletionStage<Void> flattenFileSystem(long id) {
-    return change(() -> SnapshotSweep.flatten(table.currentNamed(id), catalog.blocks()));
+    return new FlattenOrders(context, catalog).start(id);
   }
 
   @Override
@@ -416,8 +416,7 @@ public final class FileSystemService implements FileSystems {
               "file system " + record.name() + " is not deleted",
               "delete it first with `kurve fs delete " + record.name() + "`");
       case Phase.Deleted _, Phase.Emptying _ -> Optional.of(table.purging(record, keepObjects));
-      case Phase.Retained _ ->
-          Optional.of(record.in(new Phase.Retained(true))).filter(_ -> keepObjects);
+      case Phase.Retained _ -> Optional.of(record.retained(true)).filter(_ -> keepObjects);
       case Phase.Destroying _ -> Optional.empty();
     };
   }

@@ -184,7 +184,7 @@ public final class FileSystemTable implements Table {
 
   FileSystemRecord purging(FileSystemRecord record, boolean keepObjects) {
     return !(record.phase() instanceof Phase.Emptying) && isNeeded(record)
-        ? record.in(new Phase.Retained(keepObjects))
+        ? record.retained(keepObjects)
         : record.purging(keepObjects);
   }
 }

@@ -51,7 +51,8 @@ public record FileSystemViews(
         last.bucketFault(),
         last.notices(),
         last.format(),
-        last.pins());
+        last.pins(),
+        last.damaged());
   }
 
   /** File systems that share a bucket share its notices. */

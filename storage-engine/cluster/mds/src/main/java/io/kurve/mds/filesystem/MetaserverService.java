@@ -41,7 +41,7 @@ public final class MetaserverService implements MetaserverRegistry {
         .gate()
         .read(() ->
             table.all().stream()
-                .filter(record -> record.phase().needsMetaserver())
+                .filter(record -> record.needsMetaserver())
                 .flatMap(record ->
                     assignments.holder(record).filter(holder -> holder.host().equals(name)).stream()
                         .map(holder ->

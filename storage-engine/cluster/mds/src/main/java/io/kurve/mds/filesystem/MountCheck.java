@@ -54,12 +54,9 @@ final class MountCheck {
     }
   }
 
-  /** For a reason other than its bucket, whose failures pass. */
-  boolean cannotBeOpened(FileSystemRecord record) {
-    return assignments
-        .report(record)
-        .filter(one -> !one.serving() && one.problem().isPresent() && one.bucketFault().isEmpty())
-        .isPresent();
+  /** Mounts wait out every other failure, such as a missing key, and continue afterwards. */
+  boolean isDamaged(FileSystemRecord record) {
+    return assignments.report(record).filter(Report::damaged).isPresent();
   }
 
   /** UNAVAILABLE, which is retried, only while a report can be expected soon. */

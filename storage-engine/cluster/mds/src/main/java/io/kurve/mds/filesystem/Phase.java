@@ -46,8 +46,4 @@ public sealed interface Phase {
   default boolean hasName() {
     return this instanceof Creating || this instanceof Ready;
   }
-
-  default boolean needsMetaserver() {
-    return hasName() || this instanceof Emptying;
-  }
 }

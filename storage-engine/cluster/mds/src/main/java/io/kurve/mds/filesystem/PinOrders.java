@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 /** What the records require of the pins in a file system's metaserver (rule F25). */
 record PinOrders(FileSystemTable table) {
   List<PinOrder> orders(FileSystemRecord fileSystem) {
-    return fileSystem.phase() instanceof Phase.Ready
+    return fileSystem.phase() instanceof Phase.Ready || fileSystem.phase() instanceof Phase.Retained
         ? table
             .snapshotsOf(fileSystem.id())
             .flatMap(one -> order(fileSystem, one).stream())

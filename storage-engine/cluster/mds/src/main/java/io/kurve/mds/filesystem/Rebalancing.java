@@ -57,7 +57,7 @@ final class Rebalancing {
 
   /** A metaserver that cannot serve what it was given gets nothing more. */
   private boolean isInTransit(FileSystemRecord fileSystem) {
-    return fileSystem.phase().needsMetaserver()
+    return fileSystem.needsMetaserver()
         && (assignments.holder(fileSystem).isEmpty()
             || (lastMoved.equals(Optional.of(fileSystem.id())) && !isHealthy(fileSystem)));
   }

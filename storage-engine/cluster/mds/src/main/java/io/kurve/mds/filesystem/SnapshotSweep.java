@@ -118,6 +118,11 @@ public final class SnapshotSweep {
 
   private List<Change> step(FileSystemRecord fileSystem) {
     if (fileSystem.phase() instanceof Phase.Retained(boolean keepObjects)) {
+      if (fileSystem.needsMetaserver()
+          && table.snapshotsOf(fileSystem.id()).noneMatch(catalog::isListed)) {
+        // Nothing is left to flatten it for.
+        return List.of(new Change.Put(fileSystem.retained(keepObjects)));
+      }
       return table.isNeeded(fileSystem) || table.hasNewestPoint(fileSystem)
           ? releaseData(fileSystem)
           : List.of(new Change.Put(fileSystem.purging(keepObjects)));
@@ -169,7 +174,7 @@ public final class SnapshotSweep {
     List<Change> changes = new ArrayList<>();
     fileSystem.volumes().forEach(volume -> changes.addAll(blocks.flatten(volume)));
     if (!descent.flattening() && (descent.parent().isPresent() || !descent.ancestors().isEmpty())) {
-      changes.add(new Change.Put(fileSystem.with(descent.nowFlattening())));
+      changes.add(new Change.Put(fileSystem.with(descent.withFlattening(true))));
     }
     return changes;
   }

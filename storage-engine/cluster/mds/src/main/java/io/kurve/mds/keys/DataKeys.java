@@ -73,8 +73,19 @@ public final class DataKeys {
    * master key yields nothing.
    */
   public CompletionStage<DataKey> unwrapUnderAnyName(String subject, WrappedKey key) {
+    // After a rotation, the old version may be retired, but a volume still has the same key.
+    CompletionStage<DataKey> underOwnName =
+        ifUnavailable(
+            unwrap(subject, key),
+            refusal ->
+                inUse
+                    .get()
+                    .filter(current -> current.id().equals(key.id()) && !current.equals(key))
+                    .findFirst()
+                    .map(current -> unwrap(subject, current))
+                    .orElseGet(() -> CompletableFuture.failedStage(refusal)));
     return ifUnavailable(
-        unwrap(subject, key),
+        underOwnName,
         refusal -> names().thenCompose(names -> tryOtherNames(subject, key, names, refusal)));
   }
 

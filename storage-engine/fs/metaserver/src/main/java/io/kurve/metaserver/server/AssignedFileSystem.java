@@ -67,8 +67,9 @@ final class AssignedFileSystem {
     return id;
   }
 
+  /** A retained file system is open only to be flattened, and admits no mount (F27). */
   Optional<OpenFileSystem> served() {
-    return served;
+    return served.filter(_ -> record.state() != State.RETAINED);
   }
 
   void update(Assignment assignment) {
@@ -107,9 +108,9 @@ final class AssignedFileSystem {
       Attempt attempt = new Attempt(attemptOver);
       try {
         switch (record.state()) {
-          case CREATING, READY -> serve(attempt);
+          case CREATING, READY, RETAINED -> serve(attempt);
           case PURGING -> purge(attempt);
-          case DELETED, RETAINED -> attempt.awaitEnd();
+          case DELETED -> attempt.awaitEnd();
         }
       } catch (KurveException e) {
         if (!attempt.isOver()) {
@@ -184,7 +185,8 @@ final class AssignedFileSystem {
         prefix.probe(attempt);
         notices.update(attempt.await(prefix.notices()));
       } catch (KurveException e) {
-        if (keysMayCome) {
+        // A failed creation would discard all that a restore has copied.
+        if (keysMayCome || (opening.ancestry().cloned() && e.code() == ErrorCode.UNAVAILABLE)) {
           throw e;
         }
         if (!attempt.isOver()) {

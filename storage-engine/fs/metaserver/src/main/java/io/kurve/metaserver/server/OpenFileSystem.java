@@ -298,7 +298,9 @@ final class OpenFileSystem implements AutoCloseable {
 
     private TreeStore tree(BlockVolume volume) {
       EventLoop loop = resources.loop();
-      if ((record.state() == SharedFileSystem.State.READY || isCloning())
+      if ((record.state() == SharedFileSystem.State.READY
+              || record.state() == SharedFileSystem.State.RETAINED
+              || isCloning())
           && attempt.await(onLoop(loop, () -> TreeStore.readRecord(loop, volume))).isEmpty()) {
         throw new KurveException(
             ErrorCode.BAD_STORE,

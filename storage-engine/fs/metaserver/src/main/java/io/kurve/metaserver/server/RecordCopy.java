@@ -9,21 +9,33 @@ import io.kurve.metaserver.tree.TreeStore;
 import io.kurve.metaserver.volume.LoopVolume;
 import io.kurve.protocol.convert.FileSystemMessages;
 import io.kurve.protocol.v1.SharedFileSystemRecord;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** The copy of a file system's record in its superblocks, for an MDS that has lost the record. */
 public final class RecordCopy {
+  /** A superblock has limited space. */
+  private static final int MAX_FORMER_IDS = 128;
+
   private RecordCopy() {}
 
   /** Without what changes from one assignment to the next. */
   static byte[] of(SharedFileSystem record) {
-    return FileSystemMessages.fileSystem(record).toBuilder()
-        .clearMetaserver()
-        .clearReport()
-        .clearWrappedKey()
-        .build()
-        .toByteArray();
+    SharedFileSystemRecord.Builder copy =
+        FileSystemMessages.fileSystem(record).toBuilder()
+            .clearMetaserver()
+            .clearReport()
+            .clearWrappedKey();
+    List<Long> former = record.ancestry().formerIds();
+    if (former.size() > MAX_FORMER_IDS) {
+      copy.setAncestry(
+          copy.getAncestry().toBuilder()
+              .clearFormerIds()
+              .addFormerIds(record.firstId())
+              .addAllFormerIds(former.subList(former.size() - MAX_FORMER_IDS + 1, former.size())));
+    }
+    return copy.build().toByteArray();
   }
 
   /** Writes nothing. INVALID_ARGUMENT unless this is the metadata volume that the copy names. */

@@ -7,6 +7,7 @@ import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.State;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
@@ -38,11 +39,19 @@ record FileSystemCreation(FileSystems mds, Console console, boolean onKubernetes
           throw e;
         }
         boolean overdue = System.nanoTime() - begin > CREATE_LIMIT.toNanos();
-        boolean unassigned = lacksMetaserver(name);
+        Optional<SharedFileSystem> recorded = recorded(name);
+        boolean unassigned = recorded.filter(one -> one.metaserver().isEmpty()).isPresent();
+        String committed =
+            recorded.filter(one -> one.firstId() != one.id()).isPresent()
+                ? "the rollback is committed; "
+                : "";
         if (unassigned && (overdue || !onKubernetes)) {
           throw new KurveException(
               ErrorCode.UNAVAILABLE,
-              "file system " + name + " waits for a metaserver, which then completes it",
+              committed
+                  + "file system "
+                  + name
+                  + " waits for a metaserver, which then completes it",
               onKubernetes
                   ? "see the KurveCluster's condition MetaserversReady"
                   : "start a metaserver; see `kurve cluster status`",
@@ -52,16 +61,21 @@ record FileSystemCreation(FileSystems mds, Console console, boolean onKubernetes
           throw e;
         }
         console.progress(
-            unassigned
-                ? "waiting for the operator to start a metaserver ..."
-                : "waiting for file system " + name + " ...");
+            committed
+                + (unassigned
+                    ? "waiting for the operator to start a metaserver ..."
+                    : "waiting for file system " + name + " ..."));
+        recorded
+            .flatMap(SharedFileSystem::report)
+            .flatMap(SharedFileSystem.Report::problem)
+            .ifPresent(console::progress);
       }
     }
   }
 
-  private boolean lacksMetaserver(String name) {
+  private Optional<SharedFileSystem> recorded(String name) {
     return VolumeCommand.call(mds.listFileSystems()).stream()
         .filter(one -> one.name().equals(name) && one.state() == State.CREATING)
-        .anyMatch(one -> one.metaserver().isEmpty());
+        .findFirst();
   }
 }

@@ -7,10 +7,12 @@ import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.metadata.SharedFileSystem.State;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -62,7 +64,8 @@ final class FsCloneCommands {
       name = "flatten",
       description = {
         "Copies into a clone all the data that it shares with its origin, and waits until the copy is complete. The clone can be in use meanwhile.",
-        "If the command is interrupted, the copy continues in the background."
+        "In S3, this includes the data of all its snapshots and recovery points, also those from before a rollback.",
+        "If the command is interrupted, the copy continues in the background, until any rollback."
       },
       mixinStandardHelpOptions = true)
   static final class Flatten implements Callable<Integer> {
@@ -84,10 +87,14 @@ final class FsCloneCommands {
     public Integer call() throws InterruptedException {
       FileSystems mds = session.connections().cluster(cluster.cluster()).fileSystems();
       SharedFileSystem clone = VolumeCommand.call(mds.fileSystemByName(name));
-      boolean depends =
-          clone.ancestry().origin().isPresent() || !clone.ancestry().ancestors().isEmpty();
-      if (depends) {
+      if (clone.ancestry().cloned()) {
         VolumeCommand.call(mds.flattenFileSystem(clone.id()));
+      }
+      boolean depends =
+          clone.ancestry().origin().isPresent()
+              || !clone.ancestry().ancestors().isEmpty()
+              || !unfinished(mds, clone).isEmpty();
+      if (depends) {
         session.console().progress("flattening " + name + " ...");
         await(mds, clone.id());
       }
@@ -103,12 +110,34 @@ final class FsCloneCommands {
       return 0;
     }
 
+    /**
+     * Of the clone and the file systems that it has replaced, those that are still being flattened.
+     */
+    private static List<SharedFileSystem> unfinished(FileSystems mds, SharedFileSystem clone) {
+      Stream<SharedFileSystem> replaced =
+          VolumeCommand.call(mds.listFileSystems()).stream()
+              .filter(one ->
+                  one.state() == State.RETAINED
+                      && one.firstId() == clone.firstId()
+                      && !one.ancestry().ancestors().isEmpty());
+      return Stream.concat(Stream.of(clone), replaced)
+          .filter(one -> one.ancestry().flattening())
+          .toList();
+    }
+
     /** Shows each new problem, because the copy waits for as long as one lasts. */
     private void await(FileSystems mds, long id) throws InterruptedException {
       Optional<String> shown = Optional.empty();
       while (true) {
-        SharedFileSystem now = VolumeCommand.call(mds.fileSystemById(id));
-        if (!now.ancestry().flattening()) {
+        SharedFileSystem now = VolumeCommand.call(mds.currentFileSystem(id));
+        if (now.id() != id) {
+          throw new KurveException(
+              ErrorCode.NOT_FOUND,
+              "file system " + name + " was rolled back before it was flattened",
+              "repeat the command");
+        }
+        List<SharedFileSystem> unfinished = unfinished(mds, now);
+        if (unfinished.isEmpty()) {
           return;
         }
         if (now.state() != State.READY) {
@@ -117,7 +146,10 @@ final class FsCloneCommands {
               "file system " + name + " was deleted before it was flattened",
               "see `kurve fs list`");
         }
-        Optional<String> problem = now.report().flatMap(Report::problem);
+        Optional<String> problem =
+            unfinished.stream()
+                .flatMap(one -> one.report().flatMap(Report::problem).stream())
+                .findFirst();
         if (!problem.equals(shown)) {
           problem.ifPresent(session.console()::progress);
           shown = problem;

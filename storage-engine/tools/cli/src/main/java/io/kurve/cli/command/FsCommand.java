@@ -66,6 +66,7 @@ public final class FsCommand {
         new FsBackupCommand(session),
         new RecoveryPointCommand(session),
         new FsImportCommand(session),
+        new FsPrefixesCommand(session),
         new FsSalvageCommand(session),
         new FsMountCommands.Mount(session),
         new FsMountCommands.Unmount(session),
