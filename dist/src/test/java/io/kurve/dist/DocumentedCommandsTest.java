@@ -84,7 +84,7 @@ final class DocumentedCommandsTest {
   @Test
   void thoseInTheStepsOfHowTosAreFound() throws IOException {
     assertThat(kurveCommands())
-        .contains("volume create data --size 1GiB", "playground logs chunkserver-2")
+        .contains("volume create data --size 256MiB", "playground logs chunkserver-2")
         .anyMatch(command -> command.startsWith("metadata export FILE"))
         .anyMatch(command -> command.matches("volume-host .* --host HOST +--run-dir .*"));
   }

@@ -164,15 +164,14 @@ public final class Chunkservers {
 
   /**
    * A local volume's path can't be changed, so all is made anew once the old volume is gone. A
-   * chunkserver that runs has the right disk open, and is left alone.
+   * chunkserver that runs has the right disk open, and is left alone, also if a user has deleted
+   * its volume.
    */
   private static boolean hasMoved(Owned owned, String name, String path) {
     return owned
         .named(PersistentVolume.class, Manifests.volumeName(name + "-0"))
-        .filter(volume ->
-            volume.isMarkedForDeletion()
-                || (!pathOf(volume.getSpec()).equals(path)
-                    && owned.named(Pod.class, name + "-0").filter(Pods::isRunning).isEmpty()))
+        .filter(volume -> volume.isMarkedForDeletion() || !pathOf(volume.getSpec()).equals(path))
+        .filter(_ -> owned.named(Pod.class, name + "-0").filter(Pods::isRunning).isEmpty())
         .isPresent();
   }
 

@@ -157,6 +157,13 @@ class DisksApiTest extends WorldFixture {
 
     assertThat(volume().getSpec().getLocal().getPath()).isEqualTo("/dev/disk/by-path/pci-2");
     assertThat(ready(world.disk(1, "pci-1")).message()).contains("online", "4Gi of it is unused");
+
+    world.owned().delete(volume());
+    world.reconciliation();
+    assertThat(world.owned().of(StatefulSet.class, PodRole.CHUNKSERVER))
+        .as("a running chunkserver whose PersistentVolume was deleted")
+        .singleElement()
+        .matches(set -> !set.isMarkedForDeletion());
     assertThat(world.engine.orders).containsExactly("format pci-1");
   }
 
