@@ -172,10 +172,12 @@ final class FileSystemRecoveryIT {
       write(mount, "file", 200_000);
       playground.json("fs", "unmount", mount.toString());
       playground.json("fs", "snapshot", "create", "web@a");
-      playground.json("fs", "backup", "create", "web@a", "--s3", data);
+      playground.kurveWith(variables, "fs", "backup", "create", "web@a", "--s3", data).ok();
       proxy.plan("PUT \\S+/probe ", FaultyS3.Fault.BUSY, 15);
 
-      playground.json("fs", "backup", "restore", "web@a", "copy", "--s3", data);
+      playground
+          .kurveWith(variables, "fs", "backup", "restore", "web@a", "copy", "--s3", data)
+          .ok();
 
       assertThat(playground.log("metaserver-1")).containsPattern("file system copy: .*503");
       assertHasFiles(playground, "copy", mount);
