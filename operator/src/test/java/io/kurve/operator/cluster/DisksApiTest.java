@@ -158,6 +158,7 @@ class DisksApiTest extends WorldFixture {
     assertThat(volume().getSpec().getLocal().getPath()).isEqualTo("/dev/disk/by-path/pci-2");
     assertThat(ready(world.disk(1, "pci-1")).message()).contains("online", "4Gi of it is unused");
 
+    world.kubernetesActs();
     world.owned().delete(volume());
     world.reconciliation();
     assertThat(world.owned().of(StatefulSet.class, PodRole.CHUNKSERVER))
