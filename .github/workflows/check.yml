@@ -51,7 +51,7 @@ jobs:
         with: {distribution: temurin, java-version: "25"}
       - uses: actions/setup-go@v6
         with: {go-version-file: e2e/tools/go.mod, cache: false}
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
       - run: build/lint-workflows
       - name: Test as root, for loop devices and mounts
@@ -61,7 +61,7 @@ jobs:
           sudo modprobe --all fuse loop
           if [ "$RUN" = ci ]; then set -- .ci/run; else set -- ./check part "$RUN"; fi
           sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CI=true "$@"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: reports-${{ matrix.run }}

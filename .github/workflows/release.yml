@@ -12,9 +12,21 @@ jobs:
   check:
     uses: ./.github/workflows/check.yml
 
+  check-arm64:
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with: {fetch-depth: 0, persist-credentials: false}
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: "25"}
+      - run: |
+          sudo modprobe --all fuse loop
+          sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" CI=true ./check quick
+
   # The Java runtime is made for the machine that builds it, so each architecture has its own runner.
   build:
-    needs: check
+    needs: [check, check-arm64]
     strategy:
       matrix:
         include:
@@ -38,12 +50,12 @@ jobs:
           echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}:$version" >>"$GITHUB_ENV"
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25"}
-      - uses: azure/setup-helm@v4
+      - uses: azure/setup-helm@v5
       - name: Package, with a chart that names the published image
         run: |
           sed -i "s|^imageRepository:.*|imageRepository: ${IMAGE%:*}|" charts/kurve/values.yaml
           build/package "$RUNNER_TEMP/release"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release-${{ matrix.arch }}
           path: ${{ runner.temp }}/release
@@ -69,7 +81,7 @@ jobs:
       GH_TOKEN: ${{ github.token }}
       GH_REPO: ${{ github.repository }}
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with: {pattern: release-*}
       - name: Publish one image for linux/amd64 and linux/arm64
         run: |
