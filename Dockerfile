@@ -3,8 +3,9 @@
 ARG MAVEN_IMAGE=maven:3.9-eclipse-temurin-25
 ARG JDK_IMAGE=eclipse-temurin:25-jdk
 ARG BASE_IMAGE=debian:12-slim
-# etcd upgrades one minor version at a time (ADR 068). build/etcd/go.mod has the same version.
-ARG ETCD_IMAGE=gcr.io/etcd-development/etcd:v3.5.36
+# etcd upgrades one minor version at a time (ADR 068). The go.mod in build/etcd and in build/etcd-3.5 has the same version.
+ARG ETCD_IMAGE=gcr.io/etcd-development/etcd:v3.6.17
+ARG PREVIOUS_ETCD_IMAGE=gcr.io/etcd-development/etcd:v3.5.36
 
 FROM ${MAVEN_IMAGE} AS jars
 WORKDIR /src
@@ -14,6 +15,8 @@ RUN mvn -B -ntp -Dmaven.test.skip=true -Dspotless.check.skip=true -Djacoco.skip=
     && chmod -R a+rX dist/src/image
 
 FROM ${ETCD_IMAGE} AS etcd
+
+FROM ${PREVIOUS_ETCD_IMAGE} AS previous-etcd
 
 FROM ${JDK_IMAGE} AS runtime
 COPY build/runtime /tmp/runtime
@@ -31,6 +34,7 @@ RUN apt-get update \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
 COPY --from=runtime /opt/java /opt/java
 COPY --from=etcd /usr/local/bin/etcd /usr/local/bin/etcdctl /usr/local/bin/
+COPY --from=previous-etcd /usr/local/bin/etcd /usr/local/bin/etcd-3.5
 COPY --from=jars /src/dist/src/image/ /usr/local/bin/
 COPY --from=classes /opt/kurve/ /opt/kurve/
 ENV PATH=/usr/local/bin:/opt/java/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8 MALLOC_ARENA_MAX=2

@@ -25,6 +25,7 @@ final class EtcdContainerTest {
 
   private String etcdctl = "exit 1";
   private String epoch = "";
+  private String etcdVersion = "";
 
   private record Ended(int exit, String output) {}
 
@@ -117,9 +118,20 @@ final class EtcdContainerTest {
   }
 
   @Test
-  void theTestsBuildTheVersionThatTheImageShips() throws IOException {
+  void aMemberRunsTheNewEtcdOnlyWhenToldAndThenForEver() throws Exception {
+    Files.createFile(Files.createDirectory(volume.resolve("e-0")).resolve("0.wal"));
+    assertThat(startOn("xfs").output()).startsWith("started 3.5");
+    for (String toldOrRestored : List.of("3.6", "")) {
+      etcdVersion = toldOrRestored;
+      assertThat(startOn("xfs").output()).startsWith("started 3.6");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"etcd", "etcd-3.5"})
+  void theTestsBuildTheVersionThatTheImageShips(String module) throws IOException {
     String version =
-        Files.readString(Path.of("../build/etcd/go.mod"))
+        Files.readString(Path.of("../build", module, "go.mod"))
             .replaceFirst("(?s).*go.etcd.io/etcd/server/v3 (v[0-9.]+).*", "$1");
 
     assertThat(Path.of("../Dockerfile")).content().contains("/etcd:" + version + "\n");
@@ -127,7 +139,8 @@ final class EtcdContainerTest {
 
   private Ended startOn(String fileSystem) throws IOException, InterruptedException {
     standIn("findmnt", "echo " + fileSystem);
-    standIn("etcd", "echo started \"$@\"");
+    standIn("etcd-3.5", "echo started 3.5 \"$@\"");
+    standIn("etcd", "echo started 3.6 \"$@\"");
     standIn("etcdctl", etcdctl);
     ProcessBuilder builder = new ProcessBuilder("src/image/kurve-etcd").redirectErrorStream(true);
     builder
@@ -142,6 +155,8 @@ final class EtcdContainerTest {
                 "true",
                 "KURVE_ETCD_EPOCH",
                 epoch,
+                "KURVE_ETCD_VERSION",
+                etcdVersion,
                 "KURVE_ETCD_PEERS",
                 peers,
                 "KURVE_ETCD_VOLUME",

@@ -44,8 +44,8 @@ final class ImageIT {
               inImage("KURVE_JAVA_FLAGS='-Xshare:on -Xlog:class+load' kurve " + role + " --help"))
           .contains("io.kurve.dist.Kurve source: shared objects file");
     }
-    assertThat(inImage("etcd --version; etcdctl version"))
-        .contains("etcd Version: 3.5.", "etcdctl version: 3.5.");
+    assertThat(inImage("etcd --version; etcd-3.5 --version; etcdctl version"))
+        .containsSubsequence("etcd Version: 3.6.", "etcd Version: 3.5.", "etcdctl version: 3.6.");
     assertThat(inImage("ls /opt/kurve/lib"))
         .contains("linux-x86_64.jar", "linux-aarch_64.jar", "zstd-jni-");
   }
