@@ -52,6 +52,12 @@ final class NodeChecks {
         checks.kubeletFolder(facts.kubeletFolder(), survey);
         checks.stateFolder(facts.stateFolder());
         checks.diskNames(facts.disks());
+        if (facts.sysfsReadOnly()) {
+          checks.add(
+              Problem.Code.NO_WRITE_BACK_LIMIT,
+              "/sys is read-only, as in kind, so a volume may stall while its node has a chunkserver and is short of memory",
+              "run `mount -o remount,rw /sys` on the node, and restart its volume host; or keep memory free");
+        }
       }
     }
     return List.copyOf(checks.problems);

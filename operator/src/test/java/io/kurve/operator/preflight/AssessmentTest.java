@@ -147,7 +147,8 @@ final class AssessmentTest {
                     Optional.of(folder("/data", 1)),
                     new Folder(
                         "/var/lib/kurve", "tmpfs", true, false, 0, 0, Optional.of("in memory")),
-                    List.of())));
+                    List.of(),
+                    true)));
     assertThat(codes(found))
         .contains(
             "KERNEL_TOO_OLD",
@@ -157,7 +158,8 @@ final class AssessmentTest {
             "STATE_FOLDER_UNUSABLE",
             "FILE_SYSTEM_MISSING",
             "LOW_MEMORY");
-    assertThat(TextReport.of(found)).contains("give all kubelets the same --root-dir");
+    assertThat(TextReport.of(found))
+        .contains("give all kubelets the same --root-dir", "remount,rw /sys");
     assertThat(found.exit()).isEqualTo(ExitCode.UNSUPPORTED);
   }
 

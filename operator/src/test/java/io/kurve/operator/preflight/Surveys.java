@@ -42,7 +42,8 @@ final class Surveys {
             new KernelModule("loop", ModuleState.LOADABLE)),
         Optional.of(folder(KUBELET, freeGib)),
         folder("/var/lib/kurve", freeGib),
-        List.of(disks));
+        List.of(disks),
+        false);
   }
 
   static NodeResult node(String name, FoundDisk... disks) {

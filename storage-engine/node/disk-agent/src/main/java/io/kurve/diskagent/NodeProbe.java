@@ -59,7 +59,11 @@ final class NodeProbe {
             new KernelModule("xfs", state("xfs", isListed("filesystems", "xfs"), installed))),
         kubeletFolder(podUid),
         folder(STATE_FOLDER),
-        disks);
+        disks,
+        mounts
+            .holding(Path.of("/sys/devices/virtual/bdi"))
+            .filter(MountTable.Mount::readOnly)
+            .isPresent());
   }
 
   private KernelModule driver(String name, String device, String installed) {

@@ -94,4 +94,11 @@ final class NodeProbeTest {
     assertThat(NodeFactsMessages.fromLog("a warning\n" + NodeFactsMessages.line(facts) + "\n"))
         .isEqualTo(facts);
   }
+
+  @Test
+  void aReadOnlySysfsIsReported() throws IOException {
+    assertThat(facts().sysfsReadOnly()).isFalse();
+    write("1/mountinfo", ROOT_MOUNT + "2 1 0:9 / /sys ro,nosuid - sysfs sysfs rw\n");
+    assertThat(NodeFactsMessages.fromLog(NodeFactsMessages.line(facts())).sysfsReadOnly()).isTrue();
+  }
 }

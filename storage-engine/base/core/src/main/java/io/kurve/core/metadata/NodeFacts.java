@@ -14,7 +14,8 @@ public record NodeFacts(
     List<KernelModule> modules,
     Optional<Folder> kubeletFolder,
     Folder stateFolder,
-    List<FoundDisk> disks) {
+    List<FoundDisk> disks,
+    boolean sysfsReadOnly) {
 
   public NodeFacts {
     modules = List.copyOf(modules);

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Keeps a device from filling the room that the kernel has for dirty pages of all devices
@@ -22,18 +24,19 @@ final class WriteBackShare {
 
   private static final String ALL = "100";
 
+  private final AtomicBoolean warned = new AtomicBoolean();
+
   /** From now on it has a share of its own, also while there is room. */
   void limit(String device) {
     try {
       set(device, "max_ratio", OURS);
       set(device, "strict_limit", "1");
     } catch (IOException e) {
-      LOG.warn(
-          "a file system on {} may stall while memory is short, if chunkservers run on this"
-              + " machine: its share of the dirty pages can't be limited (that needs Linux 6.2 and"
-              + " a writable /sys)",
-          device,
-          e);
+      LOG.atLevel(warned.getAndSet(true) ? Level.DEBUG : Level.WARN)
+          .log(
+              "the write-back of {} and of later devices can't be limited, so they may stall while this machine runs a chunkserver and is short of memory: {} — use Linux 6.2 or newer with a writable /sys, or keep memory free",
+              device,
+              e.toString());
     }
   }
 

@@ -25,6 +25,7 @@ public final class NodeFactsMessages {
   public static String line(NodeFacts facts) {
     NodeFactsRecord.Builder message =
         NodeFactsRecord.newBuilder()
+            .setSysfsReadOnly(facts.sysfsReadOnly())
             .setStateFolder(encode(facts.stateFolder()))
             .setDisks(DiskMessages.disks(facts.disks()));
     facts.kubeletFolder().ifPresent(folder -> message.setKubeletFolder(encode(folder)));
@@ -57,7 +58,8 @@ public final class NodeFactsMessages {
               ? Optional.of(decode(message.getKubeletFolder()))
               : Optional.empty(),
           decode(message.getStateFolder()),
-          DiskMessages.disks(message.getDisks()));
+          DiskMessages.disks(message.getDisks()),
+          message.getSysfsReadOnly());
     } catch (InvalidProtocolBufferException | KurveException e) {
       throw new IllegalArgumentException("the result in the log is damaged", e);
     }
