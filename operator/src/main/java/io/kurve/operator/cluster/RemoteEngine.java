@@ -15,31 +15,23 @@ import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.core.security.TlsStatus;
 import io.kurve.fsprotocol.net.MetaserverAccess;
-import io.kurve.protocol.control.DiskAgentClient;
 import io.kurve.protocol.control.MdsClient;
-import io.kurve.protocol.control.MdsClientConfig;
-import io.kurve.protocol.handshake.Identity;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Over the control plane. Its calls are short: a pass must not hang on what is away. */
 final class RemoteEngine implements Engine {
 
-  private static final Duration AWAY = Duration.ofSeconds(2);
-  private static final Duration AGENT = Duration.ofSeconds(5);
-
-  private final Identity self;
+  private final SharedConnections connections;
   private final MdsClient mds;
   private final MetaserverAccess metaservers;
-  private final Map<HostAndPort, DiskAgentClient> agents = new HashMap<>();
+  private final AtomicBoolean closed = new AtomicBoolean();
 
-  RemoteEngine(List<HostAndPort> addresses, Identity self) {
-    this.self = self;
-    this.mds = new MdsClient(addresses, self, MdsClientConfig.defaults().withAwayTimeout(AWAY));
-    this.metaservers = new MetaserverAccess(self, mds.fileSystems()::locate);
+  RemoteEngine(SharedConnections connections) {
+    this.connections = connections;
+    this.mds = connections.mds();
+    this.metaservers = new MetaserverAccess(connections.identity(), mds.fileSystems()::locate);
+    connections.retain();
   }
 
   @Override
@@ -104,13 +96,14 @@ final class RemoteEngine implements Engine {
 
   @Override
   public DiskAgent agent(HostAndPort address) {
-    return agents.computeIfAbsent(address, _ -> new DiskAgentClient(address, self, AGENT));
+    return connections.agent(address);
   }
 
   @Override
   public void close() {
-    metaservers.close();
-    mds.close();
-    agents.values().forEach(DiskAgentClient::close);
+    if (!closed.getAndSet(true)) {
+      metaservers.close();
+      connections.release();
+    }
   }
 }

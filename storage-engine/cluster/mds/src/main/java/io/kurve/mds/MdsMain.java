@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -74,7 +75,9 @@ public final class MdsMain {
     CollectorRegistry registry = new CollectorRegistry();
     DefaultExports.register(registry);
     registry.register(new TlsMetrics(self::tlsState));
-    MetastoreOpening opening = new MetastoreOpening(arguments.metastore(), arguments.cluster());
+    // On a busy machine, a new JVM would only be slower.
+    MetastoreOpening opening =
+        new MetastoreOpening(arguments.metastore(), arguments.cluster(), Duration.ofMinutes(2));
     MetaStore store = opening.open(faults);
     Optional<DiskRecoveryOrder> fromDisks =
         arguments

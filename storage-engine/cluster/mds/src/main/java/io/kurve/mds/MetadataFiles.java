@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
@@ -101,7 +102,8 @@ public final class MetadataFiles {
   /** As {@link #exportTo}, but not to a file. */
   public static Export export(List<String> store) throws IOException {
     MdsArguments.ClusterStore wanted = MdsArguments.store(store);
-    MetastoreOpening opening = new MetastoreOpening(wanted.metastore(), wanted.cluster());
+    MetastoreOpening opening =
+        new MetastoreOpening(wanted.metastore(), wanted.cluster(), Duration.ZERO);
     Path folder = Files.createTempDirectory("kurve-metadata");
     try (ThreadEventLoop loop = new ThreadEventLoop("metadata", FAULTS).start();
         MetaStore opened = opening.openToRead(folder, FAULTS)) {
@@ -146,7 +148,7 @@ public final class MetadataFiles {
           source + " belongs to cluster " + cluster + ", not " + wanted.cluster(),
           "name the cluster's own file");
     }
-    MetastoreOpening opening = new MetastoreOpening(wanted.metastore(), cluster);
+    MetastoreOpening opening = new MetastoreOpening(wanted.metastore(), cluster, Duration.ZERO);
     try (MetaStore opened = opening.open(FAULTS)) {
       // The import is not repeated, so its first call must not be the one that connects.
       var _ = opening.patiently(() -> ClusterBootstrap.find(opened));

@@ -51,8 +51,13 @@ final class MetastoreOpening {
 
   private final MdsArguments.Metastore metastore;
   private final ClusterId cluster;
+  private final Duration patience;
 
-  MetastoreOpening(MdsArguments.Metastore metastore, ClusterId cluster) {
+  /**
+   * @param patience how long calls that time out are repeated beyond the usual tries
+   */
+  MetastoreOpening(MdsArguments.Metastore metastore, ClusterId cluster, Duration patience) {
+    this.patience = patience;
     this.metastore = metastore;
     this.cluster = cluster;
   }
@@ -168,7 +173,10 @@ final class MetastoreOpening {
 
   /** Retries while the store may still be starting. */
   <T> T patiently(Supplier<CompletionStage<T>> call) {
-    for (int tries = 1; ; tries++) {
+    long patientUntil = System.nanoTime() + patience.toNanos();
+    int tries = 0;
+    while (true) {
+      long sentAt = System.nanoTime();
       try {
         return call.get().toCompletableFuture().join();
       } catch (CompletionException failed) {
@@ -177,7 +185,9 @@ final class MetastoreOpening {
         }
         boolean again =
             known.code() == ErrorCode.UNAVAILABLE || known.code() == ErrorCode.UNKNOWN_OUTCOME;
-        if (!again || tries == TRIES) {
+        boolean onlySlow =
+            System.nanoTime() - sentAt >= CALL_TIMEOUT.toNanos() && sentAt - patientUntil < 0;
+        if (!again || (!onlySlow && ++tries == TRIES)) {
           throw known;
         }
         LOG.info("{} does not respond yet: {}", metastore.shown(), known.text());

@@ -269,6 +269,29 @@ class FileSystemsTest {
   }
 
   @Test
+  void aMetaserverThatKeepsComingBackLateGetsMoreTimeUntilItIsPunctual() {
+    create("home");
+    AssignmentId before = first.assignments.getFirst().id();
+    pauseFirst();
+    pauseFirst();
+    FakeMetaserver second = new FakeMetaserver(cluster, "m-2");
+
+    pauseFirst();
+    assertThat(first.assignments).map(one -> one.id()).containsExactly(before);
+
+    cluster.run(Duration.ofSeconds(35));
+    pauseFirst();
+    assertThat(second.assignments).hasSize(1);
+  }
+
+  private void pauseFirst() {
+    first.paused = true;
+    cluster.run(Duration.ofSeconds(6));
+    first.paused = false;
+    cluster.run(Duration.ofSeconds(2));
+  }
+
+  @Test
   void aNewLeaderGivesMetaserversTimeToFindIt() {
     create("home");
     AssignmentId before = first.assignments.getFirst().id();

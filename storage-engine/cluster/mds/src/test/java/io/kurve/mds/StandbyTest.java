@@ -20,7 +20,9 @@ import io.kurve.testkit.metastore.InMemoryMetaStore.CommitFault;
 import io.kurve.testkit.security.FakeMasterKeys;
 import io.kurve.testkit.time.SeededRandom;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -119,6 +121,28 @@ class StandbyTest {
             .await(standby.services().volumes().list().handle((list, failure) -> failure == null))
             .booleanValue());
     assertThat(Duration.ofNanos(cluster.loop.nanoTime() - begin)).isLessThan(Duration.ofSeconds(8));
+  }
+
+  @Test
+  void aSlowStoreCausesFewElectionsAndAKilledLeaderIsSoonReplacedAfterwards() {
+    Mds first = cluster.mds;
+    cluster.mds = standby;
+    cluster.await(first.stop());
+    Set<Long> terms = new HashSet<>();
+    for (int i = 0; i < 12; i++) {
+      session.cutOff(true);
+      cluster.run(Duration.ofSeconds(4));
+      session.cutOff(false);
+      cluster.run(Duration.ofSeconds(2));
+      terms.add(cluster.await(session.leader(Keys.ELECTION)).orElseThrow().createRevision());
+    }
+    assertThat(terms).hasSizeLessThanOrEqualTo(3);
+
+    cluster.run(Duration.ofSeconds(35));
+    assertThat(standby.notReady()).isEmpty();
+    session.cutOff(true);
+    cluster.run(Duration.ofSeconds(4));
+    assertThat(cluster.await(cluster.store.connect().leader(Keys.ELECTION))).isEmpty();
   }
 
   /** As one of an older version, which can't read what a newer one has written. */

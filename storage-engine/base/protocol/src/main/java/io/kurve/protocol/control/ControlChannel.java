@@ -40,6 +40,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -169,7 +170,7 @@ final class ControlChannel implements AutoCloseable {
         .usePlaintext()
         .maxInboundMessageSize(ControlServer.MAX_MESSAGE_BYTES)
         .keepAliveTime(10, TimeUnit.SECONDS)
-        .keepAliveTimeout(5, TimeUnit.SECONDS);
+        .keepAliveTimeout(15, TimeUnit.SECONDS);
   }
 
   <A, B> CompletableFuture<B> call(MethodDescriptor<A, B> method, A request, Deadline deadline) {
@@ -193,12 +194,19 @@ final class ControlChannel implements AutoCloseable {
       Deadline deadline,
       Span span,
       int number) {
-    CompletableFuture<Channel> open = session(dialled, deadline);
+    CompletableFuture<Channel> session = session(dialled);
+    // A slow handshake goes on for the next call.
+    CompletableFuture<Channel> open =
+        session.isDone()
+            ? session
+            : session
+                .copy()
+                .orTimeout(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS);
     return open.thenCompose(
             with -> unary(continuing(span, withTlsReport(with)), method, request, deadline))
         .exceptionallyCompose(thrown -> {
           if (number < HANDSHAKES_PER_CALL && isSessionLost(thrown)) {
-            forget(dialled, open);
+            forget(dialled, session);
             return attempt(dialled, method, request, deadline, span, number + 1);
           }
           // A call that has left may have been applied, whatever became of later connections.
@@ -241,6 +249,11 @@ final class ControlChannel implements AutoCloseable {
     Throwable cause = cause(thrown);
     return switch (cause) {
       case KurveException known -> known;
+      case TimeoutException _ ->
+          Failures.fromStatus(
+              Status.DEADLINE_EXCEEDED.withDescription("no answer to the handshake in time"),
+              null,
+              server);
       case StatusRuntimeException status ->
           Failures.fromStatus(status.getStatus(), status.getTrailers(), server);
       case null, default ->
@@ -256,9 +269,9 @@ final class ControlChannel implements AutoCloseable {
     return thrown instanceof CompletionException ? thrown.getCause() : thrown;
   }
 
-  private synchronized CompletableFuture<Channel> session(Dialled dialled, Deadline deadline) {
+  private synchronized CompletableFuture<Channel> session(Dialled dialled) {
     if (dialled.session == null || dialled.session.isCompletedExceptionally()) {
-      dialled.session = handshake(dialled, deadline);
+      dialled.session = handshake(dialled);
     }
     return dialled.session;
   }
@@ -269,9 +282,9 @@ final class ControlChannel implements AutoCloseable {
     }
   }
 
-  private CompletableFuture<Channel> handshake(Dialled dialled, Deadline ofCall) {
+  private CompletableFuture<Channel> handshake(Dialled dialled) {
     Channel channel = dialled.channel;
-    Deadline deadline = ofCall.minimum(Deadline.after(HANDSHAKE_SECONDS, TimeUnit.SECONDS));
+    Deadline deadline = Deadline.after(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
     ClientHandshake handshake =
         new ClientHandshake(self, target, server, dialled.transport.isTls());
     return unary(channel, SessionGrpc.getOpenMethod(), handshake.hello(), deadline)

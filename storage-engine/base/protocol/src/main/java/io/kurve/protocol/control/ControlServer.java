@@ -190,7 +190,7 @@ public final class ControlServer implements AutoCloseable {
         .keepAliveTime(30, TimeUnit.SECONDS)
         // Who connects and says nothing, or makes no call any more, is not kept: the next call
         // connects anew and begins with a handshake.
-        .handshakeTimeout(10, TimeUnit.SECONDS)
+        .handshakeTimeout(30, TimeUnit.SECONDS)
         .maxConnectionIdle(1, TimeUnit.MINUTES);
   }
 

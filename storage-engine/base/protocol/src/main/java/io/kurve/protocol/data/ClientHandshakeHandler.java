@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Drives {@link ClientHandshake} with frames, then tells the link how it went. */
 final class ClientHandshakeHandler extends SimpleChannelInboundHandler<Frame> {
+  private static final int MAX_DEADLINES = 10;
+
   private final FrameConnection connection;
   private final Link link;
   private final Link.Target target;
@@ -30,6 +32,7 @@ final class ClientHandshakeHandler extends SimpleChannelInboundHandler<Frame> {
   private final int deadlineMillis;
   private @Nullable Future<?> deadline;
   private boolean told;
+  private int missedDeadlines;
 
   ClientHandshakeHandler(
       FrameConnection connection,
@@ -52,10 +55,8 @@ final class ClientHandshakeHandler extends SimpleChannelInboundHandler<Frame> {
     deadline =
         context
             .executor()
-            .schedule(
-                () -> fail(unavailable("does not answer the handshake")),
-                deadlineMillis,
-                TimeUnit.MILLISECONDS);
+            .scheduleWithFixedDelay(
+                this::overdue, deadlineMillis, deadlineMillis, TimeUnit.MILLISECONDS);
     connection.send(Frame.of(FrameType.HELLO, 0, handshake.hello().toByteArray()));
     context.fireChannelActive();
   }
@@ -107,6 +108,19 @@ final class ClientHandshakeHandler extends SimpleChannelInboundHandler<Frame> {
           CALL_REQUEST,
           CALL_REPLY ->
           throw unavailable("sends a " + frame.type() + " in the handshake");
+    }
+  }
+
+  /**
+   * On a busy machine, a new handshake would be no quicker. So only the waiting requests give up at
+   * first.
+   */
+  private void overdue() {
+    KurveException why = unavailable("does not answer the handshake");
+    if (++missedDeadlines == MAX_DEADLINES) {
+      fail(why);
+    } else if (!told) {
+      link.handshakeIsOverdue(why);
     }
   }
 

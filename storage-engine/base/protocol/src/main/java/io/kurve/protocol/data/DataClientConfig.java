@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * @param maxInFlight requests on one connection, those that wait for it to open included; more are
  *     OVERLOAD
- * @param connectTime for connection and handshake together
+ * @param connectTime how long requests wait for the connection, and again for its handshake
  * @param firstBackOff after a failed attempt; doubles up to {@code longestBackOff}, each time with
  *     jitter from half to one and a half
  * @param silenceTime a connection from which nothing came for it is pinged; after three it is lost

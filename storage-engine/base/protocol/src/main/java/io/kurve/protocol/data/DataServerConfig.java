@@ -20,7 +20,7 @@ public record DataServerConfig(
   /** On the given address, with limits that suit a chunkserver. */
   public static DataServerConfig on(HostAndPort bind) {
     return new DataServerConfig(
-        bind, 1, 1024, 1024, 64L << 20, Duration.ofSeconds(5), Duration.ofSeconds(60));
+        bind, 1, 1024, 1024, 64L << 20, Duration.ofSeconds(30), Duration.ofSeconds(60));
   }
 
   public DataServerConfig withThreads(int count) {

@@ -312,6 +312,12 @@ final class Link {
     }
   }
 
+  void handshakeIsOverdue(KurveException why) {
+    if (state == State.CONNECTING) {
+      failAll(why);
+    }
+  }
+
   /** The handshake is done. */
   LinkHandler opened(
       FrameConnection made,

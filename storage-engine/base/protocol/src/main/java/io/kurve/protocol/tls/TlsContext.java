@@ -132,6 +132,8 @@ final class TlsContext {
     SslHandler handler = context.newHandler(allocator);
     // By default, closing a connection to a dead peer would keep its requests waiting for 3 s.
     handler.setCloseNotifyFlushTimeoutMillis(100);
+    // A new JVM on a busy machine can need more than the default of 10 s.
+    handler.setHandshakeTimeoutMillis(30_000);
     return handler;
   }
 

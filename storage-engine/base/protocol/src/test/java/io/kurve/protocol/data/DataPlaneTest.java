@@ -12,6 +12,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.unit.Geometry;
+import io.kurve.testkit.network.SlowRelay;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -372,5 +373,25 @@ class DataPlaneTest {
       best = Math.min(best, nanos[nanos.length / 2]);
     }
     System.out.printf("4 KiB write and its reply, p50 of the best round: %d us%n", best / 1000);
+  }
+
+  @Test
+  void aHandshakeMayTakeLongerThanItsRequestsWait() throws Exception {
+    DataServer server =
+        plane.server((request, responder) -> responder.reply(DataPlane.echo(request)));
+    Duration connectTime = Duration.ofMillis(500);
+    DataClient client =
+        plane.client(
+            plane.client(),
+            new DataClientConfig(
+                1, 16, connectTime, connectTime, connectTime, Duration.ofSeconds(5)));
+    DataRequest read = request(new DataRequest.Read(0, blocks(1)));
+    try (SlowRelay relay = new SlowRelay(server.address().port(), connectTime.multipliedBy(2))) {
+      DataReply reply = call(client, relay.address(), read);
+      for (int i = 0; i < 9 && reply instanceof DataReply.Failed; i++) {
+        reply = call(client, relay.address(), read);
+      }
+      assertThat(reply).isInstanceOf(DataReply.Data.class);
+    }
   }
 }

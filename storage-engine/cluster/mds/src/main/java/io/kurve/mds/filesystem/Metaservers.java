@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** What this leader has heard from metaservers, on its monotonic clock. Nothing here is stored. */
 final class Metaservers {
@@ -19,14 +20,39 @@ final class Metaservers {
 
   private static final Duration FORGET_AFTER = Duration.ofMinutes(10);
 
+  /**
+   * For a metaserver that keeps coming back late. It is only slow, and each failover would add to
+   * the load.
+   */
+  private static final Duration FAILOVER_WHEN_SLOW = Duration.ofSeconds(15);
+
+  private static final int CALM_HEARTBEATS = 60;
+
   private final EventLoop loop;
   private final Map<String, Heard> heard = new TreeMap<>();
   private long listeningSinceNanos;
 
   /**
    * @param count of the metaserver's heartbeats
+   * @param late the numbers of the recent heartbeats that came after the time for a failover
    */
-  record Heard(Heartbeat last, long atNanos, long count) {}
+  record Heard(Heartbeat last, long atNanos, long count, List<Long> late) {
+    private Heard followedBy(Heartbeat next, long nowNanos) {
+      boolean isLate = nowNanos - atNanos >= MetaserverRegistry.FAILOVER_AFTER.toNanos();
+      return new Heard(
+          next,
+          nowNanos,
+          count + 1,
+          Stream.concat(
+                  late.stream().filter(number -> count - number < CALM_HEARTBEATS),
+                  isLate ? Stream.of(count + 1) : Stream.empty())
+              .toList());
+    }
+
+    private Duration failoverAfter() {
+      return late.size() > 1 ? FAILOVER_WHEN_SLOW : MetaserverRegistry.FAILOVER_AFTER;
+    }
+  }
 
   Metaservers(EventLoop loop) {
     this.loop = loop;
@@ -42,12 +68,12 @@ final class Metaservers {
     heard.values().removeIf(known -> since(known.atNanos()).compareTo(FORGET_AFTER) > 0);
     heard.merge(
         heartbeat.metaserver().name(),
-        new Heard(heartbeat, loop.nanoTime(), 1),
+        new Heard(heartbeat, loop.nanoTime(), 1, List.of()),
         // A heartbeat from before the stop may arrive late.
         (before, now) ->
             before.last().stopping() && !heartbeat.stopping()
                 ? before
-                : new Heard(heartbeat, now.atNanos(), before.count() + 1));
+                : before.followedBy(heartbeat, now.atNanos()));
   }
 
   Optional<Heard> heard(String name) {
@@ -61,7 +87,7 @@ final class Metaservers {
   boolean isUnresponsive(String name) {
     return !isStarting()
         && heard(name)
-            .map(known -> since(known.atNanos()).compareTo(MetaserverRegistry.FAILOVER_AFTER) >= 0)
+            .map(known -> since(known.atNanos()).compareTo(known.failoverAfter()) >= 0)
             .orElse(true);
   }
 

@@ -29,9 +29,18 @@ import org.slf4j.LoggerFactory;
  *
  * The store counts from when the keep-alive arrives, this clock from when it was sent, so this one
  * always ends first, also when the process was stopped in between.
+ *
+ * <p>On a busy machine, each election makes the next keep-alive later still. A candidate whose
+ * leases keep lapsing therefore asks for longer ones. Once the store has been quick for a while,
+ * the candidate stands again with the usual lease, so that a dead leader is soon replaced.
  */
 public final class Election {
   private static final Logger LOG = LoggerFactory.getLogger(Election.class);
+
+  private static final int MAX_LEASE_DOUBLINGS = 2;
+
+  /** Of ten usual leases. */
+  private static final int CALM_KEEP_ALIVES = 40;
 
   private final EventLoop loop;
   private final MetaStore store;
@@ -43,6 +52,9 @@ public final class Election {
   private MetaStore.@Nullable Leadership leadership;
   private long validUntilNanos;
   private int round;
+  private int lapses;
+  private int timelyKeepAlives;
+  private long renewedAtNanos;
   private boolean closed;
   private CompletionStage<?> revoked = CompletableFuture.completedFuture(true);
 
@@ -77,9 +89,10 @@ public final class Election {
   public void start() {
     int mine = ++round;
     long askedAt = loop.nanoTime();
+    Duration timeToLive = timeToLive();
     var _ =
         store
-            .grantLease(timings.leaderTimeToLive())
+            .grantLease(timeToLive)
             .whenComplete((granted, failure) ->
                 loop.execute(() -> {
                   if (mine != round) {
@@ -90,7 +103,7 @@ public final class Election {
                     startLater("no lease: " + failure);
                   } else {
                     lease = granted;
-                    extend(askedAt, timings.leaderTimeToLive());
+                    extend(askedAt, timeToLive);
                     stand(mine, granted);
                     keepAliveLater(mine, granted);
                   }
@@ -188,7 +201,7 @@ public final class Election {
 
   private void keepAlive(int mine, LeaseId granted) {
     if (loop.nanoTime() - validUntilNanos >= 0) {
-      startLater("no keep-alive was answered in time");
+      lapse("no keep-alive was answered in time");
       return;
     }
     long sentAt = loop.nanoTime();
@@ -209,13 +222,38 @@ public final class Election {
     if (left == null) {
       LOG.warn("a keep-alive of the leader's lease failed: {}", String.valueOf(failure));
     } else if (left.isEmpty()) {
-      startLater("the leader's lease is gone");
+      lapse("the leader's lease is gone");
     } else {
+      boolean timely =
+          loop.nanoTime() - renewedAtNanos
+              < timings.leaderTimeToLive().minus(timings.leaderMargin()).toNanos();
+      timelyKeepAlives = timely ? timelyKeepAlives + 1 : 0;
       extend(sentAt, left.get());
+      if (timelyKeepAlives == CALM_KEEP_ALIVES) {
+        boolean lengthened = !timeToLive().equals(timings.leaderTimeToLive());
+        lapses = 0;
+        if (lengthened) {
+          startLater("the metadata store is quick again, so the longer lease is given back");
+        }
+      }
     }
   }
 
+  /** A single lapse, as after an outage of the store, changes nothing. */
+  private Duration timeToLive() {
+    return timings
+        .leaderTimeToLive()
+        .multipliedBy(1L << Math.clamp(lapses - 1L, 0, MAX_LEASE_DOUBLINGS));
+  }
+
+  private void lapse(String why) {
+    lapses++;
+    timelyKeepAlives = 0;
+    startLater(why);
+  }
+
   private void extend(long sentAt, Duration timeToLive) {
+    renewedAtNanos = sentAt;
     validUntilNanos = sentAt + timeToLive.minus(timings.leaderMargin()).toNanos();
   }
 

@@ -19,10 +19,13 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -48,9 +51,8 @@ import org.slf4j.LoggerFactory;
  * The new client resolves the name, connects and logs in at once, whereas the old client would wait
  * for gRPC's reconnect backoff, which grows to two minutes and which jetcd cannot reset.
  *
- * <p>On a busy machine, a TLS handshake can take longer than a call may. Replacing the client after
- * every timeout would then never let a handshake finish, so after a round of timeouts each new
- * client gets more time than the last.
+ * <p>On a busy machine, a TLS handshake can take longer than a call may. A timeout therefore sends
+ * later calls to the next member, but keeps the client for its next turn.
  */
 final class EtcdMembers implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EtcdMembers.class);
@@ -64,10 +66,10 @@ final class EtcdMembers implements AutoCloseable {
       Set.of(Status.Code.UNAVAILABLE, Status.Code.UNKNOWN);
 
   /** A single address may be a load balancer, behind which one member is unresponsive. */
-  private static final int MIN_TIMEOUTS_PER_ROUND = 3;
+  private static final int MIN_CONNECTIONS = 3;
 
-  /** Also the longest that an unresponsive member can delay recovery from an outage of all. */
-  private static final int MAX_CALL_TIMEOUTS_TO_CONNECT = 6;
+  /** A client that has only had timeouts for this many call deadlines is replaced. */
+  private static final int MAX_UNANSWERED_DEADLINES = 20;
 
   /** Never shut down: it has no idle threads, and calls that close() ends must still complete. */
   private final ExecutorService threads =
@@ -81,18 +83,18 @@ final class EtcdMembers implements AutoCloseable {
   private Connection current;
   private boolean closed;
 
-  /** How many connections have been replaced for a timeout since the last response. */
-  private int timeouts;
+  /** The connections that take turns, by their place in the round. */
+  private final Map<Integer, Connection> kept = new HashMap<>();
 
   /** A client of one member. A replaced client stays open until its last call or watch ends. */
   static final class Connection {
-    private final int member;
+    private final int place;
     private final Client client;
-    private final long createdAtNanos = System.nanoTime();
+    private OptionalLong unansweredSinceNanos = OptionalLong.empty();
     private int users;
 
-    private Connection(int member, Client client) {
-      this.member = member;
+    private Connection(int place, Client client) {
+      this.place = place;
       this.client = client;
     }
 
@@ -151,12 +153,13 @@ final class EtcdMembers implements AutoCloseable {
     return (JdkSslContext) context.build();
   }
 
-  private Connection connect(int member) {
-    Client client = settings.copy().target(targets.get(member)).build();
+  private Connection connect(int place) {
+    Client client = settings.copy().target(targets.get(place % targets.size())).build();
     // Creates the channel, without connecting. jetcd would otherwise create it on first use, even
     // after close(), and then never shut it down.
     var _ = client.getKVClient();
-    Connection connection = new Connection(member, client);
+    Connection connection = new Connection(place, client);
+    kept.put(place, connection);
     open.add(connection);
     return connection;
   }
@@ -179,7 +182,8 @@ final class EtcdMembers implements AutoCloseable {
             thrown -> {
               Status status = status(thrown);
               if (mayLogInAgain && isTokenRefused(status)) {
-                replace(connection, connection.member);
+                discard(connection);
+                moveOn(connection, connection.place);
                 return send(request, deadline, false);
               }
               if (isTimeout(thrown)) {
@@ -187,13 +191,12 @@ final class EtcdMembers implements AutoCloseable {
               } else if (MEMBER_FAILED.contains(status.getCode())) {
                 failOver(connection);
               }
-              return CompletableFuture.failedFuture(
-                  failure(status, access.members().get(connection.member)));
+              return CompletableFuture.failedFuture(failure(status, memberAt(connection.place)));
             },
             threads)
         .whenComplete((_, thrown) -> {
           if (thrown == null) {
-            responded();
+            responded(connection);
           }
           release(connection);
         });
@@ -250,46 +253,56 @@ final class EtcdMembers implements AutoCloseable {
   void release(Connection connection) {
     synchronized (this) {
       connection.users--;
-      if (connection.users > 0 || connection.equals(current) || !open.remove(connection)) {
+      if (connection.users > 0
+          || connection.equals(current)
+          || kept.containsValue(connection)
+          || !open.remove(connection)) {
         return;
       }
     }
     connection.client.close();
   }
 
-  private synchronized void responded() {
-    timeouts = 0;
+  private synchronized void responded(Connection connection) {
+    connection.unansweredSinceNanos = OptionalLong.empty();
   }
 
-  /** As {@link #failOver}, unless the connection may still be in a slow handshake. */
+  /** As {@link #failOver}, but keeps a connection that may only be slow. */
   synchronized void timedOut(Connection connection) {
-    int round = Math.max(MIN_TIMEOUTS_PER_ROUND, targets.size());
-    int allowed = Math.clamp(2L * (timeouts - round + 1), 0, MAX_CALL_TIMEOUTS_TO_CONNECT);
-    long ageNanos = System.nanoTime() - connection.createdAtNanos;
-    if (connection.equals(current) && ageNanos >= access.callTimeout().toNanos() * allowed) {
-      timeouts++;
-      failOver(connection);
+    long now = System.nanoTime();
+    long since = connection.unansweredSinceNanos.orElse(now);
+    connection.unansweredSinceNanos = OptionalLong.of(since);
+    if (now - since >= access.callTimeout().toNanos() * MAX_UNANSWERED_DEADLINES) {
+      discard(connection);
     }
+    moveOn(connection, connection.place + 1);
   }
 
   /** Sends later calls to the next member. The caller has not yet released the connection. */
-  void failOver(Connection failed) {
-    int next = (failed.member + 1) % targets.size();
-    if (replace(failed, next) && next != failed.member) {
+  synchronized void failOver(Connection failed) {
+    discard(failed);
+    moveOn(failed, failed.place + 1);
+  }
+
+  private synchronized void discard(Connection connection) {
+    kept.remove(connection.place, connection);
+  }
+
+  /** Of several calls that fail on the same connection, only the first moves on. */
+  private synchronized void moveOn(Connection failed, int next) {
+    if (closed || !failed.equals(current)) {
+      return;
+    }
+    int place = next % (targets.size() == 1 ? MIN_CONNECTIONS : targets.size());
+    current = Objects.requireNonNullElseGet(kept.get(place), () -> connect(place));
+    if (!memberAt(place).equals(memberAt(failed.place))) {
       LOG.warn(
-          "etcd at {} does not respond; switching to {}",
-          access.members().get(failed.member),
-          access.members().get(next));
+          "etcd at {} does not respond; switching to {}", memberAt(failed.place), memberAt(place));
     }
   }
 
-  /** Of several calls that fail on the same connection, only the first replaces it. */
-  private synchronized boolean replace(Connection failed, int member) {
-    if (closed || !failed.equals(current)) {
-      return false;
-    }
-    current = connect(member);
-    return true;
+  private HostAndPort memberAt(int place) {
+    return access.members().get(place % targets.size());
   }
 
   /** Runs the task on a new thread, also after close(). */

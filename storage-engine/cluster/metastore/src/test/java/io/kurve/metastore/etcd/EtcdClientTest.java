@@ -121,6 +121,20 @@ final class EtcdClientTest {
     assertThat(respondsEventually(store)).isTrue();
   }
 
+  @Test
+  void timeoutsBetweenAnswersOpenNoFurtherConnections() throws Exception {
+    ScriptedEtcd etcd = scripted();
+    MetaStore store = store(LOGIN, etcd.address(), etcd.address());
+
+    for (int i = 0; i < 8; i++) {
+      etcd.failNextTransaction(Status.DEADLINE_EXCEEDED);
+      assertThat(put(store, "a")).isInstanceOf(Outcome.Unknown.class);
+      assertThat(put(store, "b")).isInstanceOf(Outcome.Applied.class);
+    }
+
+    assertThat(etcd.logins).as("each connection logs in once").hasValue(2);
+  }
+
   private HostAndPort delayed(ScriptedEtcd etcd, Duration delay) throws Exception {
     SlowRelay relay = new SlowRelay(etcd.address().port(), delay);
     open.add(relay);

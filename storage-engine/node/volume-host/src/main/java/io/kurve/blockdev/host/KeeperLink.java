@@ -39,7 +39,7 @@ final class KeeperLink implements Keeping {
   private static final Logger LOG = LoggerFactory.getLogger(KeeperLink.class);
 
   /** After a reboot the keeper starts beside all else of its node. */
-  private static final Duration CONNECT = Duration.ofMinutes(1);
+  private static final Duration CONNECT = Duration.ofMinutes(5);
 
   private static final Duration ANSWER = Duration.ofSeconds(5);
   private static final Duration PAUSE = Duration.ofMillis(100);
