@@ -3,6 +3,7 @@ package io.kurve.cli.command;
 import io.kurve.diagnosis.why.Explanation;
 import io.kurve.diagnosis.why.Why;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -46,8 +47,8 @@ public final class WhyCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     Explanation found =
         subject == null
-            ? Why.everything(System.in, kurveNamespace)
-            : Why.about(subject, namespace, System.in, kurveNamespace);
+            ? Why.everything(System.in, kurveNamespace, Instant.now())
+            : Why.about(subject, namespace, System.in, kurveNamespace, Instant.now());
     session
         .console()
         .result(

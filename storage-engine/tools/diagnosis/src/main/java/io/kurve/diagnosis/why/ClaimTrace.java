@@ -38,7 +38,7 @@ final class ClaimTrace {
         inventory
             .all("Pod")
             .filter(pod -> pod.namespace().equals(claim.namespace()))
-            .filter(pod -> !pod.text("/status/phase").matches("Succeeded|Failed"))
+            .filter(pod -> !pod.hasEnded())
             .filter(pod -> claimsOf(pod).anyMatch(claim.name()::equals))
             .toList();
   }
@@ -142,7 +142,7 @@ final class ClaimTrace {
     }
     if (claim.list("/status/conditions").findAny().isPresent()) {
       inventory
-          .warning(claim, "VolumeResizeFailed")
+          .latestEvent(claim, "VolumeResizeFailed")
           .ifPresent(event ->
               problems.add(
                   Cause.ofEvent(event, remedy(event.text("/message")))
@@ -276,14 +276,15 @@ final class ClaimTrace {
             && claim.list("/spec/accessModes").noneMatch(mode -> mode.text("").endsWith("Many"));
     String describe = pod.kubectl("describe pod " + pod.name());
     (pod.node().isEmpty()
-            ? inventory.warning(pod, "FailedScheduling")
-            : inventory.warning(pod, "FailedAttachVolume", "FailedMount", "FailedMapVolume"))
+            ? inventory.latestEvent(pod, "FailedScheduling")
+            : inventory.latestEvent(pod, "FailedAttachVolume", "FailedMount", "FailedMapVolume"))
         .map(event ->
             Cause.ofEvent(
                 event,
                 heldElsewhere && !pod.node().isEmpty()
                     ? "only one node can have the volume; to move it, run " + delete(holders)
-                    : Remedies.ofFailedCall(event.text("/message"), describe)))
+                    : (pod.node().isEmpty() ? Remedies.NODE_LABEL : "")
+                        + Remedies.ofFailedCall(event.text("/message"), describe)))
         .ifPresent(cause -> problems.add(cause.as("POD_WAITING", "pod/" + pod.name())));
   }
 

@@ -31,7 +31,8 @@ final class ClusterCauses {
           "OldKernel",
           "ImageTooOld");
 
-  private static final Set<String> CONDITIONS_OF_CLAIMS = Set.of("Ready", "MetastoreReady");
+  private static final Set<String> CONDITIONS_OF_CLAIMS =
+      Set.of("Ready", "MetastoreReady", "PodsReady");
   private static final Set<String> CLIENT_ROLES = Set.of("volume-host", "keeper", "csi-node");
   private static final Set<String> METADATA_ROLES = Set.of("etcd", "mds");
 
@@ -59,7 +60,9 @@ final class ClusterCauses {
                 .filter(answers -> answers.unreachable().isEmpty())
                 .map(MdsAnswers::reasons)
                 .orElse(List.of()));
-    conditions();
+    WorkloadCauses workloads = new WorkloadCauses(inventory, cluster);
+    workloads.find(scope).forEach(problems::add);
+    conditions(workloads.areListed());
     metadata();
     downNodes();
     if (scope instanceof Scope.Everything) {
@@ -68,20 +71,40 @@ final class ClusterCauses {
     disks.disks().forEach(this::disk);
     pods();
     reported.stream().filter(this::isInScope).forEach(problems::add);
+    inventory
+        .operatorStoppedAt()
+        .ifPresent(time ->
+            problems.add(
+                new Reason(
+                    "STATUS_STALE",
+                    "kurvecluster/" + cluster.name(),
+                    "no operator has been at work since %s, so the status of Kurve's resources is as old as that, and no pod fails over"
+                        .formatted(time),
+                    "wait if the operator is starting; otherwise see `kubectl --namespace %s logs deployment/kurve-operator`"
+                        .formatted(inventory.kurveNamespace()))));
   }
 
   List<Reason> problems() {
     return problems;
   }
 
-  private void conditions() {
+  private void conditions(boolean knowsWorkloads) {
     cluster
         .list("/status/conditions")
-        .filter(condition -> !NOT_REPEATED.contains(condition.text("/reason")))
+        .filter(condition -> isNews(condition, knowsWorkloads))
         .filter(condition ->
             scope instanceof Scope.Everything
                 || CONDITIONS_OF_CLAIMS.contains(condition.text("/type")))
         .forEach(condition -> problems.add(Cause.ofCondition(cluster, condition)));
+  }
+
+  private static boolean isNews(Resource condition, boolean knowsWorkloads) {
+    return switch (condition.text("/type")) {
+      case "PodsReady" -> !knowsWorkloads && condition.text("/status").equals("False");
+      // It only repeats other conditions, and what the MDS reports.
+      case "Healthy" -> false;
+      default -> !NOT_REPEATED.contains(condition.text("/reason"));
+    };
   }
 
   private void metadata() {
@@ -133,17 +156,6 @@ final class ClusterCauses {
   }
 
   private void pods() {
-    for (String role : List.of("operator", "csi-controller")) {
-      if (inventory.podsOf(cluster, role).isEmpty()) {
-        problems.add(
-            new Reason(
-                "POD_MISSING",
-                "kurve-" + role,
-                "the Deployment kurve-" + role + " has no pod",
-                "scale it up if its replicas are 0; `kubectl --namespace %s describe deployment kurve-%s` shows what else prevents the pods"
-                    .formatted(inventory.kurveNamespace(), role)));
-      }
-    }
     PodCauses causes = new PodCauses(inventory, cluster);
     inventory
         .podsOf(cluster)

@@ -10,7 +10,9 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -34,22 +36,30 @@ import java.util.stream.Stream;
 final class Inventory {
   static final String DRIVER = "csi.kurve.io";
 
+  /** The only reason of events that are kept although they are no warnings. */
+  static final String POD_CREATED = "SuccessfulCreate";
+
+  /** Twice the operator's Lease, so that a standby has had time to take over. */
+  private static final Duration MAX_OPERATOR_PAUSE = Duration.ofMinutes(1);
+
   private final String kurveNamespace;
   private final String claimNamespace;
+  private final Instant now;
   private final Map<String, Map<String, Resource>> byKind = new HashMap<>();
   private final Set<String> volumeNames = new HashSet<>();
   private final Set<String> handles = new HashSet<>();
   private final Map<String, String> handleByVolume = new HashMap<>();
   private final List<MdsAnswers> answers = new ArrayList<>();
 
-  private Inventory(String kurveNamespace, String claimNamespace) {
+  private Inventory(String kurveNamespace, String claimNamespace, Instant now) {
     this.kurveNamespace = kurveNamespace;
     this.claimNamespace = claimNamespace;
+    this.now = now;
   }
 
-  static Inventory read(InputStream in, String kurveNamespace, String claimNamespace)
+  static Inventory read(InputStream in, String kurveNamespace, String claimNamespace, Instant now)
       throws IOException {
-    Inventory inventory = new Inventory(kurveNamespace, claimNamespace);
+    Inventory inventory = new Inventory(kurveNamespace, claimNamespace, now);
     ObjectMapper mapper = new ObjectMapper();
     try (JsonParser parser = mapper.createParser(in)) {
       while (parser.nextToken() == JsonToken.START_OBJECT) {
@@ -95,7 +105,8 @@ final class Inventory {
           case "KurveVolume" ->
               handles.contains(object.text("/status/handle"))
                   || object.reason().equals("FileSystemFailed");
-          case "Event" -> object.text("/type").equals("Warning");
+          case "Event" ->
+              object.text("/type").equals("Warning") || object.text("/reason").equals(POD_CREATED);
           default -> true;
         };
     if (wanted) {
@@ -157,6 +168,17 @@ final class Inventory {
         .findFirst();
   }
 
+  /**
+   * When an operator last renewed its Lease, if that is so long ago that no operator can be at
+   * work.
+   */
+  Optional<Instant> operatorStoppedAt() {
+    return named("Lease", kurveNamespace, "kurve-operator")
+        .filter(lease -> lease.has("/spec/renewTime"))
+        .map(lease -> Instant.parse(lease.text("/spec/renewTime")).truncatedTo(ChronoUnit.SECONDS))
+        .filter(renewed -> renewed.plus(MAX_OPERATOR_PAUSE).isBefore(now));
+  }
+
   /** Also if the node has been deleted. */
   boolean isDown(String node) {
     return !node.isEmpty() && named("Node", node).filter(Resource::isReady).isEmpty();
@@ -173,12 +195,17 @@ final class Inventory {
         .findFirst();
   }
 
-  /** The object's latest warning with one of these reasons. */
-  Optional<Resource> warning(Resource object, String... reasons) {
+  /**
+   * The object's latest event with one of these reasons. Within one second, a warning counts as
+   * later.
+   */
+  Optional<Resource> latestEvent(Resource object, String... reasons) {
     return all("Event")
         .filter(event -> event.text("/involvedObject/uid").equals(object.text("/metadata/uid")))
         .filter(event -> List.of(reasons).contains(event.text("/reason")))
-        .max(Comparator.comparing(Inventory::timeOf));
+        .max(
+            Comparator.comparing(Inventory::timeOf)
+                .thenComparing(event -> event.text("/type").equals("Warning")));
   }
 
   static Instant timeOf(Resource event) {

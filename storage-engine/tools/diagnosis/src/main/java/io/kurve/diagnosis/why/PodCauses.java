@@ -63,7 +63,8 @@ record PodCauses(Inventory inventory, Resource cluster) {
                 pod.condition("PodScheduled")
                     .map(scheduled -> scheduled.text("/message"))
                     .orElse("it is not scheduled yet"),
-                "see " + pod.kubectl("describe pod " + pod.name())));
+                "add a node or free its resources, or change the pod's placement and resources (docs/start/policies.md); see "
+                    + pod.kubectl("describe pod " + pod.name())));
   }
 
   private static Cause notRunning(Resource pod, Resource container) {

@@ -13,7 +13,7 @@ record ProvisioningCauses(Inventory inventory, Resource claim, Resource storageC
     String object = "pvc/" + claim.name();
     Optional<Resource> event =
         inventory
-            .warning(claim, "ProvisioningFailed")
+            .latestEvent(claim, "ProvisioningFailed")
             // An event from before the class was corrected says nothing about it.
             .filter(found ->
                 !Inventory.timeOf(found)

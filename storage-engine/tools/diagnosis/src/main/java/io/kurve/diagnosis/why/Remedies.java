@@ -8,6 +8,10 @@ final class Remedies {
   /** How gRPC for Go prints a status, in the kubelet and in the sidecars. */
   private static final Pattern GRPC_STATUS = Pattern.compile("rpc error: code = (\\w+) desc = ");
 
+  /** Begins the remedy for a pod that has a volume and finds no node. */
+  static final String NODE_LABEL =
+      "the volume needs a node with the label csi.kurve.io/attaches=true, which the CSI driver sets; an autoscaler starts a node only if the label is in its NodePool or node template; ";
+
   private Remedies() {}
 
   /** Empty if the message has none. */
@@ -79,7 +83,7 @@ final class Remedies {
           case "ObjectStoreRemoved" ->
               "put the store back into spec.objectStores for as long as a file system uses it";
           case "MasterKeyUnusable" ->
-              "restore the Secrets of spec.masterKeys from your copy (docs/use/encryption.md)";
+              "keep each key that volumes use in spec.masterKeys, and restore its Secret from your copy (docs/use/encryption.md)";
           case "RollWaits", "ClusterNotReady", "Stopping", "Wiping" ->
               "wait, and fix any other problem that is listed";
           case "VolumesBound" ->

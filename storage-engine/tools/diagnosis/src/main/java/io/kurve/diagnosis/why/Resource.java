@@ -69,6 +69,11 @@ record Resource(JsonNode json) {
     return has("/metadata/deletionTimestamp");
   }
 
+  /** Of a pod. */
+  boolean hasEnded() {
+    return text("/status/phase").matches("Succeeded|Failed");
+  }
+
   boolean isReady() {
     return !isDeleted()
         && condition("Ready").filter(ready -> ready.text("/status").equals("True")).isPresent();

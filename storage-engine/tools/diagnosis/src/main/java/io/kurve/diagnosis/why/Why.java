@@ -5,6 +5,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 
@@ -20,9 +21,9 @@ public final class Why {
     this.findings = new Findings(inventory);
   }
 
-  public static Explanation everything(InputStream objects, String kurveNamespace)
+  public static Explanation everything(InputStream objects, String kurveNamespace, Instant now)
       throws IOException {
-    Why why = new Why(Inventory.read(objects, kurveNamespace, ""));
+    Why why = new Why(Inventory.read(objects, kurveNamespace, "", now));
     why.clusters();
     why.troubledClaims();
     return why.findings.explanation();
@@ -32,7 +33,7 @@ public final class Why {
    * @param subject pvc/NAME or pod/NAME
    */
   public static Explanation about(
-      String subject, String namespace, InputStream objects, String kurveNamespace)
+      String subject, String namespace, InputStream objects, String kurveNamespace, Instant now)
       throws IOException {
     if (!subject.matches("(pvc|pod)/[^/]+")) {
       throw new KurveException(
@@ -40,7 +41,7 @@ public final class Why {
           "'" + subject + "' is neither a claim nor a pod",
           "name pvc/NAME or pod/NAME");
     }
-    Why why = new Why(Inventory.read(objects, kurveNamespace, namespace));
+    Why why = new Why(Inventory.read(objects, kurveNamespace, namespace, now));
     boolean isPod = subject.startsWith("pod/");
     Resource found =
         why.inventory

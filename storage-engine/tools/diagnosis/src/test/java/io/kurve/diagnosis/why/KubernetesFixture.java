@@ -9,6 +9,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ import java.util.Objects;
  * the claim data. Tests then break it.
  */
 abstract class KubernetesFixture {
+  static final Instant NOW = Instant.parse("2026-01-01T04:00:00Z");
   static final String READY = "conditions: [{type: Ready, status: 'True', reason: AsWanted}]";
   static final String NOT_READY =
       "{status: {conditions: [{type: Ready, status: Unknown, lastTransitionTime: '2026-01-01T03:00:00Z'}]}}";
@@ -56,7 +58,7 @@ abstract class KubernetesFixture {
           .withArray("disks")
           .add(parse("{disk: disk%d, state: online, pool: default, copysets: 16}".formatted(n)));
     }
-    for (String component : List.of("operator", "csi-controller")) {
+    for (String component : List.of("operator", "csi-controller", "csi-node")) {
       systemPod(component, "node2", "app.kubernetes.io/component: " + component);
     }
     add(
@@ -171,11 +173,11 @@ abstract class KubernetesFixture {
   }
 
   final Explanation why(String subject) throws IOException {
-    return Why.about(subject, "shop", input(), "sys");
+    return Why.about(subject, "shop", input(), "sys", NOW);
   }
 
   final Explanation why() throws IOException {
-    return Why.everything(input(), "sys");
+    return Why.everything(input(), "sys", NOW);
   }
 
   static List<String> codes(Explanation explanation) {

@@ -291,7 +291,7 @@ class WhyClaimTest extends KubernetesFixture {
   void anUnknownObjectAndInputThatWasCutOffAreRefused() {
     assertThatThrownBy(() -> why("pvc/nobody")).hasMessageContaining("shop has no pvc/nobody");
     byte[] cut = "{\"items\": [{\"kind\": \"Node\"},".getBytes(StandardCharsets.UTF_8);
-    assertThatThrownBy(() -> Why.everything(new ByteArrayInputStream(cut), "sys"))
+    assertThatThrownBy(() -> Why.everything(new ByteArrayInputStream(cut), "sys", NOW))
         .isInstanceOf(KurveException.class)
         .hasMessageContaining("incomplete");
   }

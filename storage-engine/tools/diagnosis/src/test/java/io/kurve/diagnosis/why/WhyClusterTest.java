@@ -222,4 +222,64 @@ class WhyClusterTest extends KubernetesFixture {
         .contains("`kubectl --namespace sys patch secret s3-keys --patch", "AWS_SESSION_TOKEN: ");
     assertThat(codes(why("pvc/data"))).isEmpty();
   }
+
+  @Test
+  void aPodThatKubernetesRefusesIsNamedWithTheReason() throws IOException {
+    add(
+        "DaemonSet",
+        "hosts",
+        "{metadata: {namespace: sys, labels: {kurve.io/cluster: kurve}}, spec: {selector: {matchLabels: {kurve.io/role: volume-host}}}, status: {desiredNumberScheduled: 4}}");
+    assertThat(first().text()).isEqualTo("DaemonSet hosts has 3 of 4 pods");
+
+    warn("DaemonSet/hosts", "FailedCreate", "01:00", "violates PodSecurity");
+    assertThat(codes(why())).containsExactly("POD_REFUSED");
+    assertThat(why().text())
+        .contains(
+            "violates PodSecurity", "namespace sys pod-security.kubernetes.io/enforce=privileged");
+    assertThat(codes(why("pvc/data"))).isEmpty();
+    change("Pod/volume-host-1", "{spec: {nodeName: node2}}");
+    assertThat(codes(why("pvc/data"))).containsExactly("POD_REFUSED");
+
+    add(
+        "Event",
+        "later",
+        "{type: Normal, reason: SuccessfulCreate, lastTimestamp: '2026-01-01T02:00:00Z', involvedObject: {uid: DaemonSet/hosts}}");
+    assertThat(codes(why())).containsExactly("POD_MISSING");
+  }
+
+  @Test
+  void aRefusedUpdateOfTheChartIsNamedAlthoughTheOldPodsRun() throws IOException {
+    add(
+        "Deployment",
+        "kurve-csi-controller",
+        "{metadata: {namespace: sys, labels: {app.kubernetes.io/component: csi-controller}}, spec: {replicas: 1}, status: {conditions: [{type: ReplicaFailure, reason: FailedCreate, message: must specify limits.cpu}]}}");
+    assertThat(first().text())
+        .contains("Deployment kurve-csi-controller", "must specify limits.cpu");
+  }
+
+  @Test
+  void withoutTheWorkloadsTheOperatorsConditionCounts() throws IOException {
+    change(
+        "KurveCluster/kurve",
+        "{status: {conditions: [{type: PodsReady, status: 'False', reason: PodNotReady, message: has 2 of 3 pods}]}}");
+    assertThat(first().text()).contains("has 2 of 3 pods");
+  }
+
+  @Test
+  void aStatusThatNoOperatorUpdatesIsStale() throws IOException {
+    add(
+        "Lease",
+        "kurve-operator",
+        "{metadata: {namespace: sys}, spec: {renewTime: '2026-01-01T03:59:20.123456Z'}}");
+    assertThat(codes(why())).isEmpty();
+    change("Lease/kurve-operator", "{spec: {renewTime: '2026-01-01T03:58:00.123456Z'}}");
+    assertThat(codes(why())).containsExactly("STATUS_STALE");
+  }
+
+  @Test
+  void aPodWithoutANodeIsToldTheLabelThatAnAutoscalerNeeds() throws IOException {
+    change("Pod/app", "{spec: {nodeName: null}, status: {phase: Pending}}");
+    warn("Pod/app", "FailedScheduling", "01:00", "no nodes");
+    assertThat(why("pod/app").text()).contains("csi.kurve.io/attaches=true");
+  }
 }
