@@ -8,6 +8,11 @@ imageRepository: kurve
 # Secrets in the release's namespace, such as [{name: my-registry}]. The operator passes them on to its pods.
 imagePullSecrets: []
 
+# The accounts of the pods that call S3: kurve-server, kurve-mds and kurve-devices.
+serviceAccounts:
+  # Their annotations, such as eks.amazonaws.com/role-arn. See docs/use/buckets.md.
+  annotations: {}
+
 # Variables for the operator and the CSI driver, as in a container. Each workload's own env overrides them by name.
 # The proxy for S3 does not belong here: set cluster.spec.proxy.
 env: []
@@ -95,6 +100,8 @@ csi:
     # attacher: sig-storage/csi-attacher:v4.13.0
     # resizer: sig-storage/csi-resizer:v2.3.0
     # snapshotter: sig-storage/csi-snapshotter:v8.7.0
+    # The requests and limits of each sidecar.
+    # resources: {requests: {cpu: 10m, memory: 32Mi}}
 
 # The logs of the operator, the CSI driver and all clusters; a KurveCluster can override this and tracing. A change restarts no pod.
 logging: {}

@@ -1,5 +1,5 @@
 # Installs Kurve and one cluster. Replace the words in capitals; see docs/start/argocd.md.
-# It has no finalizer, so `kubectl delete` leaves Kurve running. `argocd app delete` needs --cascade=false for that.
+# That page also shows how to delete the Application and keep Kurve running.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
 metadata:

@@ -16,7 +16,7 @@ data:
     local specIsSeen = false
     for _, condition in ipairs(status.conditions or {}) do
       if condition.observedGeneration == obj.metadata.generation then
-        if (condition.type == "Ready" or condition.type == "UpToDate") and needsUser[condition.reason] then
+        if (condition.type == "Ready" or condition.type == "UpToDate" or condition.type == "PodsReady") and needsUser[condition.reason] then
           return {status = "Degraded", message = condition.message}
         end
         specIsSeen = specIsSeen or condition.type == "UpToDate"

@@ -23,6 +23,12 @@ securityContext:
 
 {{- define "kurve.probes" -}}
 ports: [{name: metrics, containerPort: 7440}]
+# Holds the liveness probe back for up to an hour: killing a JVM that starts slowly would only add work.
+startupProbe:
+  httpGet: {path: /healthz, port: metrics}
+  periodSeconds: 2
+  timeoutSeconds: 10
+  failureThreshold: 1800
 readinessProbe:
   httpGet: {path: /readyz, port: metrics}
   periodSeconds: 3
@@ -206,4 +212,10 @@ the default registry must not be put before an image that the user has named (AD
 {{- $named := get $values .name }}
 {{- $registry := dig "registry" (empty $named | ternary "registry.k8s.io" "") $values }}
 {{- list $registry ($named | default (printf "sig-storage/csi-%s:%s" .name (get $versions .name))) | compact | join "/" }}
+{{- end }}
+
+{{/* Takes the provisioner's image. Empty if the image is, or may be, from before v6.3, which would refuse the sweep's flag. */}}
+{{- define "kurve.sweepsSnapshots" -}}
+{{- $version := splitList "@" . | first | base | regexFind ":v?[0-9]+[.][0-9]+" | trimPrefix ":" }}
+{{- if $version }}{{ if semverCompare ">=6.3" $version }}true{{ end }}{{ end }}
 {{- end }}

@@ -3,6 +3,11 @@
 ---
 apiVersion: v1
 kind: ServiceAccount
-metadata: {name: {{ . }}, namespace: {{ $.Release.Namespace }}}
+metadata:
+  name: {{ . }}
+  namespace: {{ $.Release.Namespace }}
+  {{- if and (ne . "kurve-csi-node") ($.Values.serviceAccounts).annotations }}
+  annotations: {{ toJson $.Values.serviceAccounts.annotations }}
+  {{- end }}
 automountServiceAccountToken: false
 {{- end }}

@@ -82,13 +82,19 @@ spec:
             - {{ include "kurve.telemetryMount" . }}
           {{- include "kurve.restrictedContainer" . | nindent 10 }}
           {{- include "kurve.probes" . | nindent 10 }}
+          # A sidecar exits after 30 s without the driver. The kubelet starts the sidecars only after this hook.
+          lifecycle:
+            postStart:
+              exec:
+                command: [bash, -c, "until (: </dev/tcp/127.0.0.1/7440) 2>/dev/null || [ $SECONDS -ge 300 ]; do sleep 1; done"]
         {{- $own := dict "provisioner" "--retry-interval-max=30s" "attacher" "--retry-interval-max=15s" "resizer" "--handle-volume-inuse-error=false" }}
         {{- if include "kurve.hasSnapshots" . }}
         {{- $_ := set $own "snapshotter" "--retry-interval-max=30s" }}
         {{- end }}
         {{- range $name, $argument := $own }}
+        {{- $image := include "kurve.sidecarImage" (dict "name" $name "values" $.Values.csi.sidecars) }}
         - name: {{ $name }}
-          image: {{ include "kurve.sidecarImage" (dict "name" $name "values" $.Values.csi.sidecars) | quote }}
+          image: {{ quote $image }}
           command:
             - /csi-{{ $name }}
             - --csi-address=/csi/csi.sock
@@ -97,6 +103,10 @@ spec:
             {{- if eq $name "provisioner" }}
             # The driver needs the claim's name to know whether a recovered volume is reserved for the claim.
             - --extra-create-metadata
+            {{- if and (include "kurve.hasSnapshots" $) (include "kurve.sweepsSnapshots" $image) }}
+            # Releases a snapshot whose pending claim was deleted. The sweep reads only caches.
+            - --snapshot-orphan-sweep-interval=20s
+            {{- end }}
             {{- end }}
             {{- if and (eq $name "snapshotter") (not (include "kurve.hasGroupSnapshots" $)) }}
             # The sidecar looks for these CRDs only at its start. Dropping this flag later restarts it.
@@ -107,8 +117,7 @@ spec:
             - --leader-election-lease-duration=15s
             - --leader-election-renew-deadline=10s
             - --leader-election-retry-period=2s
-          resources:
-            requests: {cpu: 10m, memory: 32Mi}
+          resources: {{ merge dict (($.Values.csi.sidecars).resources | default dict) (fromYaml "requests: {cpu: 10m, memory: 32Mi}") | toJson }}
           volumeMounts: [{name: socket, mountPath: /csi}]
           {{- include "kurve.restrictedContainer" $ | nindent 10 }}
         {{- end }}

@@ -3,6 +3,14 @@
 {{- fail (printf "csi.kubeletDir is %q — set it to the absolute path of the kubelet's --root-dir, such as /var/lib/kubelet" .Values.csi.kubeletDir) }}
 {{- end }}
 
+{{- if .Release.IsInstall }}
+{{- $label := "pod-security.kubernetes.io/enforce" }}
+{{- $level := lookup "v1" "Namespace" "" .Release.Namespace | dig "metadata" "labels" $label "privileged" }}
+{{- if ne $level "privileged" }}
+{{- fail (printf "namespace %[1]s enforces the Pod Security level %[2]s, which refuses Kurve's pods — run `kubectl label --overwrite namespace %[1]s %[3]s=privileged`" .Release.Namespace $level $label) }}
+{{- end }}
+{{- end }}
+
 {{- /* Fargate nodes run no DaemonSets: a pod that waits for one would stall every rolling update. */}}
 {{- $notFargate := dict "key" "eks.amazonaws.com/compute-type" "operator" "NotIn" "values" (list "fargate") }}
 {{- $values := deepCopy .Values.csi.node }}

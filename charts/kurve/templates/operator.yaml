@@ -57,12 +57,14 @@ metadata: {name: kurve-operator, namespace: {{ .Release.Namespace }}}
 rules:
   - {apiGroups: [""], resources: [secrets], verbs: [get, list, create, update, patch, delete]}
   - {apiGroups: [""], resources: [pods], verbs: [watch]}
+  # Only an event says why Kubernetes refuses to create a pod.
+  - {apiGroups: [""], resources: [events], verbs: [list]}
   # A preflight check starts a pod on each node, and reads its log.
   - {apiGroups: [""], resources: [pods], verbs: [create]}
   - {apiGroups: [""], resources: [pods/log], verbs: [get]}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
   - {apiGroups: [""], resources: [services, configmaps], verbs: [list, create, patch, delete]}
-  - {apiGroups: [apps], resources: [statefulsets, daemonsets, deployments], verbs: [list, create, patch, delete]}
+  - {apiGroups: [apps], resources: [statefulsets, daemonsets, deployments], verbs: [get, list, create, patch, delete]}
   - {apiGroups: [batch], resources: [jobs, cronjobs], verbs: [get, list, create, patch, delete]}
   - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, create, patch, delete]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update, patch]}

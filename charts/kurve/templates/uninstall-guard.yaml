@@ -23,15 +23,15 @@ spec:
   validations:
     - expression: "false"
       reason: Forbidden
-      message: a KurveCluster still exists, and nothing was removed — delete the cluster first
+      message: a KurveCluster still exists, and nothing was removed — see docs/operate/uninstall.md
       messageExpression: >-
         'removing Kurve has to wait until KurveCluster ' + params.metadata.name + ' is gone, and nothing was removed — ' +
         (has(params.metadata.deletionTimestamp)
-        ? 'the cluster is being deleted; `kubectl get kurveclusters` shows what it waits for'
-        : 'delete the pods and claims that use it, then run `kubectl delete kurvecluster ' + params.metadata.name + '`') +
-        '. Repeat this command afterwards.' +
-        (request.operation == 'CREATE' && !has(params.metadata.deletionTimestamp) ? ' To keep Kurve, run `helm rollback {{ .Release.Name }} {{ .Release.Revision }} --namespace {{ .Release.Namespace }}`.' +
-        ' To remove only the operator and the CSI driver, add --no-hooks.' : '')
+        ? 'the cluster is being deleted; `kubectl get kurveclusters` shows what it waits for. Repeat this command afterwards.'
+        : request.operation == 'CREATE' && (request.userInfo.username.contains('argocd') || object.metadata.?annotations[?'argocd.argoproj.io/tracking-id'].hasValue())
+        ? 'to delete only the Application, and keep Kurve and its volumes, remove all finalizers of the Application; see docs/start/argocd.md.'
+        : (request.operation == 'CREATE' ? 'to keep Kurve, run `helm rollback {{ .Release.Name }} {{ .Release.Revision }} --namespace {{ .Release.Namespace }}`; to remove only the operator and the CSI driver, add --no-hooks; ' : '') +
+        'only if you no longer need any of its volumes, delete the pods and claims that use it, then run `kubectl delete kurvecluster ' + params.metadata.name + '`. Repeat this command afterwards.')
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

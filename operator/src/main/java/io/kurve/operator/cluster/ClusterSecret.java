@@ -47,6 +47,8 @@ public record ClusterSecret(Secret secret) {
   private static final String ETCD_KEY = "etcd.key";
   private static final String FORMER_ID = "former-cluster-id";
   private static final String RESTORED_CLAIMS = "restored-claims";
+  private static final String ETCD_VERSION = "etcd-version";
+  private static final String NEWEST_ETCD = "3.6";
   static final String LAST_RECOVERY = "last-recovery";
   static final String NEW_ETCD = "new-etcd";
   private static final List<String> ORDER = List.of(NEW_ETCD, "bootstrap");
@@ -67,6 +69,10 @@ public record ClusterSecret(Secret secret) {
                 spec.zoneLabel(Pool.DEFAULT).isPresent() ? " --failure-domain zone" : ""));
     if (spec.etcd().external() == null) {
       order.put(NEW_ETCD, "true");
+      // Another image may have an etcd that is two versions older.
+      if (spec.image() == null || spec.image().equals(context.image())) {
+        order.put(ETCD_VERSION, NEWEST_ETCD);
+      }
     }
     return create(context, cluster, new ClusterId(UUID.randomUUID()), spec.etcd().members(), order);
   }
@@ -83,6 +89,7 @@ public record ClusterSecret(Secret secret) {
     Map<String, String> data = new HashMap<>(order);
     data.put(ID, id.toString());
     data.put(KEY, ClusterKey.draw());
+
     data.put(SHAPE, shape(spec, etcdMembers, spec.pool().replicas()));
     Secret secret = Secrets.empty(context, Manifests.secretName(name));
     secret.getMetadata().setLabels(Map.of(Owned.CLUSTER, name));
@@ -136,6 +143,15 @@ public record ClusterSecret(Secret secret) {
         .results()
         .findFirst()
         .map(found -> Integer.valueOf(found.group(1)));
+  }
+
+  /** Empty while the members run the version that earlier releases can open (ADR 068). */
+  public Optional<String> etcdVersion() {
+    return Optional.of(text(ETCD_VERSION)).filter(version -> !version.isEmpty());
+  }
+
+  public void upgradeEtcd(OperatorContext context) {
+    put(context, Map.of(ETCD_VERSION, NEWEST_ETCD));
   }
 
   public void addEtcdMember(OperatorContext context, ClusterSpec spec) {

@@ -51,6 +51,7 @@ import java.net.HttpURLConnection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -183,7 +184,10 @@ public final class Clusters {
             tls.step(),
             secret
                 .map(found -> found.etcdMembers(cluster.getSpec()))
-                .orElse(cluster.getSpec().etcd().members()));
+                .orElse(cluster.getSpec().etcd().members()),
+            secret
+                .map(found -> new RetainedMasterKeys(context, found, cluster.getSpec()).mounted())
+                .orElse(List.of()));
     ClusterContact contact =
         secret
             .map(found ->
@@ -260,6 +264,7 @@ public final class Clusters {
         tellDriver(reconciliation, secret, tls);
       }
       report.find(ClusterTls.CONDITION, refusal.orElseGet(() -> tls.advance(reconciliation)));
+      report.findPods(new PodChecks(reconciliation).check());
     }
     report.tls = tls.summary();
   }
@@ -302,7 +307,9 @@ public final class Clusters {
             Pages.all(context.client().resources(KurveDisk.class)));
     owned.apply(DaemonSet.class, reconciliation.manifests().diskAgents(folder.forAgents()));
     owned.apply(DaemonSet.class, reconciliation.manifests().daemonSet(PodRole.KEEPER));
-    report.find(MasterKeyChecks.CONDITION, MasterKeyChecks.of(reconciliation));
+    RetainedMasterKeys keys = new RetainedMasterKeys(context, secret, reconciliation.spec());
+    keys.save();
+    report.find(MasterKeyChecks.CONDITION, MasterKeyChecks.of(reconciliation, keys.mounted()));
     MetadataServers servers = new MetadataServers(reconciliation);
     Memory memory =
         memories.computeIfAbsent(
@@ -418,7 +425,7 @@ public final class Clusters {
             ? Finding.not(Reason.Recovering, "the PersistentVolumes are being restored")
             : ready);
     report.find(Report.METASTORE, servers.seenThroughMds(etcd, ready));
-    report.find(Report.HEALTHY, Verdicts.healthy(reconciliation, ready, metaservers, status, own));
+    report.find(Report.HEALTHY, Verdicts.healthy(ready, metaservers, status, own));
     report.find(Kernels.CONDITION, Kernels.of(reconciliation));
     report.versions = Verdicts.versions(reconciliation);
     report.problems = status.map(Verdicts::problems).orElse(List.of());
@@ -440,6 +447,17 @@ public final class Clusters {
     Finding upToDate =
         format.map(known -> Formats.follow(reconciliation, known, rollout, report)).orElse(rollout);
     report.find(Report.UP_TO_DATE, upToDate);
+    status
+        .flatMap(known ->
+            new RetainedMasterKeys(context, secret, reconciliation.spec())
+                .review(reconciliation.engine(), rollout.holds())
+                .or(() -> MasterKeyChecks.reportedBy(known)))
+        .ifPresent(problem -> report.addProblem(MasterKeyChecks.CONDITION, problem));
+    if (upToDate.holds()
+        && Objects.requireNonNullElse(report.formatVersion, 0) >= ClusterFormat.WITH_METADATA_COPIES
+        && servers.upgradeEtcd(secret)) {
+      report.find(Report.UP_TO_DATE, Finding.not(Reason.Rolling, "etcd is being upgraded"));
+    }
     fileSystems
         .flatMap(Answer::value)
         .ifPresent(known ->

@@ -1,5 +1,6 @@
 package io.kurve.operator.cluster;
 
+import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.operator.api.MasterKeySpec;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
@@ -24,11 +25,19 @@ record MasterKeyChecks(
 
   private static final Pattern KEY_TEXT = Pattern.compile("\\p{XDigit}{64}");
 
-  static Finding of(Reconciliation reconciliation) {
+  static Finding of(Reconciliation reconciliation, List<MasterKeySpec> keys) {
     return new MasterKeyChecks(
-            reconciliation.spec().allMasterKeys(),
-            name -> Secrets.find(reconciliation.context(), name).map(Secrets::texts))
+            keys, name -> Secrets.find(reconciliation.context(), name).map(Secrets::texts))
         .finding();
+  }
+
+  /** A key that volumes need, and that the MDS can't use. */
+  static Optional<Finding> reportedBy(ClusterStatus status) {
+    return status.reasons().stream()
+        .filter(reason -> reason.code().equals("KEY_UNAVAILABLE"))
+        .findFirst()
+        .map(
+            reason -> Finding.not(Reason.MasterKeyUnusable, reason.text() + " — " + reason.cure()));
   }
 
   Finding finding() {

@@ -92,6 +92,19 @@ public final class Report {
     findings.put(type, finding);
   }
 
+  /** Call this last: a cluster that lacks a pod is never healthy. */
+  void findPods(Finding pods) {
+    find(PodChecks.CONDITION, pods);
+    if (!pods.holds()) {
+      addProblem(HEALTHY, pods);
+    }
+  }
+
+  /** A problem that this pass has found earlier stays in the condition. */
+  void addProblem(String type, Finding problem) {
+    findings.merge(type, problem, (earlier, _) -> earlier.holds() ? problem : earlier);
+  }
+
   /** Whether an earlier pass has written the condition. */
   boolean had(String type) {
     return earlierReason(type).isPresent();
@@ -122,6 +135,7 @@ public final class Report {
         Stream.of(
                 DELETION_BLOCKED,
                 MeshChecks.CONDITION,
+                PodChecks.CONDITION,
                 Condition.READY,
                 UP_TO_DATE,
                 HEALTHY,
@@ -133,6 +147,11 @@ public final class Report {
                 ClusterTls.CONDITION)
             .flatMap(type -> Stream.ofNullable(byType.get(type)))
             .filter(one -> one.reason() != Reason.AsWanted)
+            // A refused pod causes the other problems. A pod that is not ready is usually their
+            // effect.
+            .filter(one ->
+                !one.type().equals(PodChecks.CONDITION)
+                    || (one.reason() == Reason.Refused && findings.containsKey(one.type())))
             .findFirst();
     Phase phase;
     if (cluster.isMarkedForDeletion()) {

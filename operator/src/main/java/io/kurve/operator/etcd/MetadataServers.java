@@ -26,6 +26,8 @@ public final class MetadataServers {
   /** How a member ends that is empty and finds no etcd to join. */
   private static final int EXIT_NOTHING_TO_JOIN = 3;
 
+  private static final String VERSION_VARIABLE = "KURVE_ETCD_VERSION";
+
   private final Reconciliation reconciliation;
   private final Owned owned;
   private final Manifests manifests;
@@ -72,9 +74,49 @@ public final class MetadataServers {
     applySet(PodRole.ETCD, manifests.etcdPods(), manifests.etcdPods().size());
     ObjectNode members = manifests.etcd();
     EtcdSecrets.annotateMembers(members, current);
+    addVersion(members, secret);
     owned.apply(StatefulSet.class, members);
     secrets.cutOff(current).forEach(owned::delete);
     return etcdFinding(ifLost);
+  }
+
+  private void addVersion(ObjectNode members, ClusterSecret secret) {
+    // The Secret may be new, or a copy from before the upgrade.
+    if (secret.etcdVersion().isEmpty()
+        && owned.of(StatefulSet.class, PodRole.ETCD).stream()
+            .flatMap(set ->
+                set.getSpec().getTemplate().getSpec().getContainers().getFirst().getEnv().stream())
+            .anyMatch(variable -> variable.getName().equals(VERSION_VARIABLE))) {
+      secret.upgradeEtcd(reconciliation.context());
+    }
+    secret
+        .etcdVersion()
+        .ifPresent(version ->
+            members
+                .withArray("/spec/template/spec/containers/0/env")
+                .addObject()
+                .put("name", VERSION_VARIABLE)
+                .put("value", version));
+  }
+
+  /**
+   * For a cluster that no earlier release can run. Returns whether the members now have to be
+   * replaced.
+   */
+  public boolean upgradeEtcd(ClusterSecret secret) {
+    // A member with another image may be two versions behind.
+    List<String> images =
+        owned.of(Pod.class, PodRole.MDS).stream().map(pod -> Pods.image(pod.getSpec())).toList();
+    boolean due =
+        secret.etcdVersion().isEmpty()
+            && owned.of(Pod.class, PodRole.ETCD).stream()
+                    .filter(pod -> Pods.isReady(pod) && images.contains(Pods.image(pod.getSpec())))
+                    .count()
+                == manifests.etcdPods().size();
+    if (due) {
+      secret.upgradeEtcd(reconciliation.context());
+    }
+    return due;
   }
 
   /** The operator sees an external etcd only through the MDS, which can't lead without it. */

@@ -15,6 +15,7 @@ import io.kurve.operator.api.ExternalEtcd;
 import io.kurve.operator.api.FileSystemsSpec;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
+import io.kurve.operator.api.MasterKeySpec;
 import io.kurve.operator.api.Mesh;
 import io.kurve.operator.api.PoolSpec;
 import io.kurve.operator.api.TlsStep;
@@ -55,11 +56,13 @@ public final class Manifests {
   private final ClusterSpec spec;
   private final TlsStep tls;
   private final int etcdMembers;
+  private final List<MasterKeySpec> masterKeys;
   private final Map<String, Object> values = new HashMap<>();
 
   /**
    * @param image for a cluster that names none
    * @param etcdMembers fewer than in the spec while etcd grows
+   * @param masterKeys more than in the spec while volumes use a removed key
    */
   public Manifests(
       Templates templates,
@@ -68,7 +71,9 @@ public final class Manifests {
       String namespace,
       String image,
       TlsStep tls,
-      int etcdMembers) {
+      int etcdMembers,
+      List<MasterKeySpec> masterKeys) {
+    this.masterKeys = masterKeys;
     this.etcdMembers = etcdMembers;
     this.templates = templates;
     this.cluster = Owned.name(object);
@@ -450,12 +455,15 @@ public final class Manifests {
       metastoreAccess().addTo(pod);
     }
     if (role == PodRole.MDS) {
-      MasterKeyFiles.addTo(pod, templates, spec.allMasterKeys());
+      MasterKeyFiles.addTo(pod, templates, masterKeys);
     }
     ProxyVariables.addTo(pod, role, spec.proxy());
     MeshMembership.addTo(pod, role, spec.mesh(), templates);
     role.changes(spec).ifPresent(changes -> change(pod, role, changes));
     Placing.addFixedRules(pod, templates);
+    if (role == PodRole.CHUNKSERVER || role == PodRole.ETCD) {
+      Placing.toleratePressure(pod);
+    }
     workload.withObject("/spec").set("template", pod);
     workload.withObject("/metadata/labels").put(Owned.ROLE, role.label());
     return workload;
@@ -477,6 +485,12 @@ public final class Manifests {
           .addObject()
           .put("name", "kurve")
           .set("resources", templates.tree(changes.resources()));
+      // A ResourceQuota asks init containers for limits too. They run before the server, so they
+      // cost nothing more.
+      pod.at("/spec/initContainers")
+          .forEach(container ->
+              Templates.merge(
+                  container.withObjectProperty("resources"), templates.tree(changes.resources())));
     }
     Templates.merge(pod, patch);
     if (changes.podTemplatePatch() != null) {

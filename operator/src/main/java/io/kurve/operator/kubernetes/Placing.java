@@ -41,11 +41,7 @@ public record Placing(Map<String, String> nodeSelector, List<Toleration> tolerat
    */
   static void addFixedRules(ObjectNode pod, Templates templates) {
     pod.withObject("/spec/nodeSelector").put(OS, LINUX);
-    pod.withArray("/spec/tolerations")
-        .addObject()
-        .put("key", UNRESPONSIVE)
-        .put("operator", "Exists")
-        .put("effect", "NoSchedule");
+    tolerate(pod, UNRESPONSIVE);
     ArrayNode alternatives =
         pod.withArray(
             "/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution/nodeSelectorTerms");
@@ -57,6 +53,24 @@ public record Placing(Map<String, String> nodeSelector, List<Toleration> tolerat
           .add(
               templates.tree(new NodeSelectorRequirement(COMPUTE_TYPE, "NotIn", List.of(FARGATE))));
     }
+  }
+
+  /**
+   * A server whose data is on one node can run nowhere else, however short of resources that node
+   * is.
+   */
+  static void toleratePressure(ObjectNode pod) {
+    for (String resource : List.of("disk", "memory", "pid")) {
+      tolerate(pod, "node.kubernetes.io/" + resource + "-pressure");
+    }
+  }
+
+  private static void tolerate(ObjectNode pod, String taint) {
+    pod.withArray("/spec/tolerations")
+        .addObject()
+        .put("key", taint)
+        .put("operator", "Exists")
+        .put("effect", "NoSchedule");
   }
 
   public boolean admits(Node node) {

@@ -109,4 +109,10 @@ public final class Pods {
             container -> container.getArgs().stream().dropWhile(word -> !word.equals(name)).skip(1))
         .findFirst();
   }
+
+  /** Kubernetes gives no code that tells Pod Security, quotas and webhooks apart. */
+  public static String remedyForRefusal(String namespace) {
+    return "for Pod Security, run `kubectl label --overwrite namespace %s pod-security.kubernetes.io/enforce=privileged`; otherwise change the policy or quota named, or set the pods' resources (docs/start/policies.md)"
+        .formatted(namespace);
+  }
 }

@@ -169,9 +169,16 @@ public final class ProbePods implements Surveyor {
             Owned.name(owner),
             "ownerUid",
             owner.getMetadata().getUid());
-    return client
-        .getKubernetesSerialization()
-        .convertValue(templates.fill("preflight", values), Pod.class);
+    Pod pod =
+        client
+            .getKubernetesSerialization()
+            .convertValue(templates.fill("preflight", values), Pod.class);
+    // A ResourceQuota may ask every container for limits.
+    Optional.ofNullable(
+            owner.getSpec().getTemplate().getSpec().getContainers().getFirst().getResources())
+        .filter(resources -> !resources.getLimits().isEmpty())
+        .ifPresent(pod.getSpec().getContainers().getFirst()::setResources);
+    return pod;
   }
 
   /** Without the pod's own name, so that the report lists one refusal for all nodes. */
@@ -179,9 +186,7 @@ public final class ProbePods implements Surveyor {
     return Problem.Code.POD_REFUSED.problem(
         "Kubernetes refuses the privileged pod: "
             + reason(refused).replace(name, "kurve-preflight"),
-        "for Pod Security, run `kubectl label --overwrite namespace "
-            + namespace
-            + " pod-security.kubernetes.io/enforce=privileged`; otherwise change the policy or quota named");
+        Pods.remedyForRefusal(namespace));
   }
 
   private List<NodeResult> takeFinished(

@@ -68,9 +68,8 @@ public final class Verdicts {
             Reason.VolumeHostsStarting, notReady(hosts).orElse("no volume host is running yet"));
   }
 
-  /** Holds when nothing at all is missing. */
+  /** Holds when the disks and the MDS report no problem. The pods are checked separately. */
   public static Finding healthy(
-      Reconciliation reconciliation,
       Finding ready,
       Optional<Finding> metaservers,
       Optional<ClusterStatus> status,
@@ -89,9 +88,6 @@ public final class Verdicts {
         .flatMap(known -> problems(known).stream())
         .findFirst()
         .map(problem -> Finding.not(Reason.Degraded, problem))
-        .or(() ->
-            notReady(reconciliation.owned().all(Pod.class))
-                .map(why -> Finding.not(Reason.PodNotReady, why)))
         .or(() ->
             metaservers
                 .filter(finding -> finding.reason() == Reason.MetaserversStarting)

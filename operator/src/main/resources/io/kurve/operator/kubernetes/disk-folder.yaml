@@ -9,7 +9,8 @@ spec:
         - -c
         - |
           chown 65532:65532 /mnt
-          if [ -e /sys/fs/selinux/enforce ]; then chcon system_u:object_r:container_file_t:s0 /mnt; fi
+          # A container can't tell whether SELinux is on.
+          chcon system_u:object_r:container_file_t:s0 /mnt || echo "the folder keeps its label, which matters only with SELinux"
           # The agent must start in any case: it reports what is wrong with the file system.
           exit 0
       securityContext: {privileged: true, readOnlyRootFilesystem: true}

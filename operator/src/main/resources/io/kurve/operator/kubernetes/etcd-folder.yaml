@@ -9,7 +9,8 @@ spec:
         - |
           chown 65532:65532 /mnt
           chmod g+rwx /mnt
-          if [ -e /sys/fs/selinux/enforce ]; then chcon system_u:object_r:container_file_t:s0 /mnt; fi
+          # A container can't tell whether SELinux is on.
+          chcon system_u:object_r:container_file_t:s0 /mnt || echo "the folder keeps its label, which matters only with SELinux"
       terminationMessagePolicy: FallbackToLogsOnError
       securityContext: {privileged: true, readOnlyRootFilesystem: true}
       resources:

@@ -26,7 +26,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 3
           resources:
-            requests: {cpu: 50m, memory: 128Mi}
+            requests: {cpu: 100m, memory: 128Mi}
           volumeMounts: [{name: data, mountPath: /var/lib/etcd}, {name: etcd, mountPath: /etc/kurve-etcd, readOnly: true}]
       volumes:
         - name: secret

@@ -5,7 +5,7 @@ metadata:
   labels: {kurve.io/role: "${role}"}
 spec:
   clusterIP: None
-  selector: {kurve.io/cluster: "${cluster}", kurve.io/role: "${role}"}
+  selector: {app.kubernetes.io/name: kurve, kurve.io/cluster: "${cluster}", kurve.io/role: "${role}"}
   # A chunkserver gets ready only after its peers have reached it.
   publishNotReadyAddresses: true
   ports: "${ports}"

@@ -26,7 +26,7 @@ spec:
             exec: {command: [test, -e, /tmp/ready]}
             periodSeconds: 2
             timeoutSeconds: 10
-            failureThreshold: 300
+            failureThreshold: 1800
           resources:
             requests: {cpu: 100m, memory: 64Mi}
           volumeMounts:

@@ -8,4 +8,4 @@ spec:
         exec: {command: [bash, -c, ": </dev/tcp/127.0.0.1/${port}"]}
         periodSeconds: 3
         timeoutSeconds: 10
-        failureThreshold: 200
+        failureThreshold: 1200

@@ -38,4 +38,5 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 3
           resources:
-            requests: {cpu: 50m, memory: 160Mi}
+            # After a power cut, all servers wait for the MDS. This request sets its CPU share.
+            requests: {cpu: 200m, memory: 160Mi}

@@ -37,10 +37,14 @@ spec:
             httpGet: {path: /caught-up, port: metrics}
             periodSeconds: 2
             timeoutSeconds: 3
+          startupProbe:
+            httpGet: {path: /healthz, port: metrics}
+            periodSeconds: 2
+            timeoutSeconds: 10
+            failureThreshold: 1800
           # The MDS moves a hung metaserver's file systems within seconds. This only restores the spare.
           livenessProbe:
             httpGet: {path: /healthz, port: metrics}
-            initialDelaySeconds: 120
             periodSeconds: 20
             timeoutSeconds: 10
             failureThreshold: 6

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.operator.api.ClusterState.Phase;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.rollout.FileSystemFormats;
 import io.kurve.operator.rollout.Formats;
 import java.util.Optional;
@@ -39,6 +40,22 @@ class FormatsApiTest extends WorldFixture {
     assertThat(world.engine.format).isEqualTo(4);
     assertThat(world.cluster().getStatus().formatVersion()).isEqualTo(4);
     assertThat(world.condition(Formats.CONDITION).holds()).isTrue();
+  }
+
+  @Test
+  void etcdIsUpgradedOnlyOnceNoEarlierReleaseCanRunTheCluster() {
+    world.engine.format = 3;
+    world.apply("image: 'kurve:0',");
+    world.settle();
+    assertThat(world.pods(PodRole.ETCD))
+        .hasSize(3)
+        .noneMatch(pod -> pod.getSpec().toString().contains("KURVE_ETCD_VERSION"));
+
+    world.change("{'formatVersion':4}");
+    world.settle();
+    assertThat(world.pods(PodRole.ETCD))
+        .hasSize(3)
+        .allMatch(pod -> pod.getSpec().toString().contains("KURVE_ETCD_VERSION"));
   }
 
   @Test

@@ -11,9 +11,11 @@ import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.tls.ClusterTls;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -109,5 +111,37 @@ class MasterKeysApiTest extends RestoreFixture {
         .satisfies(made -> assertThat(made.volume().masterKey()).contains(new MasterKeyName("a")));
     assertThatThrownBy(() -> world.patch(KurveVolume.class, name, "{'spec':{'masterKey':null}}"))
         .hasMessageContaining("masterKey can't be changed");
+  }
+
+  @Test
+  void aKeyInUseStaysAfterARollbackOfTheSpecUntilItsVolumesAreGone() {
+    world.create(
+        "{apiVersion: v1, kind: Secret, metadata: {name: the-keys, namespace: %s}, stringData: {default.1: %s}}"
+            .formatted(world.name, "ab".repeat(32)));
+    world.change(
+        "{'tls':{'mode':'Required'},'masterKeys':[{'name':'default','secret':'the-keys'}]}");
+    world.passes(2);
+    world.later = Duration.ofMinutes(3);
+    world.settle();
+    world.engine.hasEncryptedVolumes = true;
+    List<String> pods = world.podUids();
+
+    world.change("{'tls':null,'masterKeys':null}");
+    world.restartOperatorIn(Optional.empty());
+    world.passes(3);
+
+    assertThat(world.podUids()).isEqualTo(pods);
+    assertThat(world.condition(MasterKeyChecks.CONDITION).holds()).isFalse();
+    assertThat(world.cluster().getStatus().message())
+        .contains("master key default is not in spec.masterKeys");
+    assertThat(world.condition(ClusterTls.CONDITION).message())
+        .isEqualTo("all connections use TLS");
+
+    world.engine.hasEncryptedVolumes = false;
+    world.passes(1);
+    world.settle();
+    assertThat(world.pods(PodRole.MDS))
+        .hasSize(3)
+        .noneMatch(pod -> pod.getSpec().getVolumes().toString().contains("the-keys"));
   }
 }

@@ -466,7 +466,7 @@ final class World implements AutoCloseable {
         .ifPresent(pod -> admin.resource(pod).withGracePeriod(0).delete());
     DaemonSetStatus status = set.getStatus().toBuilder().build();
     status.setObservedGeneration(set.getMetadata().getGeneration());
-    status.setDesiredNumberScheduled(3);
+    status.setDesiredNumberScheduled(nodes.size());
     status.setNumberReady((int) pods.stream().filter(Pods::isReady).count());
     status.setCurrentNumberScheduled(3);
     status.setUpdatedNumberScheduled(3 - outdated.size());

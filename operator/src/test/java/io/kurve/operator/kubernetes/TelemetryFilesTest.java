@@ -37,7 +37,8 @@ class TelemetryFilesTest {
         "ns",
         "image",
         TlsStep.Disabled,
-        3);
+        3,
+        List.of());
   }
 
   private static List<JsonNode> servers(Manifests manifests) {

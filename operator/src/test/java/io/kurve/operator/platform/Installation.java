@@ -69,7 +69,8 @@ final class Installation {
             Helm.NAMESPACE,
             "kurve:1",
             TlsStep.Required,
-            3);
+            3,
+            List.of());
     objects.addAll(manifests.meshServices());
     KurveDisk.Claim claim =
         new KurveDisk.Claim("kurve", ID, ID, "node1", "disk", false, true, null, null);

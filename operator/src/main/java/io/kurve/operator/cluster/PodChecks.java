@@ -1,0 +1,209 @@
+package io.kurve.operator.cluster;
+
+import io.fabric8.kubernetes.api.model.Event;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.LabelSelector;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.apps.DaemonSet;
+import io.fabric8.kubernetes.api.model.apps.Deployment;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.kurve.operator.api.Reason;
+import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Pages;
+import io.kurve.operator.kubernetes.Pods;
+import io.kurve.operator.rollout.Verdicts;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Finds the pods of a cluster and of the chart that Kubernetes refuses, that are missing, or that
+ * are not ready.
+ */
+final class PodChecks {
+  static final String CONDITION = "PodsReady";
+
+  private static final String NAME_LABEL = "app.kubernetes.io/name";
+  private static final Set<String> CHART_WORKLOADS =
+      Set.of("kurve-operator", "kurve-csi-controller", "kurve-csi-node");
+  private static final String RETRIED = "kurve.io/retried";
+  private static final String FAILED = "FailedCreate";
+
+  /** Leaves space for the remedy in a condition's message. */
+  private static final int MAX_REASON_LENGTH = 650;
+
+  private record Workload(HasMetadata object, int wanted, List<Pod> pods) {
+    boolean isShort() {
+      return pods.size() < wanted;
+    }
+
+    String title() {
+      return object.getKind() + " " + Owned.name(object);
+    }
+  }
+
+  private final Reconciliation reconciliation;
+  private final String namespace;
+  private final List<Pod> pods;
+
+  PodChecks(Reconciliation reconciliation) {
+    this.reconciliation = reconciliation;
+    this.namespace = reconciliation.context().namespace();
+    this.pods =
+        Stream.concat(reconciliation.owned().all(Pod.class).stream(), withoutCluster(Pod.class))
+            .filter(pod -> !Pods.hasEnded(pod))
+            .toList();
+  }
+
+  /** Also makes Kubernetes try refused pods again. */
+  Finding check() {
+    List<Workload> servers =
+        Stream.of(
+                all(DaemonSet.class)
+                    .map(set ->
+                        workload(
+                            set,
+                            set.getStatus().getDesiredNumberScheduled(),
+                            set.getSpec().getSelector())),
+                reconciliation.owned().all(StatefulSet.class).stream()
+                    .map(set ->
+                        workload(set, set.getSpec().getReplicas(), set.getSpec().getSelector())),
+                all(Deployment.class)
+                    .map(set ->
+                        workload(set, set.getSpec().getReplicas(), set.getSpec().getSelector())))
+            .flatMap(Function.identity())
+            .toList();
+    Stream<Workload> jobs =
+        reconciliation.owned().all(Job.class).stream()
+            .filter(job -> job.getStatus().getConditions().isEmpty())
+            .map(job -> workload(job, 1, job.getSpec().getSelector()));
+    List<Workload> workloads = Stream.concat(servers.stream(), jobs).toList();
+    List<Finding> refusals = new ArrayList<>();
+    for (Workload workload : workloads) {
+      refusal(workload)
+          .ifPresent(reason -> {
+            retry(workload.object());
+
+            // The reason Refused comes first in the status, which a backup must not do during an
+            // outage.
+            refusals.add(
+                Finding.not(
+                    workload.object() instanceof Job ? Reason.PodNotReady : Reason.Refused,
+                    "Kubernetes refuses a pod of %s: %s — %s"
+                        .formatted(
+                            workload.title(),
+                            reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH)),
+                            Pods.remedyForRefusal(namespace))));
+          });
+    }
+    if (!refusals.isEmpty()) {
+      return refusals.getFirst();
+    }
+    return unschedulable(workloads)
+        .or(() -> Verdicts.notReady(servers.stream().flatMap(one -> one.pods().stream()).toList()))
+        .or(() ->
+            servers.stream()
+                .filter(Workload::isShort)
+                .findFirst()
+                .map(one ->
+                    "%s has %d of %d pods".formatted(one.title(), one.pods().size(), one.wanted())))
+        .map(message -> Finding.not(Reason.PodNotReady, message))
+        .orElse(Finding.good("all pods exist and are ready"));
+  }
+
+  private static Optional<String> unschedulable(List<Workload> workloads) {
+    return workloads.stream()
+        .flatMap(one -> one.pods().stream())
+        .filter(pod ->
+            pod.getStatus().getConditions().stream()
+                .anyMatch(one -> "Unschedulable".equals(one.getReason())))
+        .findFirst()
+        .map(pod ->
+            Pods.trouble(pod)
+                + " — uncordon or add a node, free its resources, or change the pod's placement; `kubectl kurve why` says more");
+  }
+
+  /** Of the chart, and the pods of Jobs. */
+  private <T extends HasMetadata> Stream<T> withoutCluster(Class<T> kind) {
+    return Pages.stream(
+        reconciliation
+            .client()
+            .resources(kind)
+            .inNamespace(namespace)
+            .withLabel(NAME_LABEL, "kurve")
+            .withoutLabel(Owned.CLUSTER));
+  }
+
+  private <T extends HasMetadata> Stream<T> all(Class<T> kind) {
+    return Stream.concat(
+        reconciliation.owned().all(kind).stream(),
+        withoutCluster(kind).filter(one -> CHART_WORKLOADS.contains(Owned.name(one))));
+  }
+
+  private Workload workload(HasMetadata object, int wanted, LabelSelector selector) {
+    return new Workload(
+        object,
+        wanted,
+        pods.stream()
+            .filter(pod ->
+                pod.getMetadata()
+                    .getLabels()
+                    .entrySet()
+                    .containsAll(selector.getMatchLabels().entrySet()))
+            // A Deployment has replaced such a pod already.
+            .filter(pod -> !(object instanceof Deployment && pod.isMarkedForDeletion()))
+            .toList());
+  }
+
+  private Optional<String> refusal(Workload workload) {
+    if (workload.object() instanceof Deployment deployment) {
+      return deployment.getStatus().getConditions().stream()
+          .filter(one -> one.getType().equals("ReplicaFailure") && FAILED.equals(one.getReason()))
+          .findFirst()
+          .map(one -> String.valueOf(one.getMessage()));
+    }
+    if (!workload.isShort()) {
+      return Optional.empty();
+    }
+    // An event outlives its cause, so only the latest attempt counts.
+    return Pages.stream(
+            reconciliation
+                .client()
+                .v1()
+                .events()
+                .inNamespace(namespace)
+                .withField("involvedObject.uid", workload.object().getMetadata().getUid()))
+        .filter(event ->
+            FAILED.equals(event.getReason()) || "SuccessfulCreate".equals(event.getReason()))
+        .max(
+            Comparator.comparing(
+                    (Event event) -> Objects.requireNonNullElse(event.getLastTimestamp(), ""))
+                .thenComparing(event -> FAILED.equals(event.getReason())))
+        .filter(event -> FAILED.equals(event.getReason()))
+        .map(Event::getMessage);
+  }
+
+  /** A controller's backoff grows to 17 minutes, but any change to its object ends the wait. */
+  private void retry(HasMetadata workload) {
+    String minute =
+        reconciliation.context().clock().instant().truncatedTo(ChronoUnit.MINUTES).toString();
+    if (!minute.equals(workload.getMetadata().getAnnotations().get(RETRIED))) {
+      reconciliation
+          .client()
+          .resource(workload)
+          .patch(
+              PatchContext.of(PatchType.JSON_MERGE),
+              "{\"metadata\":{\"annotations\":{\"%s\":\"%s\"}}}".formatted(RETRIED, minute));
+    }
+  }
+}
