@@ -68,6 +68,16 @@ get_suite() {
     $("$tools/e2e.test" -list-images | grep -E '/(agnhost|busybox|nginx|glibc-dns-testing):' | sort -u)
 }
 
+# One image is both Velero and its plugin for S3, which installs itself as an init container.
+velero_image=kurve-e2e/velero:1
+velero_archive=velero-$(cat "$e2e"/tools/velero/go.{mod,sum} | cksum | cut -d' ' -f1).tar
+get_velero() {
+  [ ! -e "$tools/$velero_archive" ] || return 0
+  say "building Velero; once, and that takes minutes"
+  CGO_ENABLED=0 go -C "$e2e/tools/velero" build -buildvcs=false -trimpath -ldflags '-s -w' -o "$tools/" tool
+  make_image "$velero_archive" '"Cmd": ["cp", "/velero-plugin-for-aws", "/target/"]' "" "$tools"/velero{,-plugin-for-aws} -- $velero_image
+}
+
 # make_image FILE CONFIG COMMANDS PROGRAM... -- NAME...: busybox, those commands of this machine, and
 # those programs at its top.
 make_image() {
@@ -91,7 +101,7 @@ make_image() {
     tar -C files -cf layer.tar .
     cat >config.json <<END
 {"architecture": "$(dpkg --print-architecture)", "os": "linux",
- "config": {"Env": ["PATH=/bin"], $config},
+ "config": {"Env": ["PATH=/bin", "AWS_EC2_METADATA_DISABLED=true"], $config},
  "rootfs": {"type": "layers", "diff_ids": ["sha256:$(sha256sum layer.tar | cut -d' ' -f1)"]}}
 END
     echo "[{\"Config\": \"config.json\", \"RepoTags\": [$(printf '"%s"\n' "$@" | paste -s -d,)], \"Layers\": [\"layer.tar\"]}]" >manifest.json
