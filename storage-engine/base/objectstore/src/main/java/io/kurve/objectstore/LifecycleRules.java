@@ -60,7 +60,7 @@ record LifecycleRules(Bucket bucket, String prefix, List<LifecycleRule> rules) {
               "bucket "
                   + bucket.name()
                   + " has versioning, so deleted and replaced objects keep their space",
-              "unless the bucket has one, add a lifecycle rule that expires only noncurrent versions and delete markers: "
+              "unless the bucket has one, add a lifecycle rule that expires only noncurrent versions and delete markers; never add Days or Date to it, even if the server asks for them, because that deletes live data: "
                   + noncurrentRule()));
     }
     return warnings;

@@ -197,7 +197,8 @@ record S3Failures(Bucket bucket, S3Settings settings, Verb verb, String key) {
           "InvalidTokenId" ->
           "the session token has expired or is invalid; renew AWS_SESSION_TOKEN with its keys, or use keys that do not expire: "
               + settings.keysRemedy();
-      case "InvalidAccessKeyId", "SignatureDoesNotMatch" -> settings.keysRemedy();
+      case "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidIdentityToken" ->
+          settings.keysRemedy();
       case "RequestTimeTooSkewed" -> "correct the clock of this host or of the S3 server";
       case "PermanentRedirect",
           "TemporaryRedirect",

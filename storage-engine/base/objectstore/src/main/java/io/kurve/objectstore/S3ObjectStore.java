@@ -15,11 +15,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.function.BiFunction;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +29,7 @@ import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.LifecycleRule;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.PutObjectResponse;
@@ -44,7 +47,10 @@ public final class S3ObjectStore implements InspectableStore, AutoCloseable {
   private static final int RANGE_NOT_SATISFIABLE = 416;
   private static final int FORBIDDEN = 403;
   private static final int LARGE_UPLOAD_BYTES = 64 << 10;
-  private static final Duration RULES_TIME = Duration.ofSeconds(10);
+  private static final Duration CHECK_TIME = Duration.ofSeconds(10);
+
+  /** Audit logs record each denied call, and may raise alarms. */
+  private static final Duration DENIAL_PAUSE = Duration.ofDays(1);
 
   // A transfer's time limit grows by a second for this many bytes. Downloads get more time, because
   // all of them share the link at once, and the socket's timeout ends one that stalls.
@@ -56,8 +62,11 @@ public final class S3ObjectStore implements InspectableStore, AutoCloseable {
   private final Semaphore calls = new Semaphore(MAX_CALLS);
   private final UploadWindow window = new UploadWindow(System::nanoTime);
 
-  /** Whether the last PUT made a version. Asking the bucket would need a permission of its own. */
-  private volatile boolean versioned;
+  private final LongSupplier nanoTime;
+  private final VersioningCheck versioning;
+  private volatile Optional<Denial> rulesDenied = Optional.empty();
+
+  private record Denial(S3Settings settings, long atNanos) {}
 
   /** Takes keys, region and certificates from this process's environment. */
   public S3ObjectStore(Bucket bucket) {
@@ -69,7 +78,13 @@ public final class S3ObjectStore implements InspectableStore, AutoCloseable {
    *     tools
    */
   public S3ObjectStore(Bucket bucket, Map<String, String> variables) {
+    this(bucket, variables, System::nanoTime);
+  }
+
+  S3ObjectStore(Bucket bucket, Map<String, String> variables, LongSupplier nanoTime) {
     this.bucket = bucket;
+    this.nanoTime = nanoTime;
+    this.versioning = new VersioningCheck(nanoTime);
     this.clients = new S3Clients(bucket, variables);
   }
 
@@ -78,9 +93,28 @@ public final class S3ObjectStore implements InspectableStore, AutoCloseable {
     byte[] bytes = new byte[content.remaining()];
     content.duplicate().get(bytes);
     return start(
-            () -> bytes.length < LARGE_UPLOAD_BYTES ? upload(key, bytes) : uploadInTurn(key, bytes))
-        .thenAccept(response ->
-            versioned = response.versionId() != null && !response.versionId().equals("null"));
+            () -> {
+              PutObjectResponse response =
+                  bytes.length < LARGE_UPLOAD_BYTES ? upload(key, bytes) : uploadInTurn(key, bytes);
+              versioning.afterPut(response, () -> readBack(key, bytes.length));
+              return response;
+            })
+        .thenAccept(_ -> {});
+  }
+
+  private GetObjectResponse readBack(String key, int length) {
+    return call(
+        Verb.GET,
+        key,
+        (s3, _) ->
+            s3.client
+                .getObjectAsBytes(request ->
+                    request
+                        .bucket(bucket.name())
+                        .key(key)
+                        .range(length == 0 ? null : "bytes=0-0")
+                        .overrideConfiguration(limits -> limits.apiCallTimeout(CHECK_TIME)))
+                .response());
   }
 
   private PutObjectResponse uploadInTurn(String key, byte[] bytes) {
@@ -233,22 +267,37 @@ public final class S3ObjectStore implements InspectableStore, AutoCloseable {
    * shows only after a PUT. Never fails.
    */
   public CompletionStage<List<Reason>> warnings(String prefix) {
-    return run(
-            Verb.GET,
-            "?lifecycle",
-            (s3, _) ->
-                s3.client
-                    .getBucketLifecycleConfiguration(request ->
-                        request
-                            .bucket(bucket.name())
-                            .overrideConfiguration(limits -> limits.apiCallTimeout(RULES_TIME)))
-                    .rules())
+    return run(Verb.GET, "?lifecycle", (s3, _) -> rules(s3))
         .exceptionally(failure -> {
           // The usual case: the bucket has no rules, or the keys may not read them.
           LOG.debug("no lifecycle rules are known: {}", Stages.cause(failure).getMessage());
           return List.of();
         })
-        .thenApply(rules -> new LifecycleRules(bucket, prefix, rules).warnings(versioned));
+        .thenApply(
+            rules -> new LifecycleRules(bucket, prefix, rules).warnings(versioning.isVersioned()));
+  }
+
+  private List<LifecycleRule> rules(S3Clients.Shared s3) {
+    long now = nanoTime.getAsLong();
+    if (rulesDenied
+        .filter(last ->
+            last.settings().equals(s3.settings) && now - last.atNanos() < DENIAL_PAUSE.toNanos())
+        .isPresent()) {
+      return List.of();
+    }
+    try {
+      return s3.client
+          .getBucketLifecycleConfiguration(request ->
+              request
+                  .bucket(bucket.name())
+                  .overrideConfiguration(limits -> limits.apiCallTimeout(CHECK_TIME)))
+          .rules();
+    } catch (S3Exception answer) {
+      if (answer.statusCode() == FORBIDDEN) {
+        rulesDenied = Optional.of(new Denial(s3.settings, now));
+      }
+      throw answer;
+    }
   }
 
   private <T> CompletionStage<T> run(

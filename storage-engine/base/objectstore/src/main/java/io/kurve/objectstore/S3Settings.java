@@ -43,6 +43,8 @@ record S3Settings(
     Map<String, String> variables, Optional<StoreFolder> folder, Optional<Store> store) {
   private static final String KEY_ID = "AWS_ACCESS_KEY_ID";
   private static final String SECRET = "AWS_SECRET_ACCESS_KEY";
+  private static final String WEB_IDENTITY = "AWS_WEB_IDENTITY_TOKEN_FILE";
+  private static final String POD_IDENTITY = "AWS_CONTAINER_CREDENTIALS_FULL_URI";
   private static final String SSE = "KURVE_S3_SSE";
   private static final String KMS_KEY = "KURVE_S3_SSE_KMS_KEY_ID";
   private static final Pattern AMAZON_HOST =
@@ -61,6 +63,11 @@ record S3Settings(
   }
 
   String keysRemedy() {
+    if (storeWithKeys().isEmpty()
+        && variable(KEY_ID).or(() -> variable(SECRET)).isEmpty()
+        && variable(WEB_IDENTITY).or(() -> variable(POD_IDENTITY)).isPresent()) {
+      return "check the permissions and the trust policy of the IAM role of this pod's service account";
+    }
     String variables =
         "check " + KEY_ID + " and " + SECRET + " of the servers, or of a backup's command";
     return storeWithKeys()
@@ -87,10 +94,10 @@ record S3Settings(
               ? AwsSessionCredentials.create(id.get(), secret.get(), token.get())
               : AwsBasicCredentials.create(id.get(), secret.get()));
     }
-    if (variable("AWS_WEB_IDENTITY_TOKEN_FILE").isPresent()) {
+    if (variable(WEB_IDENTITY).isPresent()) {
       return WebIdentityTokenFileCredentialsProvider.create();
     }
-    if (variable("AWS_CONTAINER_CREDENTIALS_FULL_URI").isPresent()) {
+    if (variable(POD_IDENTITY).isPresent()) {
       return ContainerCredentialsProvider.builder().build();
     }
     return AwsCredentialsProviderChain.builder()

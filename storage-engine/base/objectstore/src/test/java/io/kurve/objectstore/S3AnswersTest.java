@@ -17,10 +17,12 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,6 +38,10 @@ final class S3AnswersTest {
   private final List<String> encryption = new CopyOnWriteArrayList<>();
   private volatile Answer ofBucket = listing("");
   private volatile Answer ofObject = new Answer(200, "");
+  private final List<String> methods = new CopyOnWriteArrayList<>();
+  private final AtomicLong nanos = new AtomicLong();
+  private volatile String methodsWithVersion = "";
+  private volatile boolean deniesReads;
   private HttpServer server;
   private Bucket bucket;
   private S3ObjectStore store;
@@ -59,13 +65,19 @@ final class S3AnswersTest {
           encryption.addAll(
               exchange.getRequestHeaders().getOrDefault("X-amz-server-side-encryption", List.of()));
           exchange.getResponseHeaders().add("x-amz-bucket-region", "eu-north-1");
-          exchange.sendResponseHeaders(answer.status(), 0);
+          String method = exchange.getRequestMethod();
+          methods.add(method);
+          if (methodsWithVersion.contains(method)) {
+            exchange.getResponseHeaders().add("x-amz-version-id", "7e5f");
+          }
+          exchange.sendResponseHeaders(
+              deniesReads && method.equals("GET") ? 403 : answer.status(), 0);
           exchange.getResponseBody().write(answer.body().getBytes(StandardCharsets.UTF_8));
           exchange.close();
         });
     server.start();
     bucket = Bucket.parse("http://127.0.0.1:" + server.getAddress().getPort() + "/data");
-    store = new S3ObjectStore(bucket, S3TestServer.KEYS);
+    store = new S3ObjectStore(bucket, S3TestServer.KEYS, nanos::get);
   }
 
   @AfterEach
@@ -165,5 +177,47 @@ final class S3AnswersTest {
       await(encrypting.put("a", ByteBuffer.allocate(1)));
     }
     assertThat(encryption).containsExactly("aws:kms");
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({"unversioned, '', 0, 0", "R2 and Garage, PUT, 1, 0", "versioned, PUT GET, 1, 1"})
+  void onlyAVersionThatAReadConfirmsIsWarnedOf(
+      String service, String withVersion, int reads, int warnings) {
+    methodsWithVersion = withVersion;
+    await(store.put("p/a", ByteBuffer.allocate(1)));
+    nanos.addAndGet(Duration.ofHours(1).toNanos());
+    await(store.put("p/b", ByteBuffer.allocate(1)));
+
+    assertThat(methods).filteredOn("GET"::equals).hasSize(reads);
+    assertThat(await(store.warnings("p/")))
+        .as(service)
+        .hasSize(warnings)
+        .allMatch(warning -> warning.cure().contains("never add Days"));
+  }
+
+  @Test
+  void aFailedCheckForVersioningFailsNoUploadAndIsRepeatedLater() {
+    methodsWithVersion = "PUT GET";
+    deniesReads = true;
+    await(store.put("p/a", ByteBuffer.allocate(1)));
+    await(store.put("p/b", ByteBuffer.allocate(1)));
+    assertThat(methods).containsExactly("PUT", "GET", "PUT");
+
+    deniesReads = false;
+    nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+    await(store.put("p/c", ByteBuffer.allocate(1)));
+    assertThat(await(store.warnings("p/"))).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"403, AccessDenied, 2", "404, NoSuchLifecycleConfiguration, 4"})
+  void deniedLifecycleRulesAreAskedForOnceADay(int status, String code, int calls) {
+    ofBucket = error(status, code);
+    for (int hour : new int[] {0, 23, 24, 25}) {
+      nanos.set(Duration.ofHours(hour).toNanos());
+      assertThat(await(store.warnings("p/"))).isEmpty();
+    }
+
+    assertThat(methods).hasSize(calls);
   }
 }
