@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -215,6 +216,48 @@ final class KubectlPluginTest {
     assertThat(fake.resolve("key")).hasBinaryContent(randomBytes(32));
     assertThat(read("calls")).doesNotContain("s3 'key'");
     assertThat(run("backup", "verify", "v@s", "--encryption-key-file=missing").exit()).isEqualTo(3);
+  }
+
+  @Test
+  void aBackupCommandGetsTheKeysOfTheClustersObjectStores() throws Exception {
+    String url = "http://127.0.0.1/b?region=r&style=host";
+    write(
+        "stores",
+        item("far.AWS_SECRET_ACCESS_KEY", "hush")
+            + item("far.url", url)
+            + item("farther.url", "other"));
+    assertThat(run("backup", "list", "--s3", url).exit()).isZero();
+    assertThat(lines("given-stores")).contains("far.AWS_SECRET_ACCESS_KEY:hush");
+
+    variables.put("AWS_ACCESS_KEY_ID", "own");
+    assertThat(run("backup", "list", "--s3", url).exit()).isZero();
+    assertThat(lines("given-stores")).as("the user's keys come first").isEmpty();
+
+    assertThat(run("backup", "delete", "v@s", "--object-store", "far").exit()).isZero();
+    assertThat(lines("arguments")).containsExactly("backup", "delete", "v@s", "--s3", url);
+    assertThat(lines("given-stores"))
+        .containsExactly("far.AWS_SECRET_ACCESS_KEY:hush", "far.url:" + url);
+    assertThat(read("environment")).doesNotContain("AWS_");
+    assertThat(read("calls")).doesNotContain("hush");
+    assertThat(run("backup", "list", "--object-store=near").err()).contains("one of: far farther");
+    assertThat(run("backup", "list", "--object-store=far", "--s3", url).exit()).isEqualTo(2);
+  }
+
+  @Test
+  void onlyANamedStoreNeedsThePermissionToReadItsSecret() throws Exception {
+    write("forbidden", "");
+    assertThat(run("backup", "list", "--object-store=far").exit()).isEqualTo(8);
+
+    Result result = run("backup", "list", "--s3=http://127.0.0.1/b");
+    assertThat(result.exit()).isZero();
+    assertThat(result.err()).contains("without the keys", "Forbidden");
+  }
+
+  private static String item(String name, String content) {
+    return name
+        + " "
+        + Base64.getEncoder().encodeToString(content.getBytes(StandardCharsets.UTF_8))
+        + "\n";
   }
 
   @Test
