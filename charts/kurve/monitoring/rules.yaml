@@ -266,7 +266,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: TLS certificates have not been renewed.
-          description: In cluster {{ $labels.kurve_cluster }}, the certificates of {{ $value }} of the servers expire within 21 days.
+          description: In cluster {{ $labels.kurve_cluster }}, the certificates of {{ $value }} of the servers expire within 21 days. If the CA comes from cert-manager, its Certificate needs a renewBefore of at least 720h.
           runbook_url: docs/RUNBOOK.md#kurvecertificateoverdue
       - alert: KurveScheduleSelectsNothing
         expr: min by (kurve_cluster, schedule) (last_over_time(kurve_schedule_selects_nothing[5m])) > 0

@@ -562,7 +562,7 @@ tests:
           - exp_labels: {severity: critical, kurve_cluster: a}
             exp_annotations:
               summary: TLS certificates have not been renewed.
-              description: In cluster a, the certificates of 1 of the servers expire within 21 days.
+              description: In cluster a, the certificates of 1 of the servers expire within 21 days. If the CA comes from cert-manager, its Certificate needs a renewBefore of at least 720h.
               runbook_url: docs/RUNBOOK.md#kurvecertificateoverdue
       - {alertname: KurveCertificateOverdue, eval_time: 71m, exp_alerts: []}
 

@@ -16,12 +16,18 @@ import io.kurve.operator.tls.TlsPlan.Rotation;
 import io.kurve.operator.tls.TlsPlanner.Decision;
 import io.kurve.operator.tls.TlsPlanner.Life;
 import io.kurve.pki.CertificateAuthority;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -231,5 +237,36 @@ class TlsPlannerTest {
 
   private static <T> Answer<T> failure(ErrorCode code) {
     return new Answer<>(Optional.empty(), Optional.of(new KurveException(code, "no answer", "")));
+  }
+
+  @Test
+  void theManualsCertManagerCertificateIsRenewedBeforeAnythingIsOverdue() throws IOException {
+    Matcher manual =
+        Pattern.compile("duration: (\\d+)h.*\\s+renewBefore: (\\d+)h")
+            .matcher(Files.readString(Path.of("../docs/operate/tls.md")));
+    assertThat(manual.find()).isTrue();
+
+    assertThat(overdueDays(Integer.parseInt(manual.group(1)), Integer.parseInt(manual.group(2))))
+        .isZero();
+    assertThat(overdueDays(2160, 720)).as("the least that the remedy names").isZero();
+    assertThat(overdueDays(2160, 360)).isEqualTo(6);
+  }
+
+  /** In the last ten days before cert-manager renews the CA. */
+  private long overdueDays(int durationHours, int renewBeforeHours) {
+    Instant end = START.plus(Duration.ofHours(durationHours));
+    // Backdated, so that it ends when cert-manager's CA would.
+    CertificateAuthority signer =
+        CertificateAuthority.create(
+            "cert-manager", end.minus(Duration.between(START, authority.facts().expiry())));
+    TlsPlan plan =
+        TlsPlanner.trust(plan(TlsStep.Required, Mode.Required), signer.certificatePem(), Life.NEW);
+    Map<String, String> first = files(plan, signer, Map.of(), 0);
+    int renewalDay = (durationHours - renewBeforeHours) / 24;
+    return IntStream.rangeClosed(renewalDay - 9, renewalDay)
+        .filter(day ->
+            TlsStatus.isOverdue(
+                TlsModel.state(files(plan, signer, first, day)), START.plus(Duration.ofDays(day))))
+        .count();
   }
 }

@@ -78,7 +78,7 @@ record TlsView(
               "certificates have not been renewed; the first is valid until "
                   + first
                   + ", and I/O stops without it",
-              "on Kubernetes, check the operator and the expiry of the CA; otherwise renew them with `kurve cluster make-certificates`"));
+              "on Kubernetes, check the operator and the expiry of the CA, whose cert-manager Certificate needs a renewBefore of at least 720h (docs/operate/tls.md); otherwise renew them with `kurve cluster make-certificates`"));
     }
     if (!plainClients.isEmpty()) {
       notices.add(
