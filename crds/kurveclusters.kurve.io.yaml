@@ -405,6 +405,13 @@ spec:
                           pattern: "^https?://([A-Za-z0-9][-.A-Za-z0-9]*|\\[[0-9A-Fa-f:.]+\\\
                             ])(:[0-9]{1,5})?/?$"
                           type: "string"
+                        audience:
+                          description: "The audience of the ServiceAccount's token.\
+                            \ Defaults to vault. The empty string selects the API\
+                            \ server's own audience, which a Vault without a reviewer's\
+                            \ token needs."
+                          maxLength: 253
+                          type: "string"
                         authMount:
                           description: "The path of Kubernetes authentication. Defaults\
                             \ to kubernetes."
@@ -430,12 +437,12 @@ spec:
                           type: "string"
                         role:
                           description: "The role for Kubernetes authentication. Bind\
-                            \ it to the ServiceAccount kurve-mds and the audience\
-                            \ vault."
+                            \ it to the ServiceAccount kurve-mds and the audience."
                           pattern: "^[-A-Za-z0-9_]+([./][-A-Za-z0-9_]+)*$"
                           type: "string"
                         tokenSecret:
-                          description: "A Secret whose item token is a Vault token."
+                          description: "A Secret whose item token is a Vault token.\
+                            \ The MDS renews it."
                           pattern: "^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$"
                           type: "string"
                       required:
@@ -444,6 +451,8 @@ spec:
                       x-kubernetes-validations:
                       - message: "set exactly one of role and tokenSecret"
                         rule: "has(self.role) != has(self.tokenSecret)"
+                      - message: "audience needs role"
+                        rule: "!has(self.audience) || has(self.role)"
                   required:
                   - "name"
                   type: "object"

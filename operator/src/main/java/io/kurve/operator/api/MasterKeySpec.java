@@ -33,6 +33,7 @@ public record MasterKeySpec(
   @ValidationRule(
       value = "has(self.role) != has(self.tokenSecret)",
       message = "set exactly one of role and tokenSecret")
+  @ValidationRule(value = "!has(self.audience) || has(self.role)", message = "audience needs role")
   public record Vault(
       @JsonPropertyDescription("The server, as https://HOST[:PORT].")
           @Required
@@ -48,13 +49,17 @@ public record MasterKeySpec(
           @Pattern(Forms.OBJECT_NAME)
           @Nullable String caSecret,
       @JsonPropertyDescription(
-              "The role for Kubernetes authentication. Bind it to the ServiceAccount kurve-mds and the audience vault.")
+              "The role for Kubernetes authentication. Bind it to the ServiceAccount kurve-mds and the audience.")
           @Pattern(PATH)
           @Nullable String role,
       @JsonPropertyDescription("The path of Kubernetes authentication. Defaults to kubernetes.")
           @Pattern(PATH)
           @Nullable String authMount,
-      @JsonPropertyDescription("A Secret whose item token is a Vault token.")
+      @JsonPropertyDescription("A Secret whose item token is a Vault token. The MDS renews it.")
           @Pattern(Forms.OBJECT_NAME)
-          @Nullable String tokenSecret) {}
+          @Nullable String tokenSecret,
+      @JsonPropertyDescription(
+              "The audience of the ServiceAccount's token. Defaults to vault. The empty string selects the API server's own audience, which a Vault without a reviewer's token needs.")
+          @Size(max = 253)
+          @Nullable String audience) {}
 }

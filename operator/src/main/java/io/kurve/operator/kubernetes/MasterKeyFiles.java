@@ -11,6 +11,7 @@ import io.kurve.operator.api.MasterKeySpec;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -74,17 +75,23 @@ public final class MasterKeyFiles {
     } else {
       settings.put("kubernetes-role", vault.role());
       settings.put("kubernetes-mount", vault.authMount());
-      settings.put("kubernetes-token-file", ACCOUNT_TOKEN);
+      settings.put("kubernetes-token-file", addAccountToken(name, vault.audience()));
       pod.withObject("/spec").put("serviceAccountName", ACCOUNT);
-      sources.add(
-          Map.of(
-              "serviceAccountToken",
-              new ServiceAccountTokenProjection("vault", null, ACCOUNT_TOKEN)));
     }
     return settings.entrySet().stream()
         .filter(setting -> setting.getValue() != null)
         .map(setting -> setting.getKey() + "=" + setting.getValue() + "\n")
         .collect(Collectors.joining());
+  }
+
+  private String addAccountToken(String name, @Nullable String audience) {
+    String file = audience == null ? ACCOUNT_TOKEN : name + "." + ACCOUNT_TOKEN;
+    String wanted = Objects.requireNonNullElse(audience, "vault");
+    sources.add(
+        Map.of(
+            "serviceAccountToken",
+            new ServiceAccountTokenProjection(wanted.isEmpty() ? null : wanted, null, file)));
+    return file;
   }
 
   private String addItem(String secret, String item, String file) {

@@ -42,7 +42,8 @@ class MasterKeyChecksTest {
         new MasterKeySpec(
             "v",
             null,
-            new MasterKeySpec.Vault("https://v", null, null, null, "vault", null, null, "vault"));
+            new MasterKeySpec.Vault(
+                "https://v", null, null, null, "vault", null, null, "vault", null));
     assertThat(check(key).message()).contains("no Secret vault with the item token");
 
     secrets.put("vault", Map.of("token", "t"));

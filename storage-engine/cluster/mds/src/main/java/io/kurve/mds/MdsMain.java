@@ -38,12 +38,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** {@code kurve mds}: the metadata server, alone on an embedded store or one of some on etcd. */
 public final class MdsMain {
   private static final Logger LOG = LoggerFactory.getLogger(MdsMain.class);
+  private static final Duration TOKEN_CHECK_INTERVAL = Duration.ofSeconds(10);
   private static final int EXIT_FAULT = 70;
   private static final long STOP_MILLIS = 1_000;
 
@@ -63,6 +65,26 @@ public final class MdsMain {
           "kurve mds: the metadata store can't be opened: " + IoFailures.oneLine(failed));
       System.exit(ExitCode.of(failed).number());
     }
+  }
+
+  /** A standby renews too, because it may have a token of its own. */
+  private static FolderKeyStore openMasterKeys(MdsArguments arguments, FaultHandler faults) {
+    FolderKeyStore keys =
+        new FolderKeyStore(arguments.masterKeys(), Executors.newVirtualThreadPerTaskExecutor());
+    if (arguments.masterKeys().isPresent()) {
+      Thread.ofVirtual()
+          .name("vault-tokens")
+          .uncaughtExceptionHandler((_, failure) -> {
+            throw faults.halt("the renewal of Vault tokens failed", failure);
+          })
+          .start(() -> {
+            while (true) {
+              keys.renewTokens(System.nanoTime());
+              LockSupport.parkNanos(TOKEN_CHECK_INTERVAL.toNanos());
+            }
+          });
+    }
+    return keys;
   }
 
   private static void run(MdsArguments arguments, Tracer tracer) throws IOException {
@@ -102,8 +124,7 @@ public final class MdsMain {
                 InstantSource.system(),
                 faults,
                 addresses,
-                new FolderKeyStore(
-                    arguments.masterKeys(), Executors.newVirtualThreadPerTaskExecutor()),
+                openMasterKeys(arguments, faults),
                 () -> self.tlsState().filter(tls -> tls.mode() == TlsMode.REQUIRED).isPresent()),
             timings,
             arguments.repair(),

@@ -15,6 +15,7 @@ import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.security.DataKey;
 import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.MasterKeyStore;
 import io.kurve.core.security.WrappedKey;
 import io.kurve.mds.backup.MetadataCopy;
 import io.kurve.testkit.volume.VolumeFixture;
@@ -373,5 +374,13 @@ class EncryptedVolumesTest {
         .flatMap(copyset -> copyset.keys.values().stream())
         .map(WrappedKey::version)
         .collect(Collectors.toSet());
+  }
+
+  @Test
+  void aVaultTokenThatEndsSoonShowsInTheStatus() {
+    cluster.masterKeys.expireSoon(
+        new MasterKeyStore.Expiry(new MasterKeyName("default"), TestCluster.BIRTH));
+
+    assertThat(reasons()).extracting(Reason::code).containsExactly("VAULT_TOKEN_EXPIRING");
   }
 }

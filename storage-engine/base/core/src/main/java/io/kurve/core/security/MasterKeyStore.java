@@ -1,5 +1,6 @@
 package io.kurve.core.security;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -20,4 +21,10 @@ public interface MasterKeyStore {
   CompletionStage<WrappedKey> rewrap(WrappedKey key);
 
   CompletionStage<DataKey> unwrap(WrappedKey key);
+
+  /** A key that works now, but whose login will soon end. */
+  record Expiry(MasterKeyName name, Instant time) {}
+
+  /** As last found in the background, by name. */
+  List<Expiry> expiringTokens();
 }

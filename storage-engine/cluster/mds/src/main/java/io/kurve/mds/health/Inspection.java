@@ -10,6 +10,7 @@ import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.unit.Geometry;
+import io.kurve.core.unit.Moment;
 import io.kurve.mds.backup.DiskCopyWriter;
 import io.kurve.mds.cluster.ClusterRecord;
 import io.kurve.mds.cluster.ClusterTable;
@@ -181,6 +182,7 @@ public final class Inspection implements ClusterInspection {
                                     damage().stream(),
                                     waitingWrites(pools, usage),
                                     unavailableKeys(),
+                                    expiringTokens(),
                                     missingCopies())
                                 .flatMap(some -> some)
                                 .toList(),
@@ -225,6 +227,17 @@ public final class Inspection implements ClusterInspection {
                 "master key " + problem.getKey(),
                 problem.getValue().text(),
                 problem.getValue().cure()));
+  }
+
+  private Stream<Reason> expiringTokens() {
+    return context.ports().masterKeys().expiringTokens().stream()
+        .map(expiry ->
+            new Reason(
+                ReasonCode.VAULT_TOKEN_EXPIRING.name(),
+                "master key " + expiry.name(),
+                "the Vault token of master key %s can't be renewed beyond %s, and no volume with this key can be attached after that"
+                    .formatted(expiry.name(), Moment.toHuman(expiry.time())),
+                "replace the token with a periodic one, from `vault token create -orphan -period=768h -policy=POLICY`"));
   }
 
   private Stream<Reason> missingCopies() {

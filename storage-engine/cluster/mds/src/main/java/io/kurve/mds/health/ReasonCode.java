@@ -76,6 +76,8 @@ public enum ReasonCode {
   CLOCK_JUMPED(Health.DEGRADED),
   /** Encrypted volumes can't be opened. Not STALLED: those that are attached work. */
   KEY_UNAVAILABLE(Health.DEGRADED),
+  /** A master key's Vault token ends soon, and can't be renewed beyond that. */
+  VAULT_TOKEN_EXPIRING(Health.DEGRADED),
   /** A file system without a responsive metaserver. Not STALLED: no block volume waits. */
   FILE_SYSTEM_UNSERVED(Health.DEGRADED),
   /** A file system whose metaserver reports a problem. */

@@ -2,6 +2,7 @@ package io.kurve.mds.keystore;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
 import io.kurve.core.security.DataKey;
 import io.kurve.core.security.MasterKeyFolder;
 import io.kurve.core.security.MasterKeyName;
@@ -14,15 +15,19 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The keys of a {@link MasterKeyFolder}, which is read again for every call. */
 public final class FolderKeyStore implements MasterKeyStore {
+  private static final Logger LOG = LoggerFactory.getLogger(FolderKeyStore.class);
   private static final int MAX_CALLS = 256;
 
   private final Optional<MasterKeyFolder> folder;
@@ -74,6 +79,37 @@ public final class FolderKeyStore implements MasterKeyStore {
   @Override
   public CompletionStage<DataKey> unwrap(WrappedKey key) {
     return start(() -> wrapper(key.masterKey()).unwrap(key));
+  }
+
+  @Override
+  public List<Expiry> expiringTokens() {
+    return new TreeMap<>(vaults)
+        .values().stream().flatMap(vault -> vault.expiringToken().stream()).toList();
+  }
+
+  /**
+   * Renews the Vault tokens that are due, also those of unused keys. Blocks; call it from one
+   * thread.
+   */
+  public void renewTokens(long nowNanos) {
+    try {
+      List<MasterKeyName> names = Stages.await(names());
+      vaults.keySet().retainAll(names);
+      names.forEach(name -> renewToken(name, nowNanos));
+    } catch (KurveException failure) {
+      LOG.warn("no Vault token can be renewed: {}", failure.oneLine());
+    }
+  }
+
+  private void renewToken(MasterKeyName name, long nowNanos) {
+    try {
+      if (wrapper(name) instanceof TransitWrapper transit) {
+        transit.vault().renewToken(nowNanos);
+      }
+    } catch (IOException | UncheckedIOException | KurveException unusable) {
+      // Every use of the key reports the same error, and so does `kurve master-key list`.
+      LOG.debug("master key {} has no token to renew: {}", name, unusable.getMessage());
+    }
   }
 
   /** The result may become the only copy of the data key, so it is tried before it is stored. */

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.util.Base64;
 import java.util.Map;
 import java.util.UUID;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -19,7 +18,7 @@ record TransitWrapper(MasterKeyName name, VaultSettings settings, VaultClient va
 
   @Override
   public int newestVersion() throws IOException {
-    return parse(vault.get(path("keys")), "/data/latest_version", Integer::parseInt);
+    return vault.get(path("keys")).parse("/data/latest_version", Integer::parseInt);
   }
 
   @Override
@@ -32,7 +31,7 @@ record TransitWrapper(MasterKeyName name, VaultSettings settings, VaultClient va
             Map.of(
                 "plaintext", base64(key.bytes()),
                 "associated_data", base64(Wrapper.associatedData(id))));
-    return parse(reply, "/data/ciphertext", text -> wrapped(id, text));
+    return reply.parse("/data/ciphertext", text -> wrapped(id, text));
   }
 
   @Override
@@ -45,7 +44,7 @@ record TransitWrapper(MasterKeyName name, VaultSettings settings, VaultClient va
                 "vault:v" + key.version() + ":" + base64(key.ciphertext().toArray()),
                 "associated_data",
                 base64(Wrapper.associatedData(key.id()))));
-    return parse(reply, "/data/plaintext", text -> new DataKey(Base64.getDecoder().decode(text)));
+    return reply.parse("/data/plaintext", text -> new DataKey(Base64.getDecoder().decode(text)));
   }
 
   private WrappedKey wrapped(UUID id, String ciphertext) {
@@ -58,14 +57,6 @@ record TransitWrapper(MasterKeyName name, VaultSettings settings, VaultClient va
         Integer.parseInt(parts.group(1)),
         id,
         Bytes.copyOf(Base64.getDecoder().decode(parts.group(2))));
-  }
-
-  private <T> T parse(VaultClient.Reply reply, String pointer, Function<String, T> parser) {
-    try {
-      return parser.apply(reply.get(pointer));
-    } catch (IllegalArgumentException malformed) {
-      throw vault.unexpected(pointer);
-    }
   }
 
   private String path(String operation) {

@@ -2,6 +2,7 @@ package io.kurve.mds.keystore;
 
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.security.MasterKeyName;
+import io.kurve.core.security.MasterKeyStore;
 import io.kurve.mds.keystore.VaultSettings.Login;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -57,6 +60,8 @@ final class VaultClient {
   /** From the last Kubernetes login. It is replaced when Vault refuses it. */
   private volatile @Nullable String session;
 
+  private volatile Optional<TokenRenewal> renewal = Optional.empty();
+
   VaultClient(MasterKeyName name, VaultSettings settings) {
     this.name = name;
     this.settings = settings;
@@ -84,6 +89,14 @@ final class VaultClient {
       }
       return value;
     }
+
+    <T> T parse(String pointer, Function<String, T> parser) {
+      try {
+        return parser.apply(get(pointer));
+      } catch (IllegalArgumentException | DateTimeException malformed) {
+        throw unexpected(pointer);
+      }
+    }
   }
 
   boolean uses(VaultSettings current) {
@@ -98,7 +111,24 @@ final class VaultClient {
     return call(posting(path, body), path);
   }
 
-  KurveException unexpected(String pointer) {
+  /** Only for a token file, because a Kubernetes login is repeated when its token has expired. */
+  void renewToken(long nowNanos) throws IOException {
+    if (settings.login() instanceof Login.TokenFile(Path file)) {
+      String token = token(file);
+      TokenRenewal current =
+          renewal
+              .filter(known -> known.isFor(token))
+              .orElseGet(() -> new TokenRenewal(this, token, nowNanos));
+      renewal = Optional.of(current);
+      current.runIfDue(nowNanos);
+    }
+  }
+
+  Optional<MasterKeyStore.Expiry> expiringToken() {
+    return renewal.flatMap(TokenRenewal::nearEnd).map(end -> new MasterKeyStore.Expiry(name, end));
+  }
+
+  private KurveException unexpected(String pointer) {
     return unavailable("answered without a valid " + pointer, "check the address and the mount");
   }
 
@@ -124,7 +154,11 @@ final class VaultClient {
         send(posting(path, Map.of("role", login.role(), "jwt", token(login.accountToken()))));
     if (response.statusCode() == BAD_REQUEST || response.statusCode() == FORBIDDEN) {
       throw refusal(
-          path, response, "bind Vault's role " + login.role() + " to the MDS's service account");
+          path,
+          response,
+          "bind Vault's role "
+              + login.role()
+              + " to the MDS's service account and its token's audience, and check that Vault may review tokens");
     }
     String token = accept(path, response).get("/auth/client_token");
     if (!TOKEN.matcher(token).matches()) {
@@ -191,7 +225,10 @@ final class VaultClient {
     return switch (response.statusCode()) {
       case OK -> new Reply(VaultJson.read(response.body()));
       case FORBIDDEN ->
-          throw refusal(path, response, "renew the token, or give its policy access to this path");
+          throw refusal(
+              path,
+              response,
+              "replace the token if it was not renewed in time, or give its policy access to this path");
       case NOT_FOUND ->
           throw refusal(
               path, response, "correct the key and the mount, or restore the transit key");

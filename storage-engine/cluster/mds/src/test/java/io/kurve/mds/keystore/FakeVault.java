@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,6 +21,15 @@ final class FakeVault implements AutoCloseable {
   volatile String token = "token-1";
   volatile int version = 1;
   volatile boolean stalls;
+
+  // The token's life, in seconds since its creation. A TTL of 0 never ends.
+  volatile long now;
+  volatile long ttl;
+  volatile long end;
+  volatile long maxTtl = Long.MAX_VALUE;
+  volatile boolean renewable;
+  volatile String deniedPath = "none";
+
   volatile Optional<Answer> fixedAnswer = Optional.empty();
   private final HttpServer server;
 
@@ -52,8 +62,22 @@ final class FakeVault implements AutoCloseable {
     if (path.endsWith("/login") && body.equals(Map.of("/role", "kurve", "/jwt", "account"))) {
       return new Answer(200, "{\"auth\":{\"client_token\":\"" + token + "\"}}");
     }
-    if (!shownToken.equals(token)) {
+    if (!shownToken.equals(token) || (ttl > 0 && now >= end) || path.endsWith(deniedPath)) {
       return new Answer(403, "{\"errors\":[\"permission denied\"]}");
+    }
+    if (path.endsWith("/lookup-self")) {
+      return data(
+          ttl == 0
+              ? "\"ttl\":0,\"expire_time\":null"
+              : "\"ttl\":%d,\"creation_time\":0,\"creation_ttl\":%d,\"expire_time\":\"%s\",\"renewable\":%b"
+                  .formatted(end - now, ttl, Instant.ofEpochSecond(end), renewable));
+    }
+    if (path.endsWith("/renew-self")) {
+      if (!renewable) {
+        return new Answer(400, "{\"errors\":[\"lease is not renewable\"]}");
+      }
+      end = Math.min(now + ttl, maxTtl);
+      return new Answer(200, "{\"auth\":{\"lease_duration\":" + (end - now) + "}}");
     }
     if (path.contains("/encrypt/")) {
       return data("\"ciphertext\":\"vault:v" + version + ":" + body.get("/plaintext") + "\"");

@@ -11,6 +11,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,6 +48,20 @@ class RealVaultTest extends KeyStoreFixture {
       vault.unseal();
       assertThat(await(store.unwrap(first))).isEqualTo(key);
       assertThat(unwrapWithKubernetesLogin(vault, second)).isEqualTo(key);
+      assertTokensAreRenewed(vault);
+    }
+  }
+
+  private void assertTokensAreRenewed(VaultTestServer vault) throws Exception {
+    configure(vault, "token-file=prod.token");
+    for (String kind : List.of("-period=768h", "-ttl=768h", "-renewable=false", "-type=batch")) {
+      String token = vault.run("token", "create", "-orphan", kind, "-policy=kurve", "-field=token");
+      write("prod.token", token);
+      store.renewTokens(0);
+      assertThat(store.expiringTokens()).as(kind).isEmpty();
+      assertThat(vault.run("token", "lookup", token).contains("last_renewal"))
+          .as(kind)
+          .isEqualTo(kind.endsWith("768h"));
     }
   }
 

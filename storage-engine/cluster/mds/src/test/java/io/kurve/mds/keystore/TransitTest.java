@@ -3,12 +3,15 @@ package io.kurve.mds.keystore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kurve.core.security.MasterKeyStore;
 import io.kurve.core.security.WrappedKey;
 import io.kurve.mds.keystore.FakeVault.Answer;
 import io.kurve.testkit.network.SlowRelay;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -16,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The settings, logins and failures of a transit key. {@link RealVaultTest} has the protocol. */
 class TransitTest extends KeyStoreFixture {
@@ -157,5 +161,64 @@ class TransitTest extends KeyStoreFixture {
 
     assertThatThrownBy(() -> VaultSettings.read(folder.resolve("prod.vault"), NAME))
         .hasMessageContaining("without TLS");
+  }
+
+  private void issueToken(long ttlHours, long maxHours, boolean renewable) throws IOException {
+    configure("token-file=prod.token");
+    vault.ttl = Duration.ofHours(ttlHours).toSeconds();
+    vault.end = vault.ttl;
+    vault.maxTtl = Duration.ofHours(maxHours).toSeconds();
+    vault.renewable = renewable;
+  }
+
+  private List<MasterKeyStore.Expiry> renewAt(Duration age) {
+    vault.now = age.toSeconds();
+    store.renewTokens(age.toNanos());
+    return store.expiringTokens();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 72})
+  void aPeriodicOrEndlessTokenLivesOnWithoutAWarning(int ttlHours) throws IOException {
+    issueToken(ttlHours, Integer.MAX_VALUE, true);
+    for (int day = 0; day < 12; day += 2) {
+      assertThat(renewAt(Duration.ofDays(day))).isEmpty();
+    }
+
+    assertThat(await(store.newestVersion(NAME))).isOne();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, none", "false, none", "true, renew-self"})
+  void aTokenThatMustEndIsWarnedOfAWeekAheadUntilItIsReplaced(boolean renewable, String denied)
+      throws IOException {
+    issueToken(768, 768, renewable);
+    vault.deniedPath = denied;
+    assertThat(renewAt(Duration.ofDays(24))).isEmpty();
+    assertThat(renewAt(Duration.ofDays(26)))
+        .containsExactly(new MasterKeyStore.Expiry(NAME, Instant.EPOCH.plus(Duration.ofDays(32))));
+
+    vault.token = "token-2";
+    vault.ttl = 0;
+    write("prod.token", "token-2");
+    assertThat(renewAt(Duration.ofDays(26))).isEmpty();
+  }
+
+  @Test
+  void aShortTokenOfAnAgentIsNotWarnedOf() throws IOException {
+    issueToken(1, 1, true);
+    assertThat(renewAt(Duration.ofMinutes(55))).isEmpty();
+  }
+
+  @Test
+  void aTokenThatMayNotLookItselfUpWorksAndIsSeldomAskedAbout() throws IOException {
+    issueToken(768, 768, true);
+    vault.deniedPath = "lookup-self";
+    for (int minute = 0; minute < 60; minute++) {
+      assertThat(renewAt(Duration.ofMinutes(minute))).isEmpty();
+    }
+
+    assertThat(vault.requests).hasSizeBetween(2, 10);
+    assertThat(await(store.newestVersion(NAME))).isOne();
   }
 }

@@ -23,6 +23,7 @@ import java.util.function.Supplier;
  * ciphertext, and a data key follows from its id. For one thread.
  */
 public final class FakeMasterKeys implements MasterKeyStore {
+  private volatile List<Expiry> expiring = List.of();
   private final Map<MasterKeyName, NavigableMap<Integer, Bytes>> keys = new TreeMap<>();
   private long generated;
   private CompletableFuture<Boolean> answering = CompletableFuture.completedFuture(true);
@@ -98,5 +99,14 @@ public final class FakeMasterKeys implements MasterKeyStore {
   private static KurveException unavailable(String what) {
     return new KurveException(
         ErrorCode.KEY_UNAVAILABLE, what + " is missing or wrong", "restore it");
+  }
+
+  public void expireSoon(Expiry... tokens) {
+    expiring = List.of(tokens);
+  }
+
+  @Override
+  public List<Expiry> expiringTokens() {
+    return expiring;
   }
 }
