@@ -50,6 +50,7 @@ final class FakeMetaserver {
   boolean confirmsPins = true;
   boolean flattens = true;
   Optional<ErrorCode> openingFailure = Optional.empty();
+  boolean unchanged;
   boolean paused;
   boolean stopping;
   private final TestCluster cluster;
@@ -76,16 +77,17 @@ final class FakeMetaserver {
             reports.put(
                 id,
                 new Report(
-                    true,
-                    4096,
-                    1,
-                    sessions,
-                    bucketFailure,
-                    bucketFault,
-                    List.of(),
-                    formats.getOrDefault(id.fileSystem(), SharedFileSystem.FIRST_FORMAT),
-                    new SharedFileSystem.Pins(
-                        pins.getOrDefault(id.fileSystem(), Map.of()).keySet(), 0))));
+                        true,
+                        4096,
+                        1,
+                        sessions,
+                        bucketFailure,
+                        bucketFault,
+                        List.of(),
+                        formats.getOrDefault(id.fileSystem(), SharedFileSystem.FIRST_FORMAT),
+                        new SharedFileSystem.Pins(
+                            pins.getOrDefault(id.fileSystem(), Map.of()).keySet(), 0))
+                    .withUnchanged(unchanged)));
     openingFailure.ifPresent(code ->
         reports.replaceAll(
             (_, _) -> Report.failed(new KurveException(code, "it does not open", ""))));

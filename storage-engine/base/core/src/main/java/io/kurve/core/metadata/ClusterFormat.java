@@ -40,5 +40,8 @@ public record ClusterFormat(int version, int supported) {
   /** The disks keep copies of the metadata. */
   public static final int WITH_METADATA_COPIES = 4;
 
+  /** Also records whether a clone was ever opened for writing. */
+  public static final int WITH_UNCHANGED_CLONES = 4;
+
   public static final int NEWEST = WITH_METADATA_COPIES;
 }

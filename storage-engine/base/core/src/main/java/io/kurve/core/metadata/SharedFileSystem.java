@@ -234,6 +234,7 @@ public record SharedFileSystem(
    * @param notices about harmful settings of its bucket
    * @param format that its metadata volume has durably
    * @param damaged its stored metadata cannot be read, so no later attempt will open it either
+   * @param unchanged it is a clone in which no mount has changed a file
    */
   public record Report(
       boolean serving,
@@ -245,7 +246,8 @@ public record SharedFileSystem(
       List<Reason> notices,
       int format,
       Pins pins,
-      boolean damaged) {
+      boolean damaged,
+      boolean unchanged) {
 
     public Report {
       sessions = List.copyOf(sessions);
@@ -264,7 +266,17 @@ public record SharedFileSystem(
         int format,
         Pins pins) {
       this(
-          serving, usedBytes, inodes, sessions, problem, bucketFault, notices, format, pins, false);
+          serving,
+          usedBytes,
+          inodes,
+          sessions,
+          problem,
+          bucketFault,
+          notices,
+          format,
+          pins,
+          false,
+          false);
     }
 
     public Report(
@@ -296,12 +308,38 @@ public record SharedFileSystem(
           notices,
           stored,
           held,
-          damaged);
+          damaged,
+          unchanged);
+    }
+
+    public Report withUnchanged(boolean found) {
+      return new Report(
+          serving,
+          usedBytes,
+          inodes,
+          sessions,
+          problem,
+          bucketFault,
+          notices,
+          format,
+          pins,
+          damaged,
+          found);
     }
 
     public Report withNotices(List<Reason> found) {
       return new Report(
-          serving, usedBytes, inodes, sessions, problem, bucketFault, found, format, pins, damaged);
+          serving,
+          usedBytes,
+          inodes,
+          sessions,
+          problem,
+          bucketFault,
+          found,
+          format,
+          pins,
+          damaged,
+          unchanged);
     }
 
     public Report withProblem(Problem found) {
@@ -315,7 +353,8 @@ public record SharedFileSystem(
           notices,
           format,
           pins,
-          damaged);
+          damaged,
+          unchanged);
     }
 
     public static Report failed(KurveException failure) {
@@ -329,7 +368,8 @@ public record SharedFileSystem(
           List.of(),
           FIRST_FORMAT,
           Pins.NONE,
-          failure.code() == ErrorCode.BAD_STORE || failure.code() == ErrorCode.DATA_LOST);
+          failure.code() == ErrorCode.BAD_STORE || failure.code() == ErrorCode.DATA_LOST,
+          false);
     }
 
     /** Of a file system that is being formatted, opened or purged, or that cannot be opened. */

@@ -288,6 +288,7 @@ public final class FileSystemMessages {
         ServingReport.newBuilder()
             .setServing(report.serving())
             .setDamaged(report.damaged())
+            .setUnchanged(report.unchanged())
             .setUsedBytes(report.usedBytes())
             .setInodes(report.inodes())
             .setFormat(formatField(report.format()))
@@ -325,7 +326,8 @@ public final class FileSystemMessages {
         HostReportMessages.notices(record.getNotices()),
         formatOf(record.getFormat()),
         new SharedFileSystem.Pins(Set.copyOf(record.getPinsList()), record.getHeldBytes()),
-        record.getDamaged());
+        record.getDamaged(),
+        record.getUnchanged());
   }
 
   static CacheMode cacheMode(SharedFileSystem.CacheMode mode) {

@@ -231,6 +231,12 @@ class FileSystemCallsTest extends ControlFixture {
   }
 
   @Test
+  void aHeartbeatSaysThatACloneIsUnchanged() {
+    Heartbeat sent = new Heartbeat(SERVER, Map.of(ASSIGNMENT, REPORT.withUnchanged(true)), true);
+    assertThat(FileSystemMessages.heartbeat(FileSystemMessages.heartbeat(sent))).isEqualTo(sent);
+  }
+
+  @Test
   void aHeartbeatKeepsItsNotices() {
     assertThat(FileSystemMessages.heartbeat(FileSystemMessages.heartbeat(WITH_NOTICE)))
         .isEqualTo(WITH_NOTICE);

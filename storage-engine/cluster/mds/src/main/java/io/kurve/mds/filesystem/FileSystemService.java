@@ -27,6 +27,7 @@ import io.kurve.mds.snapshot.BackingSnapshots;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.volume.BackingVolumes;
 import io.kurve.mds.volume.RecycleBin;
+import io.kurve.mds.volume.SnapshotTable;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.mds.volume.VolumeRules;
 import io.kurve.mds.volume.VolumeTable;
@@ -137,6 +138,9 @@ public final class FileSystemService implements FileSystems {
               Optional<FileSystemRecord> found = table.current(id).or(() -> known(id));
               if (!force && found.isPresent() && found.get().phase() instanceof Phase.Ready) {
                 mounts.refuseMounted(found.get());
+                if (retention.isEmpty() && isRedundantClone(found.get())) {
+                  return put(deleted(found.get(), Optional.of(Duration.ZERO)));
+                }
               }
               found.filter(_ -> !force).ifPresent(FileSystemService::refuseUnfinishedRollback);
               return put(found.flatMap(record -> deleted(record, retention)));
@@ -376,6 +380,36 @@ public final class FileSystemService implements FileSystems {
           changes.addAll(volumes.grow(volume, after));
         });
     return new Decision<>(changes, () -> views.describe(grown));
+  }
+
+  /**
+   * Whether a listed snapshot of another file system in use has all of this one's files (ADR 202).
+   * The caller has made sure that the report is fresh.
+   */
+  private boolean isRedundantClone(FileSystemRecord record) {
+    return bin.mayBeSkipped()
+        && record.descent().replaced().isEmpty()
+        && assignments.report(record).filter(SharedFileSystem.Report::unchanged).isPresent()
+        && record
+            .descent()
+            .parent()
+            .filter(parent -> parent.snapshot() != 0)
+            .flatMap(parent -> table.snapshot(new SnapshotId(parent.snapshot())))
+            .filter(origin ->
+                catalog.isListed(origin)
+                    && origin.request().purpose()
+                        != FileSystemSnapshotRecord.Purpose.RECOVERY_POINT)
+            .filter(origin -> catalog.owner(origin).phase() instanceof Phase.Ready)
+            .filter(origin -> origin.content().blocks().stream().allMatch(this::isIntact))
+            .isPresent();
+  }
+
+  private boolean isIntact(SnapshotId block) {
+    return context
+        .table(SnapshotTable.class)
+        .snapshot(block)
+        .filter(found -> found.damage().isEmpty())
+        .isPresent();
   }
 
   /** It would bypass the recycle bin, as every file system that is CREATING does. */

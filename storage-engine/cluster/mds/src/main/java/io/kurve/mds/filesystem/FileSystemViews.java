@@ -52,7 +52,8 @@ public record FileSystemViews(
         last.notices(),
         last.format(),
         last.pins(),
-        last.damaged());
+        last.damaged(),
+        last.unchanged());
   }
 
   /** File systems that share a bucket share its notices. */

@@ -91,6 +91,11 @@ final class CloneBuilder {
   interface Plan extends Start {
     /** Checks the request again, and returns the changes that hand the volume to its user. */
     List<Change> finish(VolumeRecord volume, SnapshotRecord origin);
+
+    /** Whether the volume may skip the recycle bin until a host opens it for writing. */
+    default boolean startsUnchanged() {
+      return false;
+    }
   }
 
   CompletionStage<Volume> build(Plan plan) {
@@ -201,7 +206,8 @@ final class CloneBuilder {
     SnapshotRecord origin = snapshotTable.originOf(clone);
     catalog.requireReadable(origin);
     List<Change> changes = new ArrayList<>(plan.finish(volume, origin));
-    changes.add(new Change.Put(clone.in(CloneRecord.Phase.READY)));
+    changes.add(
+        new Change.Put(clone.in(CloneRecord.Phase.READY).withUnchanged(plan.startsUnchanged())));
     return new Decision<>(changes, result);
   }
 

@@ -2,6 +2,7 @@ package io.kurve.mds.snapshot;
 
 import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.VolumeId;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.SegmentMap;
 import io.kurve.core.metadata.Snapshots.NewClone;
@@ -10,6 +11,7 @@ import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
+import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.state.Change;
 import io.kurve.mds.volume.AttachmentTable;
@@ -200,6 +202,12 @@ final class Clones {
           volume.shared(),
           volume.pool(),
           context.now());
+    }
+
+    /** An MDS of an earlier format would admit a writer and leave the mark. */
+    @Override
+    public boolean startsUnchanged() {
+      return context.table(ClusterTable.class).format() >= ClusterFormat.WITH_UNCHANGED_CLONES;
     }
 
     @Override

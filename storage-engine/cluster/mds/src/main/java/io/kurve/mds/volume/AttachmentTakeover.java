@@ -169,6 +169,10 @@ public final class AttachmentTakeover {
             attachment, asked.host(), asked.requestId(), asked.mode(), context.now(), false));
     List<Change> changes = new ArrayList<>(id.changes());
     changes.add(new Change.Put(new AttachmentsRecord(volume.id(), holdings)));
+    snapshotTable
+        .asClone(volume.id())
+        .filter(clone -> clone.unchanged() && mayWrite(volume, asked.host()))
+        .ifPresent(clone -> changes.add(new Change.Put(clone.withUnchanged(false))));
     return new Decision<>(
         changes,
         () -> {
@@ -194,6 +198,14 @@ public final class AttachmentTakeover {
           "volume " + volume.name() + " is managed by Kubernetes and is not published to " + host,
           "use it through its PersistentVolume");
     }
+  }
+
+  private boolean mayWrite(VolumeRecord volume, String host) {
+    return attachmentTable
+        .provision(volume.id())
+        .publicationOf(host)
+        .filter(publication -> publication.access().readOnly())
+        .isEmpty();
   }
 
   private static boolean isInTheWay(Holding holding, AccessMode mode) {

@@ -10,8 +10,11 @@ import io.kurve.protocol.v1.StoredClone;
 /**
  * A volume's dependence on a snapshot. The snapshot stays while this record exists (rule 47). The
  * record is removed when every copyset has purged the clone or forgotten its origin.
+ *
+ * @param unchanged no host has opened the clone for writing (ADR 202)
  */
-public record CloneRecord(VolumeId volume, Origin origin, Phase phase) implements StoredRecord {
+public record CloneRecord(VolumeId volume, Origin origin, Phase phase, boolean unchanged)
+    implements StoredRecord {
   static final RecordKind<CloneRecord> KIND =
       RecordKind.protobuf(
           21, CloneRecord.class, StoredClone.parser(), CloneRecord::write, CloneRecord::read);
@@ -21,6 +24,14 @@ public record CloneRecord(VolumeId volume, Origin origin, Phase phase) implement
     MAPPING,
     READY,
     FLATTENING
+  }
+
+  public CloneRecord(VolumeId volume, Origin origin, Phase phase) {
+    this(volume, origin, phase, false);
+  }
+
+  public CloneRecord withUnchanged(boolean now) {
+    return new CloneRecord(volume, origin, phase, now);
   }
 
   public CloneRecord in(Phase next) {
@@ -42,6 +53,7 @@ public record CloneRecord(VolumeId volume, Origin origin, Phase phase) implement
         .setVolume(volume.value())
         .setOriginVolume(origin.volume().value())
         .setOriginEpoch(origin.epoch())
+        .setUnchanged(unchanged)
         .setPhase(
             switch (phase) {
               case MAPPING -> StoredClone.Phase.MAPPING;
@@ -61,6 +73,7 @@ public record CloneRecord(VolumeId volume, Origin origin, Phase phase) implement
           case FLATTENING -> Phase.FLATTENING;
           case PHASE_UNSPECIFIED, UNRECOGNIZED ->
               throw new IllegalArgumentException("its phase is unknown");
-        });
+        },
+        in.getUnchanged());
   }
 }

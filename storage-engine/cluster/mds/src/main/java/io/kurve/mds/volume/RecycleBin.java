@@ -102,6 +102,11 @@ public final class RecycleBin {
     return binned().findAny().flatMap(_ -> volumeTable.retentionClock().held());
   }
 
+  /** Whether the records are trusted enough to destroy a clone that they show as redundant. */
+  public boolean mayBeSkipped() {
+    return destroys(volumeTable.retentionClock());
+  }
+
   /** A stay that begins now. */
   public Binned begin(Duration retention) {
     return new Binned(context.now(), observedMillis(), retention);

@@ -366,7 +366,7 @@ public final class Volumes implements VolumeAdmin {
     }
     VolumeRecord volume = found.get();
     Duration retention =
-        volume.isInternal()
+        volume.isInternal() || (asked.isEmpty() && isRedundantClone(volume))
             ? Duration.ZERO
             : asked
                 .or(() -> attachmentTable.provision(volume.id()).retention())
@@ -383,6 +383,25 @@ public final class Volumes implements VolumeAdmin {
       }
     }
     return put(retention.isZero() ? volume.deleting() : volume.deleted(bin.begin(retention)));
+  }
+
+  /** Whether a listed snapshot of a volume in use has all of this volume's data (ADR 202). */
+  private boolean isRedundantClone(VolumeRecord volume) {
+    // A recovered record may be older than the first write.
+    boolean recovered =
+        clusterTable.recovery().filter(last -> volume.id().value() <= last.highestId()).isPresent();
+    return volume.state() == Volume.State.ACTIVE
+        && !recovered
+        && bin.mayBeSkipped()
+        && snapshotTable
+            .asClone(volume.id())
+            .filter(CloneRecord::unchanged)
+            .map(snapshotTable::originOf)
+            .filter(
+                origin -> origin.state() == SnapshotRecord.State.READY && origin.damage().isEmpty())
+            .filter(
+                origin -> snapshotTable.owner(origin, volumeTable).state() == Volume.State.ACTIVE)
+            .isPresent();
   }
 
   private Decision<Boolean> decidePurge(VolumeId id) {

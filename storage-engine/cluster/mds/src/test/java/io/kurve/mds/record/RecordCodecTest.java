@@ -226,6 +226,8 @@ public class RecordCodecTest {
         Arguments.of("snapshot-dropping-v1.hex", taking.in(SnapshotRecord.State.DROPPING)),
         Arguments.of("clone-mapping-v1.hex", clone),
         Arguments.of("clone-ready-v1.hex", clone.in(CloneRecord.Phase.READY)),
+        Arguments.of(
+            "clone-unchanged-v1.hex", clone.in(CloneRecord.Phase.READY).withUnchanged(true)),
         Arguments.of("clone-flattening-v1.hex", clone.in(CloneRecord.Phase.FLATTENING)),
         Arguments.of(
             "rollbacks-v1.hex",

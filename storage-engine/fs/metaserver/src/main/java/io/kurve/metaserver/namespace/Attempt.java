@@ -138,6 +138,7 @@ final class Attempt {
         key,
         SlotRecord.newBuilder()
             .setSequence(slot.getSequence())
+            .setKeptFiles(new CloneChanges(records).keepsFiles(last, request))
             .setReply(reply.toBuilder().clearChanged())
             .build());
     return new Answered(reply);
@@ -267,6 +268,7 @@ final class Attempt {
         yield usage();
       }
       case CLOSE_SESSION -> {
+        new CloneChanges(records).closing(session);
         admission.close(session);
         yield Optional.of(FileReply.newBuilder());
       }

@@ -31,6 +31,7 @@ record Inheritance(Admission admission) {
         .scan(Table.PUBLICATIONS.key(), Integer.MAX_VALUE)
         .forEach(publication -> records.delete(publication.key()));
     records.header().clearEverPublished();
+    new CloneChanges(records).begin();
     new Pins(records).releaseAll();
     records.delete(Table.OWNER.key());
     records.delete(Table.SWEEP.key());

@@ -106,6 +106,11 @@ public final class Namespace implements FileMetadata, AutoCloseable {
             .take(clone, ancestors));
   }
 
+  /** Whether this is a clone without mounts, in which no mount has changed a file. */
+  public CompletionStage<Boolean> isUnchangedClone() {
+    return transact(records -> new CloneChanges(records).isUnchanged());
+  }
+
   public void listen(Listener listener) {
     this.listener = listener;
   }

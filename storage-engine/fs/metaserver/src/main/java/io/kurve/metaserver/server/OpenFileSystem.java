@@ -387,6 +387,9 @@ final class OpenFileSystem implements AutoCloseable {
               .thenCombineAsync(
                   ask(FileRequest.newBuilder().setListSessions(empty)), this::reportOf, loop)
               .thenComposeAsync(parts.orders()::complete, loop)
+              .thenComposeAsync(
+                  known -> parts.namespace().isUnchangedClone().thenApply(known::withUnchanged),
+                  loop)
               .thenApply(this::withOverduePoint)
               .exceptionally(failure -> Report.failed(Namespace.explained(failure)))
               .toCompletableFuture();

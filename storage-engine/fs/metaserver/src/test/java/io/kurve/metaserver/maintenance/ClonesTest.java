@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.failure.ErrorCode;
+import io.kurve.fsprotocol.v1.Accesses;
 import io.kurve.fsprotocol.v1.Empty;
+import io.kurve.fsprotocol.v1.Evict;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Publication;
 import io.kurve.fsprotocol.v1.Publish;
@@ -209,5 +211,41 @@ final class ClonesTest {
       family.verify();
     }
     assertThat(family.keys("")).isEmpty();
+  }
+
+  @Test
+  void aCloneIsUnchangedUntilAMountChangesAFile() {
+    Rig clone = startClone(List.of());
+    assertThat(clone.await(clone.namespace.isUnchangedClone())).isTrue();
+    clone.mount();
+    noteAccesses(clone);
+    assertThat(clone.await(clone.namespace.isUnchangedClone())).as("while mounted").isFalse();
+    assertThat(isUnchangedAfterUnmount(clone)).isTrue();
+
+    clone.mount();
+    clone.make(Rig.ROOT, "own", Inode.REGULAR);
+    noteAccesses(clone);
+    assertThat(isUnchangedAfterUnmount(clone)).isFalse();
+    clone.mount();
+    assertThat(isUnchangedAfterUnmount(clone)).as("after a later reader").isFalse();
+    assertThat(isUnchangedAfterUnmount(new Rig())).as("no clone").isFalse();
+  }
+
+  @Test
+  void aFencedMountMayHaveChangedAClone() {
+    Rig clone = startClone(List.of());
+    clone.mount();
+    clone.call(FileRequest.newBuilder().setEvict(Evict.newBuilder().setSession(clone.session)));
+
+    assertThat(clone.await(clone.namespace.isUnchangedClone())).isFalse();
+  }
+
+  private static void noteAccesses(Rig rig) {
+    rig.call(rig.request().setNoteAccesses(Accesses.getDefaultInstance()));
+  }
+
+  private static boolean isUnchangedAfterUnmount(Rig rig) {
+    rig.call(rig.request().setCloseSession(Empty.getDefaultInstance()));
+    return rig.await(rig.namespace.isUnchangedClone());
   }
 }

@@ -14,6 +14,7 @@ import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.v1.DeadSlice;
 import io.kurve.metaserver.records.v1.OwnerRecord;
 import io.kurve.metaserver.records.v1.SessionRecord;
+import io.kurve.metaserver.records.v1.SlotRecord;
 import io.kurve.metaserver.records.v1.SweepRecord;
 import io.kurve.metaserver.store.MemoryStore;
 import io.kurve.testkit.golden.GoldenFile;
@@ -156,7 +157,22 @@ final class RecordsGoldenTest {
         namespace.transact(records ->
             new Pins(records).holdNeeded(records.all(Table.DOOMED, DeadSlice.parser()))));
 
+    new GoldenFile(RecordsGoldenTest.class, "counted-clone-records-v2.hex").assertWrites(image());
+    await(namespace.transact(records -> records.header().clearReadingSessions()));
     CLONE.assertWrites(image());
+  }
+
+  @Test
+  void aRequestThatAnEarlierReleaseHasServedCountsAsAChangeOfAClone()
+      throws TextFormat.ParseException {
+    new GoldenFile(RecordsGoldenTest.class, "reading-slot-v2.hex")
+        .assertWrites(SlotRecord.newBuilder().setKeptFiles(true).build().toByteArray());
+    load(CLONE);
+    await(namespace.transact(records -> records.header().setReadingSessions(0)));
+
+    call(1, "close_session {}");
+
+    assertThat(await(namespace.isUnchangedClone())).isFalse();
   }
 
   @Test
