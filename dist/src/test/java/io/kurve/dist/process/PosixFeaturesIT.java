@@ -6,14 +6,17 @@ import static io.kurve.dist.process.RandomAclCalls.O_CREAT;
 import static io.kurve.dist.process.RandomAclCalls.O_RDWR;
 import static io.kurve.dist.process.RandomAclCalls.O_TMPFILE;
 import static io.kurve.dist.process.RandomAclCalls.octal;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kurve.dist.process.Syscall.Output;
+import io.kurve.dist.process.Syscall.Pointer;
 import io.kurve.dist.process.Syscall.RandomBytes;
 import io.kurve.dist.process.Syscall.Rooted;
 import io.kurve.dist.process.Syscall.Slot;
 import io.kurve.dist.process.Syscall.Text;
 import io.kurve.dist.process.Syscall.Value;
+import java.lang.foreign.Arena;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -26,9 +29,13 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.api.io.TempDir;
 
-/** ACLs, unnamed files and holes on two mounts, compared call by call with a local file system. */
+/**
+ * Rarer system calls on real mounts. Each behaves as on a local file system, or is refused as
+ * docs/reference/CONFORMANCE.md says.
+ */
 @ExtendWith(SharedPlayground.class)
 @Order(SharedPlayground.ORDER)
 @Tag("long")
@@ -44,6 +51,31 @@ final class PosixFeaturesIT {
   private static final Slot SPARSE = new Slot(1);
   private static final Slot UNNAMED = new Slot(2);
   private static final Slot NEVER_NAMED = new Slot(3);
+  private static final Slot FILE = new Slot(4);
+  private static final Slot ROOT = new Slot(5);
+  private static final Value ZERO = Value.of(0);
+  private static final int MAX_HANDLE_BYTES = 128;
+
+  /**
+   * Changes an overlay whose upper layer is in $1, and lists it in two mounts. $2 is for the rest.
+   */
+  private static final String OVERLAY =
+      """
+      mkdir -p "$1"/{upper,work} "$2"/{merged,lower/{kept,moved,replaced}}
+      cd "$2/lower"
+      for name in a b c d e {kept,moved,replaced}/f; do echo "$name" >"$name"; done
+      ln -s a link
+      change() {
+        echo more >>a; chmod 600 b; mv b b2; mv c kept/f; rm d; ln e e2; chown -h 7 link
+        mv moved kept/; rm -r replaced; mkdir replaced; echo new >new; mv new b
+      }
+      for step in change true; do (
+        mount -t overlay -o "lowerdir=$2/lower,upperdir=$1/upper,workdir=$1/work,OPTIONS" overlay "$2/merged"
+        trap 'cd /; umount "$2/merged"' EXIT
+        set -o pipefail; cd "$2/merged"; $step
+        find . -printf '%p %y %m %U\\n' | sort; grep -r . | sort
+      ) done
+      """;
 
   private final TestPlayground playground;
   private final List<String> history = new ArrayList<>();
@@ -80,6 +112,136 @@ final class PosixFeaturesIT {
         .anyMatch(line -> line.contains("SEEK_DATA") && line.endsWith("ENXIO"));
     assertThat(playground.json("fs", "check", NAME, "--data").get("slices").asLong()).isPositive();
     playground.json("fs", "delete", NAME, "--retention", "0");
+  }
+
+  @Test
+  void aRangeFromPosixFallocateIsWritableInAFullFileSystem(@TempDir Path folder) throws Throwable {
+    onMount(
+        "reserved",
+        folder,
+        mount ->
+            script(
+                """
+                cd "$1"; export LC_ALL=C
+                fallocate --posix --length 12MiB reserved
+                dd if=/dev/zero of=rest bs=64K 2>&1 | grep 'No space left'
+                head -c 12MiB /dev/urandom >"$2/data"
+                dd if="$2/data" of=reserved bs=1M conv=notrunc,fsync
+                cmp "$2/data" reserved
+                """,
+                mount,
+                folder));
+  }
+
+  @Test
+  void anOverlayWorksOnTheMountAsOnExt4(@TempDir Path folder) throws Throwable {
+    onMount(
+        "overlay",
+        folder,
+        mount -> {
+          for (String options : List.of("index=off", "index=on", "metacopy=on", "userxattr")) {
+            String lines = OVERLAY.replace("OPTIONS", options);
+            Path local = Files.createTempDirectory(folder, "local");
+            assertThat(
+                    script(
+                        lines, Files.createTempDirectory(mount, "layer"), local.resolve("other")))
+                .as(options)
+                .contains("a:more")
+                .isEqualTo(script(lines, local, local));
+          }
+        });
+  }
+
+  @Test
+  void callsThatCannotBeHonouredAreRefused(@TempDir Path folder) throws Throwable {
+    onMount(
+        "refusals",
+        folder,
+        mount -> {
+          Path file = Files.writeString(mount.resolve("f"), "kept");
+          try (SyscallRunner process = new SyscallRunner(mount)) {
+            process.open(FILE, Syscall.of("openat", AT_FDCWD, new Rooted("f"), O_RDWR));
+            for (int mode : new int[] {0, 0x01, 0x08, 0x10, 0x11, 0x20, 0x40}) {
+              assertThat(
+                      process.run(
+                          Syscall.of("fallocate", FILE, Value.of(mode), ZERO, Value.of(PAGE))))
+                  .as("mode %x", mode)
+                  .isEqualTo("EOPNOTSUPP");
+            }
+            assertThat(process.run(Syscall.of("fallocate", FILE, ZERO, ZERO, Value.of(1 << 30))))
+                .isEqualTo("ENOSPC");
+            assertThat(
+                    process.run(Syscall.of("ioctl", FILE, new Value("FICLONE", 0x40049409), FILE)))
+                .isEqualTo("EOPNOTSUPP");
+            assertThat(
+                    process.run(
+                        Syscall.of(
+                            "ioctl",
+                            FILE,
+                            new Value("FS_IOC_SETFLAGS", 0x40086602),
+                            Output.IGNORED)))
+                .isIn("ENOTTY", "EOPNOTSUPP");
+          }
+          assertThat(file).hasContent("kept");
+        });
+  }
+
+  @Test
+  void fileHandlesOutliveTheKernelsCaches(@TempDir Path folder) throws Throwable {
+    onMount(
+        "handles",
+        folder,
+        mount -> {
+          script("cd \"$1\"; mkdir -p a/b/c; echo kept >a/file; touch gone", mount);
+          try (SyscallRunner process = new SyscallRunner(mount);
+              Arena arena = Arena.ofConfined()) {
+            process.open(ROOT, Syscall.of("openat", AT_FDCWD, new Rooted(""), ZERO));
+            Syscall file = openingByHandle(process, arena, "a/file");
+            Syscall directory = openingByHandle(process, arena, "a/b/c");
+            Syscall gone = openingByHandle(process, arena, "gone");
+            // A remount drops the unused names and inodes of this file system alone.
+            script("cd \"$1\"; mv a/b moved; rm gone; mount -i -o remount \"$1\"", mount);
+
+            assertThat(process.open(FILE, gone)).isEqualTo("ESTALE");
+            assertThat(process.open(FILE, file)).startsWith("fd");
+            assertThat(process.pathOf(FILE)).hasContent("kept");
+            process.close(FILE);
+            assertThat(process.open(FILE, directory)).startsWith("fd");
+            assertThat(Files.readSymbolicLink(process.pathOf(FILE)))
+                .isEqualTo(mount.resolve("moved/c"));
+          }
+        });
+  }
+
+  private static Syscall openingByHandle(SyscallRunner process, Arena arena, String path) {
+    Pointer handle =
+        new Pointer(arena.allocate(2 * Integer.BYTES + MAX_HANDLE_BYTES, Integer.BYTES));
+    handle.memory().set(JAVA_INT, 0, MAX_HANDLE_BYTES);
+    assertThat(
+            process.run(
+                Syscall.of(
+                    "name_to_handle_at", ROOT, new Text(path), handle, Output.IGNORED, ZERO)))
+        .isEqualTo("0");
+    return Syscall.of("open_by_handle_at", ROOT, handle, ZERO);
+  }
+
+  /** Runs the test on a new file system of 16 MiB, which must be consistent afterwards. */
+  private void onMount(String name, Path folder, ThrowingConsumer<Path> test) throws Throwable {
+    playground.upAgain();
+    playground.json("fs", "create", name, "--size", "16MiB");
+    Path mount = folder.resolve("mount");
+    playground.json("fs", "mount", name, mount.toString());
+    try {
+      test.accept(mount);
+    } finally {
+      playground.json("fs", "unmount", mount.toString());
+    }
+    playground.json("fs", "check", name);
+    playground.json("fs", "delete", name, "--retention", "0");
+  }
+
+  private static String script(String lines, Path... paths) throws Exception {
+    return Shell.await(Shell.script(lines, paths)).ok().out();
   }
 
   private boolean compare(List<Path> mounts, Path local) throws Exception {

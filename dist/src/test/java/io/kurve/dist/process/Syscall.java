@@ -1,5 +1,6 @@
 package io.kurve.dist.process;
 
+import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -32,6 +33,9 @@ record Syscall(String function, List<Argument> arguments) {
 
   record Bytes(String hex) implements Argument {}
 
+  /** Memory that outlives the call, so that a later call can read what this one wrote. */
+  record Pointer(MemorySegment memory) implements Argument {}
+
   /** A structure of 64-bit fields. */
   record Struct(List<Long> fields) implements Argument {}
 
@@ -61,7 +65,7 @@ record Syscall(String function, List<Argument> arguments) {
               case RandomBytes _ -> "data";
               case Bytes bytes -> bytes.hex();
               case Struct struct -> struct.fields().toString();
-              case Output _ -> "buffer";
+              case Output _, Pointer _ -> "buffer";
             })
         .collect(Collectors.joining(", ", function + "(", ")"));
   }

@@ -9,6 +9,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.kurve.dist.process.Syscall.Argument;
 import io.kurve.dist.process.Syscall.Bytes;
 import io.kurve.dist.process.Syscall.Output;
+import io.kurve.dist.process.Syscall.Pointer;
 import io.kurve.dist.process.Syscall.RandomBytes;
 import io.kurve.dist.process.Syscall.Rooted;
 import io.kurve.dist.process.Syscall.Slot;
@@ -167,6 +168,7 @@ final class SyscallRunner implements AutoCloseable {
               .address();
       case Bytes bytes ->
           arena.allocateFrom(JAVA_BYTE, HexFormat.of().parseHex(bytes.hex())).address();
+      case Pointer pointer -> pointer.memory().address();
       case Output _ -> buffer.address();
     };
   }

@@ -46,6 +46,11 @@ public interface FileOperations {
   /** Never waits for a server. If it is empty, call {@link #lookup}. */
   Optional<Attributes> lookupAtOnce(long parent, ByteString name);
 
+  /** For open_by_handle_at(2). Fails with ESTALE if the file has been removed. */
+  Attributes lookupInode(long inode);
+
+  Attributes lookupParent(long directory);
+
   /** Size and times include the writes that are not committed yet. */
   Attributes getAttributes(long inode);
 
@@ -110,6 +115,7 @@ public interface FileOperations {
 
   void removeXattr(long request, XattrRef xattr);
 
+  /** Punches a hole. Other modes fail with EOPNOTSUPP, or with ENOSPC if the range cannot fit. */
   void fallocate(long request, Fallocate change);
 
   /**

@@ -30,7 +30,8 @@ final class WireGoldenTest {
         "wire-appends-v1",
         "wire-batches-v1",
         "wire-posix-v1",
-        "wire-leases-v1"
+        "wire-leases-v1",
+        "wire-whiteouts-v1"
       })
   void eachFieldIsEncodedAsInVersion1(String name) throws IOException {
     ByteArrayOutputStream encoded = new ByteArrayOutputStream();

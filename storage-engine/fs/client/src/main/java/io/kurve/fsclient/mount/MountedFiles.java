@@ -19,8 +19,10 @@ import io.kurve.fsclient.session.MountContext;
 import io.kurve.fsclient.v1.Handle;
 import io.kurve.fsclient.write.Uploads;
 import io.kurve.fsclient.write.Writes;
+import io.kurve.fsprotocol.FallocateModes;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.PosixAcl;
+import io.kurve.fsprotocol.RenameFlags;
 import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.DirectoryPage;
 import io.kurve.fsprotocol.v1.Empty;
@@ -30,6 +32,7 @@ import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.InodeRef;
 import io.kurve.fsprotocol.v1.Link;
 import io.kurve.fsprotocol.v1.Lock;
+import io.kurve.fsprotocol.v1.Lookup;
 import io.kurve.fsprotocol.v1.Make;
 import io.kurve.fsprotocol.v1.ReadDirectory;
 import io.kurve.fsprotocol.v1.Remove;
@@ -53,7 +56,6 @@ import org.slf4j.LoggerFactory;
 /** Routes the kernel's requests to the parts of a mount, and orders changes behind pending data. */
 final class MountedFiles implements FileOperations {
   private static final Logger LOG = LoggerFactory.getLogger(MountedFiles.class);
-  private static final int RENAME_EXCHANGE = 2;
 
   private final MountContext mount;
   private final Inodes inodes;
@@ -106,6 +108,20 @@ final class MountedFiles implements FileOperations {
     return names
         .find(parent, name)
         .map(found -> call("lookup", () -> accessTimes.complete(inodes.complete(found))));
+  }
+
+  @Override
+  public Attributes lookupInode(long inode) {
+    InodeRef.Builder file = InodeRef.newBuilder().setInode(inode);
+    return call("lookup", () -> attributesOf(inodes.ask(request().setOpen(file))));
+  }
+
+  /** Takes no lease, which this mount's own move of the directory would not end. */
+  @Override
+  public Attributes lookupParent(long directory) {
+    Lookup.Builder parent =
+        Lookup.newBuilder().setParent(directory).setName(ByteString.copyFromUtf8(".."));
+    return call("lookup", () -> attributesOf(inodes.ask(request().setLookup(parent))));
   }
 
   @Override
@@ -231,7 +247,7 @@ final class MountedFiles implements FileOperations {
         "rename",
         () -> {
           drain(rename.getParent(), rename.getName());
-          if ((rename.getFlags() & RENAME_EXCHANGE) != 0) {
+          if (new RenameFlags(rename.getFlags()).exchanges()) {
             drain(rename.getNewParent(), rename.getNewName());
           }
           return ErrnoException.check(changeNames(request, request().setRename(rename)));
@@ -249,10 +265,17 @@ final class MountedFiles implements FileOperations {
 
   @Override
   public void fallocate(long request, Fallocate change) {
+    boolean punches = change.getMode() == FallocateModes.PUNCH_HOLE;
+    // An older metaserver accepts every mode (F21). With KEEP_SIZE it only tests the quota.
+    Fallocate sent =
+        punches ? change : change.toBuilder().setMode(FallocateModes.KEEP_SIZE).build();
     onFile(
         "fallocate",
         change.getInode(),
-        file -> changeAfterWrites(request, file, request().setFallocate(change)));
+        file -> changeAfterWrites(request, file, request().setFallocate(sent)));
+    if (!punches) {
+      throw new ErrnoException(Errno.EOPNOTSUPP);
+    }
   }
 
   @Override

@@ -176,7 +176,10 @@ public final class FileState {
     for (PendingSlice slice : pending) {
       if (!slice.logged.isTentative()) {
         allocated += slice.logged.length();
-        complete.setMtime(later(complete.getMtime(), slice.logged.time()));
+        // Only a program sets an mtime beyond the ctime, and a write replaces that one.
+        boolean future = Times.isAfter(complete.getMtime(), complete.getCtime());
+        complete.setMtime(
+            later(future ? complete.getCtime() : complete.getMtime(), slice.logged.time()));
         complete.setCtime(later(complete.getCtime(), slice.logged.time()));
         slice
             .logged

@@ -14,6 +14,7 @@ import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.Mount;
 import io.kurve.fsclient.MountSettings;
 import io.kurve.fsclient.mount.TestHost.Open;
+import io.kurve.fsprotocol.FallocateModes;
 import io.kurve.fsprotocol.PosixAcl;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
@@ -33,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A mount's part in ACLs, unnamed files and the search for holes. */
+/** A mount's part in ACLs, unnamed files, file handles, fallocate and the search for holes. */
 @Timeout(120)
 final class PosixFeaturesTest {
   private static final Make UNNAMED = TestHost.file("").setUnnamed(true).build();
@@ -67,7 +68,10 @@ final class PosixFeaturesTest {
   }
 
   private static void answer(TestHost host, Predicate<FileRequest> which, Errno errno) {
-    FileReply reply = FileReply.newBuilder().setErrno(errno.number()).build();
+    answer(host, which, FileReply.newBuilder().setErrno(errno.number()).build());
+  }
+
+  private static void answer(TestHost host, Predicate<FileRequest> which, FileReply reply) {
     host.intercept =
         request ->
             Optional.of(request).filter(which).map(_ -> CompletableFuture.completedStage(reply));
@@ -133,6 +137,49 @@ final class PosixFeaturesTest {
       answer(host, FileRequest::hasMake, Errno.ENOENT);
       assertThat(errno(() -> host.create(UNNAMED, TestHost.O_RDWR)))
           .isEqualTo(Errno.EOPNOTSUPP.number());
+    }
+  }
+
+  @Test
+  void f21AnOlderMetaserverCannotPromiseSpaceOrZeroARefusedRange() {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      TestHost host = fs.mount("a");
+      Open file = host.create("f");
+      FileReply accepted = FileReply.newBuilder().setAttributes(host.attributes("f")).build();
+      answer(host, FileRequest::hasFallocate, accepted);
+      for (int mode : new int[] {0, 0x01, 0x10, 0x11}) {
+        assertThat(errno(() -> host.fallocate(file, mode, 0, PAGE_BYTES)))
+            .isEqualTo(Errno.EOPNOTSUPP.number());
+      }
+      assertThat(host.sent)
+          .filteredOn(FileRequest::hasFallocate)
+          .map(request -> request.getFallocate().getMode())
+          .containsOnly(FallocateModes.KEEP_SIZE);
+    }
+  }
+
+  @Test
+  void aFileHandleFollowsARenameAndIsStaleOnceAnyMountRemovesTheFile() {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      TestHost other = fs.mount("a");
+      FileOperations files = fs.mount("b").mount().files();
+      long inode = other.create("f").inode();
+      other.rename("f", "g");
+      assertThat(files.lookupInode(inode).getLinks()).isOne();
+      other.remove("g");
+      assertThat(errno(() -> files.lookupInode(inode))).isEqualTo(Errno.ESTALE.number());
+    }
+  }
+
+  @Test
+  void aPendingWriteReplacesAnMtimeInTheFuture() {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      TestHost host = fs.mount("a");
+      Open file = host.create("f");
+      long future = 1L << 40;
+      host.setMtime(file, future);
+      host.write(file, 0, new byte[1]);
+      assertThat(host.attributes("f").getMtime().getSeconds()).isLessThan(future);
     }
   }
 

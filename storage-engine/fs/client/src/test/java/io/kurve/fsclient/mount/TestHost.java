@@ -17,6 +17,7 @@ import io.kurve.fsclient.MountSettings;
 import io.kurve.fsclient.MountStatus;
 import io.kurve.fsclient.Mounts;
 import io.kurve.fsclient.SuspendedException;
+import io.kurve.fsprotocol.FallocateModes;
 import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.Fallocate;
@@ -276,14 +277,18 @@ final class TestHost {
   }
 
   void punch(Open file, long offset, long length) {
-    Fallocate.Builder hole =
+    fallocate(file, FallocateModes.PUNCH_HOLE, offset, length);
+  }
+
+  void fallocate(Open file, int mode, long offset, long length) {
+    Fallocate.Builder range =
         Fallocate.newBuilder()
             .setInode(file.inode())
             .setOffset(offset)
             .setLength(length)
-            .setMode(3);
+            .setMode(mode);
     call((files, request) -> {
-      files.fallocate(request, hole.build());
+      files.fallocate(request, range.build());
       return true;
     });
   }

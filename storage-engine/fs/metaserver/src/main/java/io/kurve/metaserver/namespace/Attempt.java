@@ -290,7 +290,7 @@ final class Attempt {
       case SET_ATTRIBUTES -> inodes.set(request.getSetAttributes(), contents);
       case SET_XATTR -> Optional.of(xattrs.set(request.getSetXattr()));
       case REMOVE_XATTR -> Optional.of(xattrs.remove(request.getRemoveXattr()));
-      case FALLOCATE -> contents.fallocate(request.getFallocate());
+      case FALLOCATE -> contents.fallocate(request.getFallocate(), session.getCreditBytes());
       case COMMIT -> Optional.of(new Commits(records, quota, session).commit(request.getCommit()));
       case APPEND -> Optional.of(new Commits(records, quota, session).append(request.getAppend()));
       case BATCH ->

@@ -5,6 +5,7 @@ import static io.kurve.fsprotocol.FileLimits.CHUNK_BYTES;
 import static io.kurve.fsprotocol.FileLimits.FILE_BYTES;
 
 import io.kurve.core.failure.Errno;
+import io.kurve.fsprotocol.FallocateModes;
 import io.kurve.fsprotocol.v1.ChunkMap;
 import io.kurve.fsprotocol.v1.Fallocate;
 import io.kurve.fsprotocol.v1.FileReply;
@@ -14,18 +15,12 @@ import io.kurve.metaserver.records.Blocks;
 import io.kurve.metaserver.records.Inode;
 import io.kurve.metaserver.records.Records;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * The operations on a file's extents. A long range is removed in several transactions, from its
  * end, so that each leaves a consistent file without extents beyond its size (F13, ADR 082).
  */
 final class Contents {
-  private static final int KEEP_SIZE = 0x01;
-  private static final int PUNCH_HOLE = 0x02;
-  private static final int ZERO_RANGE = 0x10;
-  private static final Set<Integer> FALLOCATE_MODES =
-      Set.of(0, KEEP_SIZE, PUNCH_HOLE | KEEP_SIZE, ZERO_RANGE, ZERO_RANGE | KEEP_SIZE);
 
   private final Records records;
   private final Quota quota;
@@ -68,34 +63,26 @@ final class Contents {
     return reached == size;
   }
 
-  /** Empty if another transaction must follow. */
-  Optional<FileReply.Builder> fallocate(Fallocate request) {
+  /**
+   * Punches a hole, and refuses the modes that promise space (ADR 201). Empty if another
+   * transaction must follow.
+   *
+   * @param credit the quota that is set aside for the caller's writes
+   */
+  Optional<FileReply.Builder> fallocate(Fallocate request, long credit) {
     Inode inode = Inodes.require(records, request.getInode());
-    int mode = request.getMode();
     Refusals.when(Errno.EINVAL, request.getOffset() < 0 || request.getLength() <= 0);
-    Refusals.unless(Errno.EOPNOTSUPP, FALLOCATE_MODES.contains(mode));
     requireRegular(inode, Errno.ENODEV);
     Refusals.when(Errno.EFBIG, request.getLength() > FILE_BYTES - request.getOffset());
-    if ((mode & PUNCH_HOLE) == 0) {
-      // Nothing is reserved, but a range that cannot fit is refused.
-      quota.require(request.getLength() - inode.attributes().getAllocated());
+    if (request.getMode() != FallocateModes.PUNCH_HOLE) {
+      // After EOPNOTSUPP the caller writes the range, which must not fill the file system in vain.
+      quota.require(request.getLength() - inode.attributes().getAllocated(), credit);
+      throw Refusals.of(Errno.EOPNOTSUPP);
     }
+    records.transaction().useReserve();
     long end = request.getOffset() + request.getLength();
-    boolean zeroes = (mode & (PUNCH_HOLE | ZERO_RANGE)) != 0;
-    boolean grows = (mode & KEEP_SIZE) == 0 && end > inode.attributes().getSize();
-    boolean done = true;
-    if (zeroes) {
-      records.transaction().useReserve();
-      done = removeDownTo(inode, request.getOffset(), end) == request.getOffset();
-    }
-    if (grows && done) {
-      grow(inode, end);
-    }
-    if (zeroes || grows) {
-      inode.contentChanged(records.now());
-    } else {
-      inode.changed(records.now());
-    }
+    boolean done = removeDownTo(inode, request.getOffset(), end) == request.getOffset();
+    inode.contentChanged(records.now());
     records.save(inode);
     return done ? Optional.of(Inodes.reply(inode)) : Optional.empty();
   }

@@ -3,6 +3,7 @@ package io.kurve.metaserver.namespace;
 import com.google.protobuf.ByteString;
 import io.kurve.core.failure.Errno;
 import io.kurve.fsprotocol.FileLimits;
+import io.kurve.fsprotocol.RenameFlags;
 import io.kurve.fsprotocol.v1.DirectoryEntry;
 import io.kurve.fsprotocol.v1.DirectoryPage;
 import io.kurve.fsprotocol.v1.FileReply;
@@ -29,8 +30,6 @@ final class Directories {
   private static final ByteString DOT_DOT = ByteString.copyFromUtf8("..");
   private static final int PAGE_ENTRIES = 1024;
   private static final int SET_GROUP_ID = 02000;
-  private static final int NOREPLACE = 1;
-  private static final int EXCHANGE = 2;
   private static final Set<Integer> DEVICES = Set.of(Inode.CHARACTER_DEVICE, Inode.BLOCK_DEVICE);
   private static final Set<Integer> OTHER_TYPES =
       Set.of(Inode.REGULAR, Inode.DIRECTORY, Inode.SYMLINK, Inode.FIFO, Inode.SOCKET);
@@ -115,12 +114,8 @@ final class Directories {
     Xattrs.Inheritance acls = xattrs.inheritance(parent, make);
     quota.require(FileLimits.PAGE_BYTES + (long) acls.bytes());
 
-    boolean inherits = (parent.attributes().getMode() & SET_GROUP_ID) != 0;
     int permissions = type == Inode.SYMLINK ? 0777 : acls.permissions();
-    int inherited = inherits && type == Inode.DIRECTORY ? SET_GROUP_ID : 0;
-    Inode inode = records.newInode(type | permissions | inherited);
-    inode.attributes().setUid(make.getUid());
-    inode.attributes().setGid(inherits ? parent.attributes().getGid() : make.getGid());
+    Inode inode = newInode(parent, type, permissions, make.getUid(), make.getGid());
     if (DEVICES.contains(type)) {
       inode.attributes().setDevice(make.getDevice());
     }
@@ -143,6 +138,14 @@ final class Directories {
     }
     records.save(inode);
     return saved().setAttributes(inode.attributes());
+  }
+
+  private Inode newInode(Inode parent, int type, int permissions, int uid, int gid) {
+    boolean inherits = (parent.attributes().getMode() & SET_GROUP_ID) != 0;
+    int inherited = inherits && type == Inode.DIRECTORY ? SET_GROUP_ID : 0;
+    Inode inode = records.newInode(type | permissions | inherited);
+    inode.attributes().setUid(uid).setGid(inherits ? parent.attributes().getGid() : gid);
+    return inode;
   }
 
   FileReply.Builder link(Link link) {
@@ -185,14 +188,14 @@ final class Directories {
   }
 
   FileReply.Builder rename(Rename rename) {
-    int flags = rename.getFlags();
-    Refusals.unless(Errno.EINVAL, flags == 0 || flags == NOREPLACE || flags == EXCHANGE);
+    RenameFlags flags = new RenameFlags(rename.getFlags());
+    Refusals.unless(Errno.EINVAL, flags.areValid());
     Inode from = directory(rename.getParent());
     Inode to = directory(rename.getNewParent());
     EntryRecord source = existing(from, rename.getName());
     Optional<EntryRecord> taken = find(to, rename.getNewName());
-    Refusals.when(Errno.EEXIST, flags == NOREPLACE && taken.isPresent());
-    Refusals.when(Errno.ENOENT, flags == EXCHANGE && taken.isEmpty());
+    Refusals.when(Errno.EEXIST, !flags.mayReplace() && taken.isPresent());
+    Refusals.when(Errno.ENOENT, flags.exchanges() && taken.isEmpty());
     Inode moved = target(source);
     boolean sameDirectory = from.id() == to.id();
     Refusals.when(Errno.EINVAL, !sameDirectory && isWithin(to, moved));
@@ -204,11 +207,14 @@ final class Directories {
         return saved();
       }
       Refusals.when(
-          flags == EXCHANGE ? Errno.EINVAL : Errno.ENOTEMPTY,
+          flags.exchanges() ? Errno.EINVAL : Errno.ENOTEMPTY,
           !sameDirectory && isWithin(from, other));
-      if (flags != EXCHANGE) {
+      if (!flags.exchanges()) {
         requireRemovable(other, moved.isDirectory());
       }
+    }
+    if (flags.leavesWhiteout()) {
+      quota.require(FileLimits.PAGE_BYTES);
     }
 
     detach(from, rename.getName(), source);
@@ -218,14 +224,17 @@ final class Directories {
       Inode other = target(taken.get());
       cookie = taken.get().getCookie();
       detach(to, rename.getNewName(), taken.get());
-      if (flags == EXCHANGE) {
+      if (flags.exchanges()) {
         attach(from, rename.getName(), source.getCookie(), other);
         other.changed(records.now());
       } else {
         unlink(other);
       }
     } else {
-      cookie = sameDirectory ? source.getCookie() : nextCookie(to);
+      cookie = sameDirectory && !flags.leavesWhiteout() ? source.getCookie() : nextCookie(to);
+    }
+    if (flags.leavesWhiteout()) {
+      leaveWhiteout(from, rename, source.getCookie());
     }
     attach(to, rename.getNewName(), cookie, moved);
     raiseNamesVersion(to);
@@ -233,6 +242,14 @@ final class Directories {
     from.modified(records.now());
     to.modified(records.now());
     return saved();
+  }
+
+  /** The directory has had the name all along, so its version of names stays. */
+  private void leaveWhiteout(Inode parent, Rename rename, long cookie) {
+    Inode whiteout = newInode(parent, Inode.CHARACTER_DEVICE, 0, rename.getUid(), rename.getGid());
+    new Xattrs(records, quota).store(whiteout, Map.of());
+    attach(parent, rename.getName(), cookie, whiteout);
+    records.save(whiteout);
   }
 
   private void requireRemovable(Inode inode, boolean asDirectory) {

@@ -27,8 +27,19 @@ record Locks(Records records, Admission admission, Liveness liveness, long sessi
     read(wanted.getInode()).stream()
         .filter(held -> conflicts(held, wanted))
         .min(Comparator.comparingLong(held -> held.getLock().getFirst()))
-        .ifPresent(held -> reply.setConflict(held.getLock()));
+        .ifPresent(held -> reply.setConflict(asSeenByCaller(held)));
     return reply;
+  }
+
+  /** On another host, the holder's process id would name an unrelated process. */
+  private Lock asSeenByCaller(Held held) {
+    return hostOf(held.getSession()).equals(hostOf(session))
+        ? held.getLock()
+        : held.getLock().toBuilder().clearPid().build();
+  }
+
+  private String hostOf(long id) {
+    return records.session(id).orElseThrow().getMount().getHost();
   }
 
   FileReply.Builder lock(Lock request) {

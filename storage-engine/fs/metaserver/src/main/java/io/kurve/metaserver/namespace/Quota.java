@@ -24,9 +24,14 @@ record Quota(Records records, long limitBytes) {
   }
 
   void require(long bytes) {
+    require(bytes, 0);
+  }
+
+  /** The same for a caller whose credit may pay for the bytes. */
+  void require(long bytes, long credit) {
     // Neither waiting nor fencing could help.
     Refusals.when(Errno.ENOSPC, bytes > limitBytes);
-    if (bytes > free()) {
+    if (bytes - credit > free()) {
       throw new Interruption(new Interruption.OverQuota());
     }
   }

@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.fsprotocol.FileLimits;
+import io.kurve.fsprotocol.RenameFlags;
+import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.Empty;
+import io.kurve.fsprotocol.v1.Fallocate;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Link;
@@ -103,6 +106,71 @@ class NamespaceTest {
                 .toList())
         .isEqualTo(List.of(".", "..", "e"));
     assertThat(rig.check().getProblemsList()).isEmpty();
+  }
+
+  private FileRequest.Builder whitingOut(String name, long newParent, String newName, int flags) {
+    FileRequest.Builder request = renaming(Rig.ROOT, name, newParent, newName);
+    request.getRenameBuilder().setFlags(RenameFlags.WHITEOUT | flags).setUid(7).setGid(8);
+    return request;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void aRenameLeavesOneWhiteoutEvenIfItIsRepeated(boolean sameDirectory, boolean replaces) {
+    long to = sameDirectory ? Rig.ROOT : rig.make(Rig.ROOT, "d", Inode.DIRECTORY);
+    for (int type : List.of(Inode.REGULAR, Inode.DIRECTORY)) {
+      long moved = rig.make(Rig.ROOT, "old" + type, type);
+      if (replaces) {
+        rig.make(to, "new" + type, type);
+      }
+      FileRequest.Builder rename = whitingOut("old" + type, to, "new" + type, 0);
+
+      assertThat(rig.call(rename).getErrno()).isZero();
+      assertThat(rig.call(rename).getErrno()).isZero();
+
+      assertThat(rig.lookup(to, "new" + type).getAttributes().getInode()).isEqualTo(moved);
+      assertThat(rig.lookup(Rig.ROOT, "old" + type).getAttributes())
+          .extracting(
+              Attributes::getMode, Attributes::getDevice, Attributes::getUid, Attributes::getGid)
+          .containsExactly(Inode.CHARACTER_DEVICE, 0, 7, 8);
+    }
+    assertThat(rig.check().getProblemsList()).isEmpty();
+  }
+
+  @Test
+  void aRefusedWhiteoutMovesNothing() {
+    long file = rig.make(Rig.ROOT, "f", Inode.REGULAR);
+    rig.make(Rig.ROOT, "g", Inode.REGULAR);
+    expect(Errno.EINVAL, rig.call(whitingOut("f", Rig.ROOT, "g", RenameFlags.EXCHANGE)));
+    expect(Errno.EEXIST, rig.call(whitingOut("f", Rig.ROOT, "g", RenameFlags.NOREPLACE)));
+    rig.namespace.setQuota(3 * PAGE);
+    expect(Errno.ENOSPC, rig.call(whitingOut("f", Rig.ROOT, "h", 0)));
+    assertThat(rig.lookup(Rig.ROOT, "f").getAttributes().getInode()).isEqualTo(file);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 0x01, 0x10, 0x11})
+  void fallocateRefusesTheModesThatPromiseSpace(int mode) {
+    long file = rig.make(Rig.ROOT, "f", Inode.REGULAR);
+    rig.write(file, 0, new byte[] {7});
+    rig.namespace.setQuota(12 * PAGE);
+    assertThat(reserve(PAGE).getCredit()).isEqualTo(PAGE);
+    Fallocate.Builder range = Fallocate.newBuilder().setInode(file).setMode(mode);
+
+    expect(Errno.EOPNOTSUPP, rig.call(rig.request().setFallocate(range.setLength(10 * PAGE))));
+    expect(Errno.ENOSPC, rig.call(rig.request().setFallocate(range.setLength(11 * PAGE))));
+    assertThat(rig.read(file)).containsExactly(7);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a, 9", "other, 0"})
+  void onlyTheHostOfALocksHolderLearnsItsProcess(String host, int pid) {
+    Lock.Builder lock =
+        Lock.newBuilder().setInode(rig.make(Rig.ROOT, "f", Inode.REGULAR)).setExclusive(true);
+    rig.call(rig.request().setLock(lock.setPid(9)));
+    rig.session = rig.openSession(host);
+    assertThat(rig.call(rig.request().setTestLock(lock)).getConflict())
+        .isEqualTo(lock.setPid(pid).build());
   }
 
   @Test

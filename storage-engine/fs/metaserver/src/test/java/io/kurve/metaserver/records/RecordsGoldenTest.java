@@ -241,7 +241,7 @@ final class RecordsGoldenTest {
     assertThat(call(1, "read_map { inode: 3 }").getMap().getExtentsList())
         .map(extent -> extent.getSlice() + " " + extent.getLength())
         .containsExactly("4098 5", "4097 15");
-    assertThat(call(2, "test_lock { inode: 3 last: 9 }").getConflict().getPid()).isEqualTo(9);
+    assertThat(call(1, "test_lock { inode: 3 last: 9 }").getConflict().getPid()).isEqualTo(9);
     assertThat(call(2, "get_usage {}").getUsage().getInodes()).isEqualTo(5);
   }
 

@@ -44,6 +44,11 @@ final class DirectoryNodes {
     return node & (ONE_MOVE - 1);
   }
 
+  synchronized long latestNode(long inode) {
+    Known last = byInode.get(inode);
+    return last == null ? inode : last.node();
+  }
+
   /** Drawn before a name is looked up. */
   synchronized long ticket() {
     return movesEnded;

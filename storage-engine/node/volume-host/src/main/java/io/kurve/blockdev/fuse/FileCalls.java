@@ -6,6 +6,7 @@ import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.FileOperations.Opened;
+import io.kurve.fsprotocol.RenameFlags;
 import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.Fallocate;
 import io.kurve.fsprotocol.v1.Link;
@@ -61,8 +62,10 @@ final class FileCalls {
   private static final int WRITE_CACHE = 1;
   private static final int WRITE_KILL_SUIDGID = 1 << 2;
   private static final int LK_FLOCK = 1;
-  private static final int RENAME_EXCHANGE = 2;
   private static final int SEEK_HOLE = 4;
+  private static final int O_TMPFILE_BIT = 020000000;
+  private static final ByteString DOT = ByteString.copyFromUtf8(".");
+  private static final ByteString DOT_DOT = ByteString.copyFromUtf8("..");
 
   private final FileOperations files;
   private final LongConsumer invalidateAttributes;
@@ -209,8 +212,16 @@ final class FileCalls {
     }
   }
 
+  /** The kernel asks for the dots only to resolve a file handle whose inode it has forgotten. */
   private byte[] lookup(KernelRequest request) {
     ByteString name = request.name(0);
+    if (name.equals(DOT)) {
+      return FileReplies.entry(request.node(), files.lookupInode(request.inode()), false);
+    }
+    if (name.equals(DOT_DOT)) {
+      Attributes parent = files.lookupParent(request.inode());
+      return FileReplies.entry(nodes.latestNode(parent.getInode()), parent, false);
+    }
     return entry(request, name, () -> files.lookup(request.inode(), name));
   }
 
@@ -329,17 +340,25 @@ final class FileCalls {
             .setNewParent(DirectoryNodes.inodeOf(to.parentNode()))
             .setNewName(to.name())
             .setFlags(flags)
+            .setUid(request.uid())
+            .setGid(request.gid())
             .build();
     nodes.rename(
         new Place(request.node(), name),
         to,
-        (flags & RENAME_EXCHANGE) != 0,
+        new RenameFlags(flags).exchanges(),
         () -> files.rename(request.number(), rename));
   }
 
   private byte[] create(KernelRequest request) {
     Make.Builder make = newFile(request, 16, request.u32(4), request.u32(8));
     if (request.opcode() == FuseWire.TMPFILE) {
+      // Only overlayfs asks without the flag. It would go on using the file under no name, which
+      // many
+      // kernels then look up and report as stale. After this refusal it uses named files (ADR 201).
+      if ((request.u32(0) & O_TMPFILE_BIT) == 0) {
+        throw new ErrnoException(Errno.EOPNOTSUPP);
+      }
       make.clearName().setUnnamed(true);
     }
     long ticket = cached.ticket();

@@ -35,6 +35,7 @@ public final class FileConnection {
   private static final String PURPOSE = "mount a file system";
 
   private static final long POSIX_LOCKS = 1 << 1;
+  private static final long EXPORT_SUPPORT = 1 << 4;
   private static final long FLOCK_LOCKS = 1 << 10;
   private static final long AUTO_INVAL_DATA = 1 << 12;
   private static final long DO_READDIRPLUS = 1 << 13;
@@ -43,6 +44,7 @@ public final class FileConnection {
   private static final long ALLOW_IDMAP = 1L << 40;
   private static final long FEATURES =
       POSIX_LOCKS
+          | EXPORT_SUPPORT
           | FLOCK_LOCKS
           | AUTO_INVAL_DATA
           | DO_READDIRPLUS
