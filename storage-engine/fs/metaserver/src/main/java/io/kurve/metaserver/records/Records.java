@@ -73,7 +73,7 @@ public final class Records {
       saveHeader();
     } else if (header.getFormat() != FIRST_FORMAT && header.getFormat() != FORMAT) {
       throw new KurveException(
-          ErrorCode.BAD_STORE,
+          ErrorCode.UNSUPPORTED,
           "the file system's records have format "
               + header.getFormat()
               + ", and this metaserver reads formats up to "
@@ -81,7 +81,7 @@ public final class Records {
           "upgrade the metaserver");
     } else if (isEnabled(Feature.UNRECOGNIZED)) {
       throw new KurveException(
-          ErrorCode.BAD_STORE,
+          ErrorCode.UNSUPPORTED,
           "the file system uses a feature that this metaserver lacks",
           "upgrade the metaserver");
     }

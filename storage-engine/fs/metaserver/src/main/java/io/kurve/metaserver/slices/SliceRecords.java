@@ -148,7 +148,7 @@ final class SliceRecords {
   private static ByteBuffer body(byte[] value) {
     if (value[0] != VERSION) {
       throw new KurveException(
-          ErrorCode.BAD_STORE,
+          ErrorCode.UNSUPPORTED,
           "a record of the data volume has version %d, but this metaserver reads only version %d"
               .formatted(value[0], VERSION),
           "upgrade the metaserver");

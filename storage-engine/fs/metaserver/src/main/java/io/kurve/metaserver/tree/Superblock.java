@@ -44,7 +44,7 @@ record Superblock(
     int version = in.getInt();
     if (version != VERSION) {
       throw new KurveException(
-          ErrorCode.BAD_STORE,
+          ErrorCode.UNSUPPORTED,
           "metadata volume '%s' has format version %d, but this metaserver reads only version %d"
               .formatted(volumeName, version, VERSION),
           "upgrade the metaserver");

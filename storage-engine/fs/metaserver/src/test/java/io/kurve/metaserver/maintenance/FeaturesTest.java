@@ -63,6 +63,6 @@ final class FeaturesTest {
     rig.await(rig.namespace.transact(records -> records.header().addEnabledValue(1000)));
 
     assertThat(refusal(() -> rig.await(rig.namespace.transact(Records::isUpgraded))))
-        .isEqualTo(ErrorCode.BAD_STORE);
+        .isEqualTo(ErrorCode.UNSUPPORTED);
   }
 }

@@ -141,6 +141,18 @@ final class TreeDamageTest {
     });
   }
 
+  /** A rollback would skip its check for mounts after damage. */
+  @Test
+  void aNewerFormatIsNoDamage() {
+    int versionOffset = 12;
+    writeThreeFrames();
+    StoreRig next = rig.restarted();
+    forge(next.volume, 0, versionOffset, 2);
+
+    assertThat(next.outcome(next.beginOpen())).hasValue(ErrorCode.UNSUPPORTED);
+    assertThat(next.volume.writes()).isZero();
+  }
+
   private static void forge(SimulatedVolume volume, long block, int offset, int value) {
     byte[] content = volume.block(block).clone();
     Checksums.seal(ByteBuffer.wrap(content).putInt(offset, value));
