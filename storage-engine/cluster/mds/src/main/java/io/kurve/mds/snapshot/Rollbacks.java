@@ -131,7 +131,10 @@ final class Rollbacks {
                   origin.content().fileSystemBegun(),
                   provision.epoch(),
                   List.of())),
-          new Change.Put(snapshotTable.rollbacks(old.id()).followedBy(volume.id(), requestId)));
+          new Change.Put(
+              snapshotTable
+                  .rollbacks(old.id())
+                  .followedBy(volume.id(), requestId, id -> volumeTable.volume(id).isPresent())));
     }
 
     private VolumeRecord detachedVolume(SnapshotRecord origin) {

@@ -6,11 +6,13 @@ import io.kurve.mds.record.RecordKind;
 import io.kurve.mds.record.StoredRecord;
 import io.kurve.protocol.v1.StoredRollbacks;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * The ids of a volume that has been rolled back. Each rollback replaces the volume with a clone,
- * and all earlier ids resolve to the last one.
+ * and the earlier ids resolve to the last one.
  *
  * @param ids oldest first
  * @param requestIds of the latest rollbacks, so that a retry does not roll back again
@@ -26,6 +28,9 @@ public record RollbacksRecord(List<VolumeId> ids, List<String> requestIds) imple
 
   private static final int REMEMBERED_REQUESTS = 32;
 
+  /** The record must fit into a transaction. */
+  private static final int REMEMBERED_IDS = 10_000;
+
   public RollbacksRecord {
     ids = List.copyOf(ids);
     requestIds = List.copyOf(requestIds);
@@ -34,9 +39,18 @@ public record RollbacksRecord(List<VolumeId> ids, List<String> requestIds) imple
     }
   }
 
-  public RollbacksRecord followedBy(VolumeId next, String requestId) {
+  /** Keeps the first id for CSI handles, the latest ids, and those that still have a volume. */
+  public RollbacksRecord followedBy(
+      VolumeId next, String requestId, Predicate<VolumeId> hasVolume) {
+    Stream<VolumeId> kept =
+        IntStream.range(0, ids.size())
+            .filter(index ->
+                index == 0
+                    || index >= ids.size() - REMEMBERED_IDS
+                    || hasVolume.test(ids.get(index)))
+            .mapToObj(ids::get);
     return new RollbacksRecord(
-        Stream.concat(ids.stream(), Stream.of(next)).toList(),
+        Stream.concat(kept, Stream.of(next)).toList(),
         Stream.concat(requestIds.stream(), Stream.of(requestId))
             .skip(Math.max(0, requestIds.size() + 1 - REMEMBERED_REQUESTS))
             .toList());

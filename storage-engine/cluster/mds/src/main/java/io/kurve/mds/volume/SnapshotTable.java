@@ -47,7 +47,7 @@ public final class SnapshotTable implements Table {
         new Handler<>(CloneRecord.KIND, (record, _) -> putClone(record), this::removeClone),
         new Handler<>(
             RollbacksRecord.KIND,
-            (record, _) -> record.ids().forEach(id -> rollbacks.put(id, record)),
+            (record, _) -> putRollbacks(record),
             record -> record.ids().forEach(rollbacks::remove)),
         new Handler<>(
             SnapshotAuditRecord.KIND,
@@ -78,6 +78,11 @@ public final class SnapshotTable implements Table {
           epochs.remove(record.epoch());
           return epochs.isEmpty() ? null : epochs;
         });
+  }
+
+  private void putRollbacks(RollbacksRecord record) {
+    rollbacks(record.ids().getFirst()).ids().forEach(rollbacks::remove);
+    record.ids().forEach(id -> rollbacks.put(id, record));
   }
 
   private void putClone(CloneRecord record) {
