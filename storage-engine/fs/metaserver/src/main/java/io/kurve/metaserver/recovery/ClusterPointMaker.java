@@ -6,19 +6,13 @@ import io.kurve.backup.ClusterAccess;
 import io.kurve.backup.EncryptionKey;
 import io.kurve.backup.Progress;
 import io.kurve.backup.RecoveryPoints;
-import io.kurve.client.BlockVolume;
-import io.kurve.client.cluster.KurveClient;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.Ancestry;
 import io.kurve.core.metadata.Claim;
+import io.kurve.core.metadata.FileSystemSnapshots;
+import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.SharedFileSystem;
-import io.kurve.core.metadata.Snapshots;
-import io.kurve.core.metadata.TakeOver;
-import io.kurve.core.metadata.Volume;
-import io.kurve.core.metadata.VolumeAdmin;
-import io.kurve.protocol.control.MdsClient;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -26,8 +20,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -36,12 +28,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes the recovery points of a metaserver's file systems, one at a time, which bounds the heap.
  */
-public final class ClusterPointMaker implements PointMaker, ClusterAccess {
+public final class ClusterPointMaker implements PointMaker {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterPointMaker.class);
 
-  private final ClusterId cluster;
-  private final MdsClient mds;
-  private final KurveClient client;
+  private final ClusterAccess cluster;
+  private final FileSystemSnapshots snapshots;
+  private final Provisioning provisioning;
   private final int keep;
   private final Optional<Path> keyFile;
   private final ReentrantLock turn = new ReentrantLock(true);
@@ -50,10 +42,14 @@ public final class ClusterPointMaker implements PointMaker, ClusterAccess {
    * @param keep the points of each file system; 0: none is made or retired unless on request
    */
   public ClusterPointMaker(
-      ClusterId cluster, MdsClient mds, KurveClient client, int keep, Optional<Path> keyFile) {
+      ClusterAccess cluster,
+      FileSystemSnapshots snapshots,
+      Provisioning provisioning,
+      int keep,
+      Optional<Path> keyFile) {
     this.cluster = cluster;
-    this.mds = mds;
-    this.client = client;
+    this.snapshots = snapshots;
+    this.provisioning = provisioning;
     this.keep = keep;
     this.keyFile = keyFile;
     var _ = key();
@@ -88,12 +84,12 @@ public final class ClusterPointMaker implements PointMaker, ClusterAccess {
           }
         };
     return points.add(
-        this,
-        mds.fileSystems(),
+        cluster,
+        snapshots,
         fileSystem,
         ancestors,
         claimLabels(
-            await(mds.provisioning().claims()).claims(),
+            await(provisioning.claims()).claims(),
             fileSystem.id(),
             fileSystem.ancestry().formerIds()),
         key(),
@@ -124,31 +120,5 @@ public final class ClusterPointMaker implements PointMaker, ClusterAccess {
             unreadable);
       }
     });
-  }
-
-  @Override
-  public ClusterId id() {
-    return cluster;
-  }
-
-  @Override
-  public Snapshots snapshots() {
-    return mds.snapshots();
-  }
-
-  @Override
-  public VolumeAdmin volumes() {
-    return mds.volumes();
-  }
-
-  @Override
-  public CompletionStage<BlockVolume> open(String volumeName) {
-    return client.open(volumeName, UUID.randomUUID().toString(), TakeOver.FROM_NOBODY);
-  }
-
-  @Override
-  public CompletionStage<Void> recordFileSystem(BlockVolume volume, Volume.Formatted fileSystem) {
-    return mds.provisioning()
-        .recordFileSystem(volume.volume().id(), volume.attachment(), fileSystem, true);
   }
 }

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,11 +67,12 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
           FileRequest.OperationCase.UNPUBLISH);
 
   private final Executor threads;
+  private final InstantSource clock;
   private final PointMaker maker;
   private final RecoveryPoints points;
   private final Runnable confirmOwner;
   private final PointSchedule schedule;
-  private final Map<Long, Long> keptUntilNanos = new ConcurrentHashMap<>();
+  private final Map<Long, Instant> markSeenAt = new ConcurrentHashMap<>();
   private volatile SharedFileSystem record;
   private volatile Optional<Problem> lastFailure = Optional.empty();
   private volatile boolean flattened;
@@ -83,7 +85,7 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
   private Optional<CompletableFuture<?>> marking = Optional.empty();
 
   /** Held while the marks are written, so that none is written after their removal. */
-  private final Object marksLock = new Object();
+  private final ReentrantLock marksLock = new ReentrantLock();
 
   /** A requested point that has not begun, so that later requests can share it. */
   private @Nullable CompletableFuture<Long> waiting;
@@ -92,17 +94,6 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
    * @param confirmOwner throws unless this cluster owns the prefix
    */
   public PointKeeper(
-      PointMaker maker, RecoveryPoints points, Runnable confirmOwner, SharedFileSystem record) {
-    this(
-        maker,
-        points,
-        confirmOwner,
-        record,
-        InstantSource.system(),
-        Thread.ofVirtual().name("recovery-points")::start);
-  }
-
-  PointKeeper(
       PointMaker maker,
       RecoveryPoints points,
       Runnable confirmOwner,
@@ -110,6 +101,7 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
       InstantSource clock,
       Executor threads) {
     this.threads = threads;
+    this.clock = clock;
     this.maker = maker;
     this.points = points;
     this.confirmOwner = confirmOwner;
@@ -184,10 +176,13 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
 
   /** A restored MDS may know a snapshot but not its clone, and then release the snapshot's pin. */
   private void keepAncestors() {
-    synchronized (marksLock) {
+    marksLock.lock();
+    try {
       if (!flattened && !closed) {
         points.keep(record.ancestry().ancestors());
       }
+    } finally {
+      marksLock.unlock();
     }
   }
 
@@ -246,8 +241,11 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
 
   @Override
   public CompletionStage<Boolean> mayRelease(long pin) {
-    keptUntilNanos.values().removeIf(until -> System.nanoTime() - until >= 0);
-    return keptUntilNanos.containsKey(pin)
+    markSeenAt
+        .values()
+        .removeIf(seen ->
+            Duration.between(seen, clock.instant()).abs().compareTo(MARK_CHECK_INTERVAL) >= 0);
+    return markSeenAt.containsKey(pin)
         ? CompletableFuture.completedStage(false)
         : CompletableFuture.supplyAsync(() -> retire(pin), threads);
   }
@@ -255,7 +253,7 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
   private boolean retire(long pin) {
     confirmOwner.run();
     if (!points.retire(pin).isEmpty()) {
-      keptUntilNanos.put(pin, System.nanoTime() + MARK_CHECK_INTERVAL.toNanos());
+      markSeenAt.put(pin, clock.instant());
       return false;
     }
     points
@@ -278,8 +276,11 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
         .thenRunAsync(
             () -> {
               confirmOwner.run();
-              synchronized (marksLock) {
+              marksLock.lock();
+              try {
                 points.release(record.ancestry().ancestors());
+              } finally {
+                marksLock.unlock();
               }
             },
             threads);

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -45,18 +46,27 @@ public final class PrefixSlices implements Slices {
 
   private final CompletableFuture<Ancestors> ancestors = new CompletableFuture<>();
   private final CloneSlices objects;
+  private final ThreadFactory threads;
   private volatile SliceStore store;
   private volatile Used used = new Used(List.of(), IntBuffer.allocate(0));
 
   /** Reads wait for {@link #usedBy}, because the snapshot says where inherited slices are. */
   public PrefixSlices(ObjectStore objects, String prefix) {
+    this(objects, prefix, Thread.ofVirtual().factory());
+  }
+
+  /**
+   * @param threads on which the metadata is read
+   */
+  public PrefixSlices(ObjectStore objects, String prefix, ThreadFactory threads) {
+    this.threads = threads;
     this.objects = new CloneSlices(objects, prefix, () -> ancestors);
     this.store = this.objects;
   }
 
   @Override
   public List<Slice> usedBy(BlockVolume metadata) {
-    try (ExecutorService loop = Executors.newSingleThreadExecutor(Thread.ofVirtual().factory())) {
+    try (ExecutorService loop = Executors.newSingleThreadExecutor(threads)) {
       return usedBy(new SliceList(await(FrozenTree.open(loop, metadata))));
     }
   }
@@ -79,7 +89,7 @@ public final class PrefixSlices implements Slices {
 
   @Override
   public void useKeyOf(BlockVolume metadata) {
-    try (ExecutorService loop = Executors.newSingleThreadExecutor(Thread.ofVirtual().factory())) {
+    try (ExecutorService loop = Executors.newSingleThreadExecutor(threads)) {
       useKeyOf(new SliceList(await(FrozenTree.open(loop, metadata))));
     }
   }

@@ -11,7 +11,6 @@ import io.kurve.objectstore.S3ObjectStore;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +29,7 @@ final class AssignedFileSystem {
   /** A keep mark can hold a purge up for years. */
   private static final Duration KEEP_MARK_PAUSE = Duration.ofSeconds(20);
 
-  private final long startNanos = System.nanoTime();
+  private final long startNanos;
   private final Resources resources;
   private final AssignmentId id;
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
@@ -48,18 +47,14 @@ final class AssignedFileSystem {
 
   private AssignedFileSystem(Resources resources, Assignment assignment) {
     this.resources = resources;
+    this.startNanos = resources.ports().nanoTime();
     this.id = assignment.id();
     this.record = assignment.fileSystem();
   }
 
   static AssignedFileSystem start(Resources resources, Assignment assignment) {
     AssignedFileSystem assigned = new AssignedFileSystem(resources, assignment);
-    Thread.ofVirtual()
-        .name("file-system-" + assignment.fileSystem().id())
-        .uncaughtExceptionHandler((thread, failure) -> {
-          throw resources.faults().halt(thread.getName() + " failed", failure);
-        })
-        .start(assigned::run);
+    resources.ports().threads("file-system-" + assignment.fileSystem().id()).execute(assigned::run);
     return assigned;
   }
 
@@ -116,15 +111,20 @@ final class AssignedFileSystem {
         if (!attempt.isOver()) {
           noteProblem(e);
           if (e.code() == ErrorCode.IN_USE && record.state() == State.PURGING) {
-            attempt.pause(KEEP_MARK_PAUSE);
+            pause(attempt, KEEP_MARK_PAUSE);
           }
-          attempt.pause(
+          pause(
+              attempt,
               Duration.ofMillis(
-                  RETRY_MILLIS / 2 + ThreadLocalRandom.current().nextInt(RETRY_MILLIS)));
+                  RETRY_MILLIS / 2 + resources.ports().random().nextLong(RETRY_MILLIS)));
         }
       }
     }
     ended.complete(true);
+  }
+
+  private void pause(Attempt attempt, Duration span) {
+    var _ = resources.ports().ends(attempt.over(), span);
   }
 
   private void noteProblem(KurveException failure) {
@@ -161,7 +161,7 @@ final class AssignedFileSystem {
       if (opening.ancestry().cloned()
           && creating
           && record.state() == State.CREATING
-          && e.code() == ErrorCode.BAD_STORE) {
+          && (e.code() == ErrorCode.BAD_STORE || e.code() == ErrorCode.UNSUPPORTED)) {
         attempt.await(resources.mds().creationFailed(id, e.oneLine()));
       }
       throw e;
@@ -178,10 +178,9 @@ final class AssignedFileSystem {
   private boolean bucketWorks(SharedFileSystem opening, Attempt attempt) {
     if (opening.bucket().isPresent()) {
       boolean keysMayCome =
-          System.nanoTime() - startNanos < STORE_FOLDER_LAG.toNanos()
+          resources.ports().nanoTime() - startNanos < STORE_FOLDER_LAG.toNanos()
               && S3ObjectStore.isUnlisted(opening.bucket().get());
-      try (BucketPrefix prefix =
-          BucketPrefix.of(resources.cluster(), opening, opening.bucket().get())) {
+      try (BucketPrefix prefix = BucketPrefix.of(resources, opening, opening.bucket().get())) {
         prefix.probe(attempt);
         notices.update(attempt.await(prefix.notices()));
       } catch (KurveException e) {

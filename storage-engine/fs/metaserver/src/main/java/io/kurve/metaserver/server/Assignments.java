@@ -2,7 +2,6 @@ package io.kurve.metaserver.server;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.MetaserverRegistry.Assignment;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.SharedFileSystem.Report;
@@ -70,10 +69,12 @@ final class Assignments implements MetaserverEndpoint.Served {
     Map<AssignmentId, CompletableFuture<Report>> asked = new HashMap<>();
     all.values().forEach(one -> asked.put(one.id(), one.report()));
     var _ =
-        Stages.ends(
-            CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new)),
-            REPORT_DEADLINE);
-    Map<AssignmentId, Report> reports = late.settle(asked, System.nanoTime());
+        resources
+            .ports()
+            .ends(
+                CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new)),
+                REPORT_DEADLINE);
+    Map<AssignmentId, Report> reports = late.settle(asked, resources.ports().nanoTime());
     serving.set((double) reports.values().stream().filter(Report::serving).count());
     overdue.set(
         (double)

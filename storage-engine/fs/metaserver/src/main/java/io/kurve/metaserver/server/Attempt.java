@@ -4,7 +4,6 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.metaserver.namespace.Namespace;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -68,9 +67,5 @@ record Attempt(CompletableFuture<Boolean> over) {
 
   void awaitEnd() {
     var _ = over.join();
-  }
-
-  void pause(Duration span) {
-    var _ = Stages.ends(over, span);
   }
 }

@@ -10,28 +10,28 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
+import io.kurve.core.object.ObjectStore;
 import io.kurve.core.security.DataKey;
 import io.kurve.fsprotocol.BucketSlices;
-import io.kurve.objectstore.RetryingObjectStore;
-import io.kurve.objectstore.S3ObjectStore;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.SecureRandom;
-import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** A file system's part of its bucket. */
-record BucketPrefix(S3ObjectStore objects, String prefix) implements AutoCloseable {
-  /** Six retries from here on last about 13 s. */
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
-
-  static BucketPrefix of(ClusterId cluster, SharedFileSystem fileSystem, Bucket bucket) {
+record BucketPrefix(ProcessPorts ports, ProcessPorts.BucketClient client, String prefix)
+    implements AutoCloseable {
+  static BucketPrefix of(Resources resources, SharedFileSystem fileSystem, Bucket bucket) {
     return new BucketPrefix(
-        new S3ObjectStore(bucket), BucketSlices.prefix(bucket, cluster, fileSystem.uuid()));
+        resources.ports(),
+        resources.ports().connect(bucket),
+        BucketSlices.prefix(bucket, resources.cluster(), fileSystem.uuid()));
+  }
+
+  ObjectStore objects() {
+    return client.objects();
   }
 
   /**
@@ -41,17 +41,18 @@ record BucketPrefix(S3ObjectStore objects, String prefix) implements AutoCloseab
       ClusterId cluster, SharedFileSystem fileSystem, Optional<DataKey> volumeKey) {
     return new RecoveryPoints(
         new Repository(
-            new RetryingObjectStore(objects, FIRST_PAUSE),
+            client.retrying(),
             fileSystem.bucket().orElseThrow().prefix(),
-            Thread.ofVirtual().name("recovery-points")::start,
-            InstantSource.system(),
-            new SecureRandom()),
+            ports.threads("recovery-points"),
+            ports.clock(),
+            ports.secrets()),
         new FileSystemPrefix(cluster, fileSystem.uuid()),
         volumeKey);
   }
 
   /** Tries each kind of call that a file system needs, and throws S3's answer if one fails. */
   void probe(Attempt attempt) {
+    ObjectStore objects = objects();
     String key = prefix + "probe";
     ByteBuffer content = ByteBuffer.wrap(key.getBytes(StandardCharsets.UTF_8));
     // First, because some servers create a missing bucket for a PUT.
@@ -79,11 +80,11 @@ record BucketPrefix(S3ObjectStore objects, String prefix) implements AutoCloseab
 
   /** Judges the cluster's folder, so that all file systems in the bucket give the same notices. */
   CompletionStage<List<Reason>> notices() {
-    return objects.warnings(prefix.replaceFirst("[^/]+/$", ""));
+    return client.warnings().apply(prefix.replaceFirst("[^/]+/$", ""));
   }
 
   @Override
   public void close() {
-    objects.close();
+    client.closer().run();
   }
 }

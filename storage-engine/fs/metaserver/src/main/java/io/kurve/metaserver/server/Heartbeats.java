@@ -21,22 +21,28 @@ final class Heartbeats {
   private final SharedFileSystem.Metaserver self;
   private final MetaserverRegistry mds;
   private final Assignments assignments;
+  private final ProcessPorts ports;
   private final CompletableFuture<Boolean> stopping = new CompletableFuture<>();
   private final CompletableFuture<Boolean> stopped = new CompletableFuture<>();
   private boolean reachable = true;
   private volatile boolean registered;
 
-  Heartbeats(SharedFileSystem.Metaserver self, MetaserverRegistry mds, Assignments assignments) {
+  Heartbeats(
+      SharedFileSystem.Metaserver self,
+      MetaserverRegistry mds,
+      Assignments assignments,
+      ProcessPorts ports) {
     this.self = self;
     this.mds = mds;
     this.assignments = assignments;
+    this.ports = ports;
   }
 
   /** Returns after {@link #stop}. */
   void run() {
     do {
       beat(false);
-    } while (!Stages.ends(stopping, MetaserverRegistry.HEARTBEAT_INTERVAL));
+    } while (!ports.ends(stopping, MetaserverRegistry.HEARTBEAT_INTERVAL));
     assignments.closeAll();
     beat(true);
     stopped.complete(true);
@@ -50,7 +56,7 @@ final class Heartbeats {
   void stop() {
     stopping.complete(true);
     assignments.stopAll();
-    var _ = Stages.ends(stopped, STOP_DEADLINE);
+    var _ = ports.ends(stopped, STOP_DEADLINE);
   }
 
   private void beat(boolean last) {

@@ -4,6 +4,7 @@ import io.kurve.client.cluster.KurveClient;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.option.CommandLine;
 import io.kurve.core.option.Option;
@@ -16,6 +17,7 @@ import io.kurve.fsprotocol.net.MetaserverEndpoint;
 import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.recovery.ClusterPointMaker;
 import io.kurve.metaserver.tree.StoreMemory;
+import io.kurve.metaserver.tree.TreeStore;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
 import io.kurve.protocol.data.DataServer;
@@ -122,18 +124,19 @@ public final class MetaserverMain {
         new Resources(
             cluster,
             mds.metaservers(),
-            volumes,
+            volume -> volumes.open(volume, AccessMode.EXCLUSIVE),
             loop,
             StoreMemory.forHeap(loop, Runtime.getRuntime().maxMemory()),
+            TreeStore.Tuning.DEFAULT,
             new TaskLimit(loop),
             new TaskLimit(loop),
             new ClusterPointMaker(
-                cluster,
-                mds,
-                volumes,
+                new ClientAccess(cluster, mds, volumes),
+                mds.fileSystems(),
+                mds.provisioning(),
                 line.get(RECOVERY_POINTS),
                 line.find(RECOVERY_POINT_KEY_FILE)),
-            faults);
+            new SystemPorts(faults));
     Assignments assignments = new Assignments(resources, loops, registry);
     DataServer server =
         DataServer.forCalls(
@@ -148,7 +151,8 @@ public final class MetaserverMain {
         new Heartbeats(
             new SharedFileSystem.Metaserver(name, server.address()),
             mds.metaservers(),
-            assignments);
+            assignments,
+            resources.ports());
     var _ =
         ObservabilityServer.start(
             new HostAndPort(line.get(BIND), line.get(METRICS_PORT)),

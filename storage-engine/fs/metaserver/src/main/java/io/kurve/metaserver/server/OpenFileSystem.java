@@ -4,8 +4,6 @@ import io.kurve.backup.RecoveryPoints;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
-import io.kurve.core.failure.Stages;
-import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetaserverRegistry.Assignment;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.SharedFileSystem;
@@ -14,7 +12,6 @@ import io.kurve.core.metadata.SharedFileSystem.Problem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.security.DataKey;
 import io.kurve.core.time.EventLoop;
-import io.kurve.core.time.SystemRandom;
 import io.kurve.fsprotocol.BucketSlices;
 import io.kurve.fsprotocol.CloneSlices;
 import io.kurve.fsprotocol.FileMetadata;
@@ -34,9 +31,7 @@ import io.kurve.metaserver.records.SliceKey;
 import io.kurve.metaserver.recovery.PointKeeper;
 import io.kurve.metaserver.slices.VolumeSlices;
 import io.kurve.metaserver.tree.TreeStore;
-import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -83,14 +78,15 @@ final class OpenFileSystem implements AutoCloseable {
   private SharedFileSystem copied;
 
   private OpenFileSystem(
-      EventLoop loop, Parts parts, Deque<Runnable> closers, SharedFileSystem opened) {
-    this.loop = loop;
+      Resources resources, Parts parts, Deque<Runnable> closers, SharedFileSystem opened) {
+    this.loop = resources.loop();
     this.parts = parts;
     this.closers = closers;
     Leases leases = new Leases(parts.maintenance(), loop);
     FileMetadata files = parts.points().map(points -> points.before(leases)).orElse(leases);
     this.served = parts.volumeKey().map(key -> MountKeys.serve(files, key)).orElse(files);
-    closers.push(() -> awaitClose("the leases of " + opened.name(), leases.close()));
+    closers.push(
+        () -> awaitClose(resources.ports(), "the leases of " + opened.name(), leases.close()));
     this.opened = opened;
     this.copied = opened;
   }
@@ -101,7 +97,7 @@ final class OpenFileSystem implements AutoCloseable {
     Deque<Runnable> closers = new ArrayDeque<>();
     try {
       Parts parts = new Opening(resources, id, record, attempt, closers).parts();
-      return new OpenFileSystem(resources.loop(), parts, closers, record);
+      return new OpenFileSystem(resources, parts, closers, record);
     } catch (KurveException e) {
       closers.forEach(Runnable::run);
       throw e;
@@ -147,7 +143,7 @@ final class OpenFileSystem implements AutoCloseable {
         VolumeSlices slices = attempt.await(VolumeSlices.open(loop, data.get(), tree));
         Maintenance maintenance =
             Maintenance.onVolume(
-                namespace, slices, loop, new SystemRandom(), resources.volumeCompactions());
+                namespace, slices, loop, resources.ports().random(), resources.volumeCompactions());
         closers.push(maintenance::close);
         return new Parts(
             tree,
@@ -175,7 +171,7 @@ final class OpenFileSystem implements AutoCloseable {
               slices,
               ownership,
               loop,
-              new SystemRandom(),
+              resources.ports().random(),
               resources.bucketCompactions());
       closers.push(maintenance::close);
       PointKeeper points =
@@ -183,7 +179,9 @@ final class OpenFileSystem implements AutoCloseable {
               resources.points(),
               bucket.recoveryPoints(resources.cluster(), record, volumeKey),
               () -> attempt.await(onLoop(loop, ownership::confirm)),
-              record);
+              record,
+              resources.ports().clock(),
+              resources.ports().threads("recovery-points"));
       closers.push(points::close);
       SnapshotChores snapshots =
           SnapshotChores.start(namespace, slices, resources.bucketCompactions(), points, loop);
@@ -248,9 +246,9 @@ final class OpenFileSystem implements AutoCloseable {
       return key;
     }
 
-    private static DataKey randomKey() {
+    private DataKey randomKey() {
       byte[] secret = new byte[DataKey.BYTES];
-      new SecureRandom().nextBytes(secret);
+      resources.ports().secrets().nextBytes(secret);
       return new DataKey(secret);
     }
 
@@ -259,8 +257,8 @@ final class OpenFileSystem implements AutoCloseable {
           new Namespace(
               tree,
               resources.loop(),
-              InstantSource.system(),
-              new SystemRandom(),
+              resources.ports().clock(),
+              resources.ports().random(),
               record.quotaBytes(),
               record.cacheMode());
       closers.push(namespace::close);
@@ -268,8 +266,7 @@ final class OpenFileSystem implements AutoCloseable {
     }
 
     private BucketPrefix bucket() {
-      BucketPrefix bucket =
-          BucketPrefix.of(resources.cluster(), record, record.bucket().orElseThrow());
+      BucketPrefix bucket = BucketPrefix.of(resources, record, record.bucket().orElseThrow());
       closers.addLast(bucket::close);
       return bucket;
     }
@@ -279,15 +276,14 @@ final class OpenFileSystem implements AutoCloseable {
           namespace,
           new Ownership.Prefix(record.name(), bucket.objects(), bucket.prefix()),
           resources.loop(),
-          new SystemRandom());
+          resources.ports().random());
     }
 
     private BlockVolume volume(BackingVolume backing) {
       BlockVolume volume =
-          attempt.acquire(
-              resources.volumes().open(backing.name(), AccessMode.EXCLUSIVE),
-              Opening::abortAndClose);
-      closers.push(() -> awaitClose("volume " + backing.name(), abortAndClose(volume)));
+          attempt.acquire(resources.volumes().apply(backing.name()), Opening::abortAndClose);
+      closers.push(
+          () -> awaitClose(resources.ports(), "volume " + backing.name(), abortAndClose(volume)));
       return volume;
     }
 
@@ -318,9 +314,12 @@ final class OpenFileSystem implements AutoCloseable {
                           .growMetadataVolume(id, bytes)
                           .thenCompose(_ -> volume.refresh()),
                   resources.memory(),
-                  RecordCopy.of(record)),
+                  RecordCopy.of(record),
+                  resources.tuning()),
               late -> onLoop(loop, late::close));
-      closers.push(() -> awaitClose("the journal of " + record.name(), onLoop(loop, tree::close)));
+      closers.push(() ->
+          awaitClose(
+              resources.ports(), "the journal of " + record.name(), onLoop(loop, tree::close)));
       return tree;
     }
   }
@@ -440,14 +439,14 @@ final class OpenFileSystem implements AutoCloseable {
   }
 
   /** The MDS fences what is left open when it assigns the file system again. */
-  private static void awaitClose(String what, CompletionStage<Void> closing) {
+  private static void awaitClose(ProcessPorts ports, String what, CompletionStage<Void> closing) {
     CompletionStage<Void> logged =
         closing.whenComplete((_, failure) -> {
           if (failure != null) {
             LOG.info("{} was not closed: {}", what, Namespace.explained(failure).text());
           }
         });
-    if (!Stages.ends(logged, CLOSE_DEADLINE)) {
+    if (!ports.ends(logged, CLOSE_DEADLINE)) {
       LOG.warn("{} was not closed within {} s", what, CLOSE_DEADLINE.toSeconds());
     }
   }

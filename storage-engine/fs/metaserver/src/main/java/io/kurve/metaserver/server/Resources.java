@@ -1,28 +1,33 @@
 package io.kurve.metaserver.server;
 
-import io.kurve.client.cluster.KurveClient;
-import io.kurve.core.failure.FaultHandler;
+import io.kurve.client.BlockVolume;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.MetaserverRegistry;
 import io.kurve.core.time.EventLoop;
 import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.recovery.PointMaker;
 import io.kurve.metaserver.tree.StoreMemory;
+import io.kurve.metaserver.tree.TreeStore;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * What all file systems of a metaserver share. Compactions have two limits, so that an outage of S3
  * does not delay file systems on volumes.
+ *
+ * @param volumes opens a volume exclusively, by its name
  */
 record Resources(
     ClusterId cluster,
     MetaserverRegistry mds,
-    KurveClient volumes,
+    Function<String, CompletionStage<BlockVolume>> volumes,
     EventLoop loop,
     StoreMemory memory,
+    TreeStore.Tuning tuning,
     TaskLimit volumeCompactions,
     TaskLimit bucketCompactions,
     PointMaker points,
-    FaultHandler faults) {
+    ProcessPorts ports) {
 
   /** The same resources, for a file system on another loop. */
   Resources usedOn(EventLoop other) {
@@ -32,9 +37,10 @@ record Resources(
         volumes,
         other,
         memory.usedOn(other),
+        tuning,
         volumeCompactions.usedOn(other),
         bucketCompactions.usedOn(other),
         points,
-        faults);
+        ports);
   }
 }

@@ -51,8 +51,8 @@ public final class TreeStore implements KeyValueStore {
    * @param journalBlocks of a volume that is formatted now
    * @param checkpointKeys a memtable with so many keys is merged
    */
-  record Tuning(int journalBlocks, int checkpointKeys) {
-    static final Tuning DEFAULT = new Tuning(4096, 16_384);
+  public record Tuning(int journalBlocks, int checkpointKeys) {
+    public static final Tuning DEFAULT = new Tuning(4096, 16_384);
   }
 
   private final EventLoop loop;
@@ -113,11 +113,6 @@ public final class TreeStore implements KeyValueStore {
    *     UNAVAILABLE if it stalls while other stores wait to start. Abort the volume after a failure
    */
   public static CompletionStage<TreeStore> open(
-      EventLoop loop, BlockVolume volume, VolumeGrowth growth, StoreMemory memory, byte[] record) {
-    return open(loop, volume, growth, memory, record, Tuning.DEFAULT);
-  }
-
-  static CompletionStage<TreeStore> open(
       EventLoop loop,
       BlockVolume blockVolume,
       VolumeGrowth growth,
