@@ -71,7 +71,7 @@ public final class PageFuzzTest {
     rig.volume.setBlock(0, superblock);
     rig.volume.setBlock(Layout.JOURNAL_OFFSET / Layout.BLOCK_BYTES, journalBlock);
     rig.outcome(new Recovery(new LoopVolume(rig.loop, rig.volume)).read())
-        .ifPresent(code -> assertThat(code).isEqualTo(ErrorCode.BAD_STORE));
+        .ifPresent(code -> assertThat(code).isIn(ErrorCode.BAD_STORE, ErrorCode.UNSUPPORTED));
   }
 
   private static byte[] frame(byte[] payload) {

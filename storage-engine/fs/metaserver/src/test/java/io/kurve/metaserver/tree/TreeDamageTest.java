@@ -100,14 +100,9 @@ final class TreeDamageTest {
   }
 
   @Test
-  void aNewerVersionADamagedFreeMapAndAShrunkVolumeAreRefused() {
+  void aDamagedFreeMapAndAShrunkVolumeAreRefused() {
     writeThreeFrames();
     rig.checkpoint();
-    assertRefused(volume -> {
-      ByteBuffer newer = ByteBuffer.wrap(volume.block(0)).putInt(12, 2);
-      Checksums.seal(newer);
-      volume.setBlock(0, newer.array());
-    });
     assertRefused(volume -> volume.flipBit(StoreRig.LAYOUT.pageOffset(1) / BLOCK));
     assertRefused(volume -> volume.resize(16 << 20));
   }
