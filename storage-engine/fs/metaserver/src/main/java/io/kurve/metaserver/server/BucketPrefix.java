@@ -10,28 +10,30 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
-import io.kurve.core.object.ObjectStore;
 import io.kurve.core.security.DataKey;
 import io.kurve.fsprotocol.BucketSlices;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** A file system's part of its bucket. */
-record BucketPrefix(ProcessPorts ports, ProcessPorts.BucketClient client, String prefix)
+record BucketPrefix(
+    ProcessPorts ports, ProcessPorts.BucketClient client, DrainableStore objects, String prefix)
     implements AutoCloseable {
+  /** Short, because a hand-over waits for it. */
+  private static final Duration DRAIN_DEADLINE = Duration.ofSeconds(2);
+
   static BucketPrefix of(Resources resources, SharedFileSystem fileSystem, Bucket bucket) {
+    ProcessPorts.BucketClient client = resources.ports().connect(bucket);
     return new BucketPrefix(
         resources.ports(),
-        resources.ports().connect(bucket),
+        client,
+        new DrainableStore(client.objects()),
         BucketSlices.prefix(bucket, resources.cluster(), fileSystem.uuid()));
-  }
-
-  ObjectStore objects() {
-    return client.objects();
   }
 
   /**
@@ -41,7 +43,7 @@ record BucketPrefix(ProcessPorts ports, ProcessPorts.BucketClient client, String
       ClusterId cluster, SharedFileSystem fileSystem, Optional<DataKey> volumeKey) {
     return new RecoveryPoints(
         new Repository(
-            client.retrying(),
+            client.retrying().apply(objects),
             fileSystem.bucket().orElseThrow().prefix(),
             ports.threads("recovery-points"),
             ports.clock(),
@@ -52,7 +54,7 @@ record BucketPrefix(ProcessPorts ports, ProcessPorts.BucketClient client, String
 
   /** Tries each kind of call that a file system needs, and throws S3's answer if one fails. */
   void probe(Attempt attempt) {
-    ObjectStore objects = objects();
+
     String key = prefix + "probe";
     ByteBuffer content = ByteBuffer.wrap(key.getBytes(StandardCharsets.UTF_8));
     // First, because some servers create a missing bucket for a PUT.
@@ -85,6 +87,7 @@ record BucketPrefix(ProcessPorts ports, ProcessPorts.BucketClient client, String
 
   @Override
   public void close() {
+    var _ = ports.ends(objects.drain(), DRAIN_DEADLINE);
     client.closer().run();
   }
 }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /** A metaserver's threads, time, randomness and buckets, which the simulation replaces. */
@@ -31,12 +32,12 @@ interface ProcessPorts {
   BucketClient connect(Bucket bucket);
 
   /**
-   * @param retrying the same objects, for long transfers
+   * @param retrying adds the retries that a long transfer needs
    * @param warnings about the bucket's settings that harm a prefix
    */
   record BucketClient(
       InspectableStore objects,
-      InspectableStore retrying,
+      UnaryOperator<InspectableStore> retrying,
       Function<String, CompletionStage<List<Reason>>> warnings,
       Runnable closer) {}
 }

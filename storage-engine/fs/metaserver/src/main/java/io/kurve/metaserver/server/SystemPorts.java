@@ -58,6 +58,9 @@ record SystemPorts(FaultHandler faults) implements ProcessPorts {
   public BucketClient connect(Bucket bucket) {
     S3ObjectStore objects = new S3ObjectStore(bucket);
     return new BucketClient(
-        objects, new RetryingObjectStore(objects, FIRST_PAUSE), objects::warnings, objects::close);
+        objects,
+        store -> new RetryingObjectStore(store, FIRST_PAUSE),
+        objects::warnings,
+        objects::close);
   }
 }
