@@ -7,6 +7,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.Ancestry.Ancestor;
 import io.kurve.core.metadata.FileSystemSnapshot;
 import io.kurve.core.metadata.FileSystemSnapshots.Adoption;
+import io.kurve.core.metadata.FileSystemSnapshots.NewSnapshots;
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.object.Bucket;
@@ -102,5 +103,15 @@ final class RollbackHistoryTest extends FileSystemFixture {
     server.flattens = true;
     cluster.run(Duration.ofSeconds(10));
     assertThat(snapshot(now, "last").source().ancestry().ancestors()).isEmpty();
+  }
+
+  @Test
+  void aLateRecoveryPointOfTheReplacedFileSystemIsNotCutFromItsSuccessor() {
+    SharedFileSystem old = create("web", BUCKET);
+    rollBack(snapshot(old, "s"));
+
+    NewSnapshots point = NewSnapshots.of(old.id(), "late", FileSystemSnapshot.Kind.RECOVERY_POINT);
+    assertThat(code(files().createFileSystemSnapshots("late", point)))
+        .isEqualTo(ErrorCode.NOT_FOUND);
   }
 }

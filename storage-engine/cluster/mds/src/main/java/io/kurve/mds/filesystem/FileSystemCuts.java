@@ -94,8 +94,14 @@ final class FileSystemCuts {
         request,
         wanted,
         () -> {
+          // A point is stored in its maker's prefix, so it must not be cut from a successor.
           List<FileSystemRecord> sources =
-              wanted.fileSystems().stream().map(table::currentNamed).toList();
+              wanted.fileSystems().stream()
+                  .map(
+                      request.purpose() == Purpose.RECOVERY_POINT
+                          ? table::named
+                          : table::currentNamed)
+                  .toList();
           if (Set.copyOf(sources).size() < sources.size()) {
             throw VolumeRules.invalid(
                 "a file system is named twice in group " + wanted.name(),
