@@ -10,8 +10,8 @@
   <artifactId>kurve-simulation</artifactId>
   <name>kurve :: simulation</name>
   <properties>
-    <!-- It computes for minutes. -->
-    <kurve.test.jvm>-XX:+UseParallelGC</kurve.test.jvm>
+    <!-- It computes for minutes. SimThreads schedules virtual threads itself, and abandons those of dead processes. -->
+    <kurve.test.jvm>-XX:+UseParallelGC --add-opens=java.base/java.lang=ALL-UNNAMED -Djdk.trackAllThreads=false</kurve.test.jvm>
   </properties>
   <dependencies>
     <dependency>
@@ -32,6 +32,21 @@
     <dependency>
       <groupId>io.kurve</groupId>
       <artifactId>kurve-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-fsprotocol</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-backup</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.kurve</groupId>
+      <artifactId>kurve-metaserver</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -4,6 +4,7 @@ import io.kurve.chunkserver.store.FormatRequest;
 import io.kurve.chunkserver.store.FormatRequest.ExistingData;
 import io.kurve.chunkserver.store.StoreFormatter;
 import io.kurve.chunkserver.store.StoreIdentity;
+import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.StoreId;
 import io.kurve.testkit.disk.VolatileDisk;
 import io.kurve.testkit.time.SeededRandom;
@@ -40,7 +41,19 @@ final class FormattedDisks {
   private final Map<Size, List<VolatileDisk.Image>> images = new EnumMap<>(Size.class);
   private final Map<Size, VolatileDisk.Image> wiped = new EnumMap<>(Size.class);
 
+  private final ClusterId cluster;
+  private final int scale;
+
   FormattedDisks() {
+    this(SimCluster.CLUSTER, 1);
+  }
+
+  /**
+   * @param scale multiplies the sizes
+   */
+  FormattedDisks(ClusterId cluster, int scale) {
+    this.cluster = cluster;
+    this.scale = scale;
     for (Size size : Size.values()) {
       images.put(
           size,
@@ -51,18 +64,22 @@ final class FormattedDisks {
     }
   }
 
-  private static VolatileDisk.Image formatted(Size size, StoreId store) {
+  ClusterId cluster() {
+    return cluster;
+  }
+
+  private VolatileDisk.Image formatted(Size size, StoreId store) {
     VolatileDisk disk =
         new VolatileDisk(
-            "disk", size.bytes, new SeededRandom(store.value().getLeastSignificantBits()));
+            "disk", size.bytes * scale, new SeededRandom(store.value().getLeastSignificantBits()));
     try {
       var _ =
           StoreFormatter.format(
               disk,
               new FormatRequest(
-                  new StoreIdentity(SimCluster.CLUSTER, store, SimCluster.BIRTH),
+                  new StoreIdentity(cluster, store, SimCluster.BIRTH),
                   OptionalLong.of(4096),
-                  OptionalLong.of(128 << 10),
+                  OptionalLong.of((128L << 10) * scale),
                   ExistingData.DESTROY));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -80,7 +97,7 @@ final class FormattedDisks {
   }
 
   VolatileDisk copy(int number, Size size, SeededRandom random) {
-    VolatileDisk disk = new VolatileDisk("disk-" + number, size.bytes, random);
+    VolatileDisk disk = new VolatileDisk("disk-" + number, size.bytes * scale, random);
     disk.restore(Objects.requireNonNull(images.get(size)).get(number - 1));
     return disk;
   }

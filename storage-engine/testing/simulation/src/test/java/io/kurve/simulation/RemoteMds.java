@@ -15,6 +15,7 @@ import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.MetadataService;
 import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
+import io.kurve.core.metadata.OpenRequest;
 import io.kurve.core.metadata.SegmentMapping;
 import io.kurve.core.metadata.TakeOver;
 import io.kurve.core.metadata.Volume;
@@ -50,6 +51,14 @@ final class RemoteMds implements MetadataService, VolumeAdmin, ChunkserverRegist
         SimNetwork.Kind.DOUBLED,
         "open " + volumeName,
         mds -> mds.metadata().open(volumeName, host, requestId, mode, takeOver));
+  }
+
+  @Override
+  public CompletionStage<Opened> open(OpenRequest request) {
+    return ask(
+        SimNetwork.Kind.DOUBLED,
+        "open " + request.volumeName(),
+        mds -> mds.metadata().open(request));
   }
 
   @Override

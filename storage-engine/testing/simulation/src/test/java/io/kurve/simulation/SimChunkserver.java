@@ -275,7 +275,7 @@ final class SimChunkserver {
 
     Life(EventLoop loop) {
       this.loop = loop;
-      this.chunks = ChunkStore.open(adapters.disk(disk), SimCluster.CLUSTER, faults);
+      this.chunks = ChunkStore.open(adapters.disk(disk), cluster.id(), faults);
       this.slots = adapters.slots(chunks);
       this.start = StoreStart.of(chunks.generation(), ++starts);
       this.memory = new StoreMemory(chunks);
@@ -288,7 +288,7 @@ final class SimChunkserver {
       Optional<ChunkserverId> id = memory.chunkserver();
       HostAndPort place = new HostAndPort(process.name(), 1);
       return new Newcomer(
-          SimCluster.CLUSTER,
+          cluster.id(),
           storeId,
           id,
           start,
@@ -342,8 +342,7 @@ final class SimChunkserver {
               metrics);
       data =
           adapters.data(
-              new DataService(
-                  SimCluster.CLUSTER, storeId, opened, limits, metrics, loop::nanoTime));
+              new DataService(cluster.id(), storeId, opened, limits, metrics, loop::nanoTime));
       commands =
           adapters.commands(
               new MdsCommands(

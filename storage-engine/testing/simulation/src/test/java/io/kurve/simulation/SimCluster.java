@@ -17,6 +17,7 @@ import io.kurve.mds.record.StoredRecord;
 import io.kurve.mds.topology.DurableRecord;
 import io.kurve.testkit.metastore.InMemoryMetaStore;
 import io.kurve.testkit.raft.SimRaft;
+import io.kurve.testkit.security.FakeMasterKeys;
 import io.kurve.testkit.time.SeededRandom;
 import io.kurve.testkit.world.SimNetwork;
 import io.kurve.testkit.world.SimProcess;
@@ -45,6 +46,8 @@ final class SimCluster {
   private InMemoryMetaStore store;
   private int storesLost;
   private boolean needsCopies;
+  private boolean lost;
+  private Optional<FakeMasterKeys> masterKeys = Optional.empty();
   private final MoveCounts moves;
   private final DenseCounts dense = new DenseCounts();
   private final Supplier<Adapters> planted;
@@ -118,11 +121,30 @@ final class SimCluster {
     var _ =
         ClusterBootstrap.bootstrap(
             store.connect(),
-            new ClusterRecord(CLUSTER, 3, chunkservers.size(), COPYSETS, BIRTH),
+            new ClusterRecord(id(), 3, chunkservers.size(), COPYSETS, BIRTH),
             policy);
     mdses.forEach(SimMds::start);
     chunkservers.forEach(SimChunkserver::start);
     hosts.forEach(SimHost::start);
+  }
+
+  ClusterId id() {
+    return disks.cluster();
+  }
+
+  /** Call it before the start. */
+  void encryptWith(FakeMasterKeys keys) {
+    masterKeys = Optional.of(keys);
+  }
+
+  Optional<FakeMasterKeys> masterKeys() {
+    return masterKeys;
+  }
+
+  /** No process starts again. */
+  void lose() {
+    lost = true;
+    processes().forEach(process -> process.kill("the cluster is lost"));
   }
 
   SimWorld world() {
@@ -222,7 +244,7 @@ final class SimCluster {
             Duration.ofMillis(20 + supervisor.nextLong(supervisor.chance(3) ? 4000 : 500)),
             "restart " + process,
             () -> {
-              if (!process.isUp()) {
+              if (!process.isUp() && !lost) {
                 start.run();
               }
             }));

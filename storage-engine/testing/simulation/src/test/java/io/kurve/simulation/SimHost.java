@@ -81,6 +81,14 @@ final class SimHost {
     cluster.supervise(process, this::start);
     process.atDeath(() -> life = null);
     RemoteMds mds = new RemoteMds(cluster, process);
+    life = new Life(loop, opener(loop, mds, process.name(), LIMITS), mds);
+    loop.execute(() -> atStart.forEach(Runnable::run));
+  }
+
+  /**
+   * @param name under which the cluster knows the attachments
+   */
+  VolumeOpener opener(EventLoop loop, RemoteMds mds, String name, VolumeLimits limits) {
     VolumePorts ports =
         new VolumePorts(
             loop,
@@ -88,8 +96,7 @@ final class SimHost {
             mds,
             new Transport(),
             new ClientMetrics(new CollectorRegistry()));
-    life = new Life(loop, new VolumeOpener(SimCluster.CLUSTER, process.name(), ports, LIMITS), mds);
-    loop.execute(() -> atStart.forEach(Runnable::run));
+    return new VolumeOpener(cluster.id(), name, ports, limits);
   }
 
   /** Copies what it sends, as a wire does. */

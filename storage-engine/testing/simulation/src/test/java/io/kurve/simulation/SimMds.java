@@ -61,8 +61,8 @@ final class SimMds {
                 () -> SimCluster.BIRTH.plusNanos(loop.nanoTime()),
                 new HaltingFaultHandler(),
                 addresses -> {},
-                new FakeMasterKeys(),
-                () -> false),
+                cluster.masterKeys().orElseGet(FakeMasterKeys::new),
+                cluster.masterKeys()::isPresent),
             timings(),
             new RepairPolicy(Duration.ofSeconds(6), Duration.ofDays(1), 1),
             new HostAndPort(process.name(), 7400),
@@ -71,7 +71,7 @@ final class SimMds {
     if (cluster.storesLost() == 0) {
       started.start();
     } else {
-      started.startFromDisks(new DiskRecoveryOrder(SimCluster.CLUSTER, Set.of(), false));
+      started.startFromDisks(new DiskRecoveryOrder(cluster.id(), Set.of(), false));
     }
   }
 

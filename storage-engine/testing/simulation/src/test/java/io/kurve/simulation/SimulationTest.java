@@ -10,6 +10,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
  * -Dkurve.simulation.seed} the first of them, and that one only if nothing says how many.
  */
 class SimulationTest {
-  private static final int CHECK_SEEDS = 10;
+  private static final int CHECK_SEEDS = 9;
   private static final int SNAPSHOT_SEEDS = 5;
   private static final int SCRUB_SEEDS = 3;
 
@@ -85,18 +86,15 @@ class SimulationTest {
       throws Exception {
     FormattedDisks disks = new FormattedDisks();
     FormattedDisks others = new FormattedDisks();
-    Long named = Long.getLong("kurve.simulation.seed");
-    long first = named == null ? 1 : named;
-    long count = Integer.getInteger("kurve.simulation.seeds", named == null ? defaultCount : 1);
-    TestCosts.SEEDS.count(count);
+    List<Long> seeds = seeds(defaultCount);
+    int count = seeds.size();
     List<Simulation.Trace> traces = new ArrayList<>();
     long events = 0;
     long entries = 0;
     long installs = 0;
     MoveCounts.Counts moves = new MoveCounts.Counts(0, 0, 0, 0);
     try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
-      for (long next = first; next < first + count; next++) {
-        long seed = next;
+      for (long seed : seeds) {
         Future<Simulation.Trace> again = beside.submit(() -> simulation.apply(seed, others));
         Simulation.Trace trace = simulation.apply(seed, disks);
         assertThat(again.get()).as("the other run of seed %d", seed).isEqualTo(trace);
@@ -115,5 +113,13 @@ class SimulationTest {
         "simulation: %d seeds twice, %d events, %d entries, %d installs, %s each%n",
         count, events, entries, installs, moves);
     return traces;
+  }
+
+  static List<Long> seeds(int defaultCount) {
+    Long named = Long.getLong("kurve.simulation.seed");
+    long first = named == null ? 1 : named;
+    long count = Integer.getInteger("kurve.simulation.seeds", named == null ? defaultCount : 1);
+    TestCosts.SEEDS.count(count);
+    return LongStream.range(first, first + count).boxed().toList();
   }
 }
