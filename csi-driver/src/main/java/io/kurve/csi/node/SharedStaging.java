@@ -39,6 +39,9 @@ record SharedStaging(String host, Clusters clusters, Path state, Path kubelet) {
 
   private static final Logger LOG = LoggerFactory.getLogger(SharedStaging.class);
 
+  /** Of 12 s each, within the kubelet's deadline of two minutes. */
+  private static final int MAX_METASERVER_CALLS = 6;
+
   /** Returns a mount that works. Replaces one that has failed or is fenced (rule 33). */
   Mount stage(FileSystemHandle handle) throws IOException {
     Cluster.Shared cluster = clusters.of(handle).shared();
@@ -47,7 +50,7 @@ record SharedStaging(String host, Clusters clusters, Path state, Path kubelet) {
     String name = fileSystem.name();
     // In this order, the session of a mount that was listed is in the metaserver's answer.
     boolean mounted = hosted(handle).filter(one -> one.state() == MountState.READY).isPresent();
-    Admitted admitted = Stages.await(cluster.access().admitted(fileSystem.id()));
+    Admitted admitted = awaitMetaserver(cluster, fileSystem.id());
     Boolean readOnly = admitted.readOnlyByHost().get(host);
     if (readOnly == null) {
       throw new CsiException(
@@ -69,6 +72,23 @@ record SharedStaging(String host, Clusters clusters, Path state, Path kubelet) {
                 "the plug-in of node %s does not see the volume host's mount at %s"
                     .formatted(host, place),
                 state + " must be in a mount with shared propagation on the node"));
+  }
+
+  /**
+   * After a reboot, the kubelet's backoff has grown to two minutes, so waiting here is quicker than
+   * failing.
+   */
+  private static Admitted awaitMetaserver(Cluster.Shared cluster, long fileSystem) {
+    for (int calls = 1; ; calls++) {
+      try {
+        return Stages.await(cluster.access().admitted(fileSystem));
+      } catch (KurveException e) {
+        if (e.code() != ErrorCode.UNAVAILABLE || calls == MAX_METASERVER_CALLS) {
+          throw e;
+        }
+        LOG.info("staging waits: {}", e.text());
+      }
+    }
   }
 
   /** Ends when all pending data is committed. Without effect when nothing is staged. */

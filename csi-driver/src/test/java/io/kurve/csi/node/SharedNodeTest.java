@@ -504,4 +504,15 @@ class SharedNodeTest {
     shared.sweep();
     assertThat(host.state).isEmpty();
   }
+
+  @Test
+  void stagingWaitsForAMetaserverThatIsStarting() {
+    cluster.failures.put(
+        "admitted", new KurveException(ErrorCode.UNAVAILABLE, "no metaserver answered", ""));
+
+    stage().ok();
+
+    assertThat(cluster.failures).isEmpty();
+    unstage().ok();
+  }
 }
