@@ -16,15 +16,14 @@ record CloneChanges(Records records) {
     records.header().setReadingSessions(records.header().getLastSession());
   }
 
-  /** Whether neither this request nor an earlier one in its slot changes a file of a clone. */
+  /**
+   * Whether neither this request nor an earlier one in its slot changes a file of a clone. A
+   * request for credit or slice ids counts as a change, because its writes may never be committed.
+   */
   boolean keepsFiles(SlotRecord earlier, FileRequest request) {
     return records.header().hasReadingSessions()
         && (earlier.getSequence() == 0 || earlier.getKeptFiles())
-        && (request.hasNoteAccesses()
-            || request.hasLock()
-            || request.hasUnlock()
-            || request.hasReserveCredit()
-            || request.hasAllocateSliceIds());
+        && (request.hasNoteAccesses() || request.hasLock() || request.hasUnlock());
   }
 
   /** Not for a session that is fenced, whose host may still have writes to salvage. */
@@ -38,6 +37,7 @@ record CloneChanges(Records records) {
 
   boolean isUnchanged() {
     return records.header().hasReadingSessions()
-        && records.header().getReadingSessions() == records.header().getLastSession();
+        && records.header().getReadingSessions() == records.header().getLastSession()
+        && records.scan(Table.PUBLICATIONS.key(), 1).isEmpty();
   }
 }

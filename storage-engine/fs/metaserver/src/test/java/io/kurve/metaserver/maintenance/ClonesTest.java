@@ -217,16 +217,16 @@ final class ClonesTest {
   void aCloneIsUnchangedUntilAMountChangesAFile() {
     Rig clone = startClone(List.of());
     assertThat(clone.await(clone.namespace.isUnchangedClone())).isTrue();
-    clone.mount();
+    clone.mountToRead();
     noteAccesses(clone);
     assertThat(clone.await(clone.namespace.isUnchangedClone())).as("while mounted").isFalse();
     assertThat(isUnchangedAfterUnmount(clone)).isTrue();
 
-    clone.mount();
+    clone.mountToRead();
     clone.make(Rig.ROOT, "own", Inode.REGULAR);
     noteAccesses(clone);
     assertThat(isUnchangedAfterUnmount(clone)).isFalse();
-    clone.mount();
+    clone.mountToRead();
     assertThat(isUnchangedAfterUnmount(clone)).as("after a later reader").isFalse();
     assertThat(isUnchangedAfterUnmount(new Rig())).as("no clone").isFalse();
   }
@@ -234,10 +234,19 @@ final class ClonesTest {
   @Test
   void aFencedMountMayHaveChangedAClone() {
     Rig clone = startClone(List.of());
-    clone.mount();
+    clone.mountToRead();
     clone.call(FileRequest.newBuilder().setEvict(Evict.newBuilder().setSession(clone.session)));
 
     assertThat(clone.await(clone.namespace.isUnchangedClone())).isFalse();
+  }
+
+  @Test
+  void aMountThatHasBegunToWriteHasChangedAClone() {
+    Rig clone = startClone(List.of());
+    clone.mountToRead();
+    clone.call(clone.request().setAllocateSliceIds(Empty.getDefaultInstance()));
+
+    assertThat(isUnchangedAfterUnmount(clone)).isFalse();
   }
 
   private static void noteAccesses(Rig rig) {

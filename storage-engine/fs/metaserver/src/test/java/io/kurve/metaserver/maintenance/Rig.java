@@ -186,6 +186,11 @@ final class Rig {
 
   /** Opens a new session. */
   void mount() {
+    mountToRead();
+    ids = call(request().setAllocateSliceIds(Empty.getDefaultInstance())).getSliceIds();
+  }
+
+  void mountToRead() {
     OpenSession.Builder mount =
         OpenSession.newBuilder()
             .setHost("a")
@@ -193,7 +198,6 @@ final class Rig {
             .setMountId("c" + store.entries().size());
     usedIds = 0;
     session = call(FileRequest.newBuilder().setOpenSession(mount)).getSession();
-    ids = call(request().setAllocateSliceIds(Empty.getDefaultInstance())).getSliceIds();
   }
 
   /** Moves to record format 2, and enables the features. */

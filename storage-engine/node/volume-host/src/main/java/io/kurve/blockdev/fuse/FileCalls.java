@@ -354,8 +354,8 @@ final class FileCalls {
     Make.Builder make = newFile(request, 16, request.u32(4), request.u32(8));
     if (request.opcode() == FuseWire.TMPFILE) {
       // Only overlayfs asks without the flag. It would go on using the file under no name, which
-      // many
-      // kernels then look up and report as stale. After this refusal it uses named files (ADR 201).
+      // many kernels then look up and report as stale.
+      // After this refusal it uses named files (ADR 201).
       if ((request.u32(0) & O_TMPFILE_BIT) == 0) {
         throw new ErrnoException(Errno.EOPNOTSUPP);
       }
