@@ -51,6 +51,7 @@ final class FakeMetaserver {
   boolean flattens = true;
   Optional<ErrorCode> openingFailure = Optional.empty();
   boolean unchanged;
+  boolean confirmsMountPauses = true;
   boolean paused;
   boolean stopping;
   private final TestCluster cluster;
@@ -87,7 +88,8 @@ final class FakeMetaserver {
                         formats.getOrDefault(id.fileSystem(), SharedFileSystem.FIRST_FORMAT),
                         new SharedFileSystem.Pins(
                             pins.getOrDefault(id.fileSystem(), Map.of()).keySet(), 0))
-                    .withUnchanged(unchanged)));
+                    .withMountCheck(
+                        confirmsMountPauses ? mountPause(id.fileSystem()) : 0, unchanged)));
     openingFailure.ifPresent(code ->
         reports.replaceAll(
             (_, _) -> Report.failed(new KurveException(code, "it does not open", ""))));
@@ -102,6 +104,14 @@ final class FakeMetaserver {
                 reply.forEach(this::work);
               }
             });
+  }
+
+  long mountPause(long fileSystem) {
+    return assignments.stream()
+        .filter(one -> one.fileSystem().id() == fileSystem)
+        .mapToLong(Assignment::mountPause)
+        .findFirst()
+        .orElse(0);
   }
 
   private void work(Assignment assignment) {

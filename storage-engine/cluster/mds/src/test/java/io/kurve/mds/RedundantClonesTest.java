@@ -12,6 +12,7 @@ import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.mds.backup.MetadataCopy;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -105,6 +106,26 @@ class RedundantClonesTest extends FileSystemFixture {
 
     assertThat(all().stream().anyMatch(one -> one.bin().isPresent()))
         .isEqualTo(history != History.ONLY_READ);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void nothingIsDiscardedUntilTheMetaserverKeepsNewMountsOut(boolean rollback) {
+    SharedFileSystem web = create("web", Optional.empty());
+    FileSystemSnapshot snapshot = snapshot(web, "s");
+    server.confirmsMountPauses = false;
+
+    CompletionStage<?> request =
+        rollback
+            ? files().rollbackFileSystem("back", snapshot.id())
+            : files().deleteFileSystem(web.id(), Optional.of(Duration.ZERO), false);
+    cluster.run(Duration.ofSeconds(1));
+    assertThat(server.mountPause(web.id())).isNotZero();
+    cluster.run(Duration.ofSeconds(5));
+
+    assertThat(request.toCompletableFuture()).isCompletedExceptionally();
+    assertThat(server.mountPause(web.id())).isZero();
+    assertThat(cluster.await(files().fileSystemByName("web")).id()).isEqualTo(web.id());
   }
 
   private static Optional<Duration> retention(History history) {

@@ -84,10 +84,18 @@ public interface MetaserverRegistry {
    * @param fileSystem its quota, state, format, ancestry and volume sizes can change during the
    *     assignment
    * @param pinOrders at most one for each pin
+   * @param mountPause unless 0, the metaserver opens no session, and repeats the number in its
+   *     reports
    */
-  record Assignment(long epoch, SharedFileSystem fileSystem, List<PinOrder> pinOrders) {
+  record Assignment(
+      long epoch, SharedFileSystem fileSystem, List<PinOrder> pinOrders, long mountPause) {
     public Assignment {
       pinOrders = List.copyOf(pinOrders);
+    }
+
+    /** Without a pause. Released clients link against this form. */
+    public Assignment(long epoch, SharedFileSystem fileSystem, List<PinOrder> pinOrders) {
+      this(epoch, fileSystem, pinOrders, 0);
     }
 
     /** Without pin orders. Released clients link against this form. */

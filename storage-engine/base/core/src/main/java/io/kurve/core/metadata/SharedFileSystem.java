@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 
@@ -235,6 +236,8 @@ public record SharedFileSystem(
    * @param format that its metadata volume has durably
    * @param damaged its stored metadata cannot be read, so no later attempt will open it either
    * @param unchanged it is a clone in which no mount has changed a file
+   * @param mountPause the pause that had kept new mounts out when the report began, or 0. Empty
+   *     from releases before 0.6.0, which never pause
    */
   public record Report(
       boolean serving,
@@ -247,7 +250,8 @@ public record SharedFileSystem(
       int format,
       Pins pins,
       boolean damaged,
-      boolean unchanged) {
+      boolean unchanged,
+      OptionalLong mountPause) {
 
     public Report {
       sessions = List.copyOf(sessions);
@@ -276,7 +280,8 @@ public record SharedFileSystem(
           format,
           pins,
           false,
-          false);
+          false,
+          OptionalLong.empty());
     }
 
     public Report(
@@ -309,10 +314,11 @@ public record SharedFileSystem(
           stored,
           held,
           damaged,
-          unchanged);
+          unchanged,
+          mountPause);
     }
 
-    public Report withUnchanged(boolean found) {
+    public Report withMountCheck(long pause, boolean found) {
       return new Report(
           serving,
           usedBytes,
@@ -324,7 +330,8 @@ public record SharedFileSystem(
           format,
           pins,
           damaged,
-          found);
+          found,
+          OptionalLong.of(pause));
     }
 
     public Report withNotices(List<Reason> found) {
@@ -339,7 +346,8 @@ public record SharedFileSystem(
           format,
           pins,
           damaged,
-          unchanged);
+          unchanged,
+          mountPause);
     }
 
     public Report withProblem(Problem found) {
@@ -354,7 +362,8 @@ public record SharedFileSystem(
           format,
           pins,
           damaged,
-          unchanged);
+          unchanged,
+          mountPause);
     }
 
     public static Report failed(KurveException failure) {
@@ -369,7 +378,8 @@ public record SharedFileSystem(
           FIRST_FORMAT,
           Pins.NONE,
           failure.code() == ErrorCode.BAD_STORE || failure.code() == ErrorCode.DATA_LOST,
-          false);
+          false,
+          OptionalLong.empty());
     }
 
     /** Of a file system that is being formatted, opened or purged, or that cannot be opened. */

@@ -41,6 +41,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /** Shared file systems, and what metaservers and the MDS tell each other. */
@@ -204,6 +205,7 @@ public final class FileSystemMessages {
       list.addAssignments(
           AssignmentRecord.newBuilder()
               .setEpoch(one.epoch())
+              .setMountPause(one.mountPause())
               .addAllPinOrders(one.pinOrders().stream().map(FileSystemMessages::pinOrder).toList())
               .setFileSystem(fileSystem(one.fileSystem())));
     }
@@ -216,7 +218,8 @@ public final class FileSystemMessages {
             new Assignment(
                 one.getEpoch(),
                 fileSystem(one.getFileSystem()),
-                one.getPinOrdersList().stream().map(FileSystemMessages::pinOrder).toList()))
+                one.getPinOrdersList().stream().map(FileSystemMessages::pinOrder).toList(),
+                one.getMountPause()))
         .toList();
   }
 
@@ -302,6 +305,7 @@ public final class FileSystemMessages {
               .setUnresponsiveMillis(session.unresponsive().toMillis()));
     }
     report.problem().ifPresent(record::setProblem);
+    report.mountPause().ifPresent(record::setMountPause);
     record.setBucketUnavailable(report.bucketFault().equals(Optional.of(BucketFault.UNAVAILABLE)));
     record.setBucketDenied(report.bucketFault().equals(Optional.of(BucketFault.DENIED)));
     if (!report.notices().isEmpty()) {
@@ -327,7 +331,8 @@ public final class FileSystemMessages {
         formatOf(record.getFormat()),
         new SharedFileSystem.Pins(Set.copyOf(record.getPinsList()), record.getHeldBytes()),
         record.getDamaged(),
-        record.getUnchanged());
+        record.getUnchanged(),
+        record.hasMountPause() ? OptionalLong.of(record.getMountPause()) : OptionalLong.empty());
   }
 
   static CacheMode cacheMode(SharedFileSystem.CacheMode mode) {

@@ -232,7 +232,8 @@ class FileSystemCallsTest extends ControlFixture {
 
   @Test
   void aHeartbeatSaysThatACloneIsUnchanged() {
-    Heartbeat sent = new Heartbeat(SERVER, Map.of(ASSIGNMENT, REPORT.withUnchanged(true)), true);
+    Heartbeat sent =
+        new Heartbeat(SERVER, Map.of(ASSIGNMENT, REPORT.withMountCheck(7, true)), true);
     assertThat(FileSystemMessages.heartbeat(FileSystemMessages.heartbeat(sent))).isEqualTo(sent);
   }
 

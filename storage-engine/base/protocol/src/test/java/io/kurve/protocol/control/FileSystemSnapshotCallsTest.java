@@ -176,7 +176,7 @@ class FileSystemSnapshotCallsTest extends ControlFixture {
             2);
 
     assertCall(
-        List.of(new Assignment(3, CLONE, List.of(order))),
+        List.of(new Assignment(3, CLONE, List.of(order), 7)),
         () -> registry.metaserverHeartbeat(heartbeat),
         "metaserverHeartbeat",
         heartbeat);

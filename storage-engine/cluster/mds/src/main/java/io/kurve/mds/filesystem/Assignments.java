@@ -56,6 +56,7 @@ public final class Assignments {
   private final Metaservers metaservers;
   private final CreationFailures failures;
   private final Rebalancing rebalancing;
+  private final MountPauses mountPauses;
 
   /** The file systems that are CREATING and for which a caller has waited in this term. */
   private final Set<Long> awaited = new TreeSet<>();
@@ -74,6 +75,7 @@ public final class Assignments {
     this.volumes = volumes;
     this.purge = purge;
     this.serving = serving;
+    this.mountPauses = new MountPauses(context.random());
     this.metaservers = new Metaservers(context.loop());
     this.failures = new CreationFailures(context.loop());
     this.rebalancing = new Rebalancing(this, context.loop());
@@ -112,6 +114,10 @@ public final class Assignments {
 
   Metaservers metaservers() {
     return metaservers;
+  }
+
+  MountPauses mountPauses() {
+    return mountPauses;
   }
 
   CreationFailures failures() {

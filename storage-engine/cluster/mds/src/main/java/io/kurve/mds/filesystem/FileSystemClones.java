@@ -280,7 +280,8 @@ final class FileSystemClones {
                               new Phase.Creating(),
                               old.format(),
                               descent(cloneable(snapshot), replaced))));
-                }));
+                }))
+        .whenComplete((_, _) -> mounts.end());
   }
 
   /**

@@ -145,6 +145,7 @@ public final class FileSystemService implements FileSystems {
               found.filter(_ -> !force).ifPresent(FileSystemService::refuseUnfinishedRollback);
               return put(found.flatMap(record -> deleted(record, retention)));
             })
+        .whenComplete((_, _) -> mounts.end())
         .thenAccept(_ -> bin.resume());
   }
 

@@ -53,7 +53,8 @@ public record FileSystemViews(
         last.format(),
         last.pins(),
         last.damaged(),
-        last.unchanged());
+        last.unchanged(),
+        last.mountPause());
   }
 
   /** File systems that share a bucket share its notices. */

@@ -48,7 +48,8 @@ public final class MetaserverService implements MetaserverRegistry {
                             new Assignment(
                                 holder.id(),
                                 views.describe(record),
-                                new PinOrders(table).orders(record))))
+                                new PinOrders(table).orders(record),
+                                assignments.mountPauses().number(record.id()))))
                 .toList());
   }
 

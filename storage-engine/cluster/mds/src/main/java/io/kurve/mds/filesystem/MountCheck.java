@@ -6,15 +6,22 @@ import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.metadata.SharedFileSystem.Session;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
-/** Refuses one request while its file system is mounted. */
+/**
+ * Refuses one request while its file system is mounted, and keeps new mounts out until {@link
+ * #end}.
+ */
 final class MountCheck {
   private final Assignments assignments;
   private final String otherwise;
 
   /** Each metaserver's count when this request first saw it. */
   private final Map<String, Long> heartbeatsBefore = new TreeMap<>();
+
+  private final Set<Long> paused = new TreeSet<>();
 
   /**
    * @param otherwise ends the remedy when no metaserver can tell
@@ -29,6 +36,10 @@ final class MountCheck {
    * since. An older one could miss a new mount, or show one that has just ended.
    */
   void refuseMounted(FileSystemRecord record) {
+    if (paused.add(record.id())) {
+      assignments.mountPauses().begin(record.id());
+    }
+    long pause = assignments.mountPauses().number(record.id());
     boolean fresh =
         assignments
             .heard(record)
@@ -42,6 +53,7 @@ final class MountCheck {
         assignments
             .report(record)
             .filter(latest -> fresh && latest.serving())
+            .filter(latest -> latest.mountPause().orElse(pause) == pause)
             .orElseThrow(() -> mayBeMounted(record));
     List<String> hosts =
         report.sessions().stream().filter(Session::isLive).map(Session::host).distinct().toList();
@@ -52,6 +64,11 @@ final class MountCheck {
           "unmount it first; if the host is dead, run `kurve fs evict %s --host %s`"
               .formatted(record.name(), hosts.getFirst()));
     }
+  }
+
+  /** When the request has been committed or has failed. */
+  void end() {
+    paused.forEach(assignments.mountPauses()::end);
   }
 
   /** Mounts wait out every other failure, such as a missing key, and continue afterwards. */

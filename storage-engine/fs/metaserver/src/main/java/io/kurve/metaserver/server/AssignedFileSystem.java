@@ -34,6 +34,7 @@ final class AssignedFileSystem {
   private final AssignmentId id;
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private final BucketNotices notices = new BucketNotices();
+  private final MountAdmission admission = new MountAdmission();
   private final AtomicReference<CompletableFuture<Boolean>> nextReport =
       new AtomicReference<>(new CompletableFuture<>());
   private volatile SharedFileSystem record;
@@ -50,6 +51,7 @@ final class AssignedFileSystem {
     this.startNanos = resources.ports().nanoTime();
     this.id = assignment.id();
     this.record = assignment.fileSystem();
+    admission.follow(assignment);
   }
 
   static AssignedFileSystem start(Resources resources, Assignment assignment) {
@@ -71,6 +73,7 @@ final class AssignedFileSystem {
     SharedFileSystem latest = assignment.fileSystem();
     boolean purgeBegins = latest.state() == State.PURGING && record.state() != State.PURGING;
     record = latest;
+    admission.follow(assignment);
     if (purgeBegins) {
       attemptOver.complete(true);
     } else {
@@ -142,7 +145,7 @@ final class AssignedFileSystem {
       attempt.awaitEnd();
       return;
     }
-    try (OpenFileSystem open = OpenFileSystem.open(resources, id, opening, attempt)) {
+    try (OpenFileSystem open = OpenFileSystem.open(resources, id, opening, attempt, admission)) {
       if (creating) {
         awaitNoticesReported(attempt);
         attempt.await(resources.mds().creationSucceeded(id));

@@ -19,11 +19,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A file system's part of its bucket. */
 record BucketPrefix(
     ProcessPorts ports, ProcessPorts.BucketClient client, DrainableStore objects, String prefix)
     implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(BucketPrefix.class);
+
   /** Short, because a hand-over waits for it. */
   private static final Duration DRAIN_DEADLINE = Duration.ofSeconds(2);
 
@@ -87,7 +91,12 @@ record BucketPrefix(
 
   @Override
   public void close() {
-    var _ = ports.ends(objects.drain(), DRAIN_DEADLINE);
+    if (!ports.ends(objects.drain(), DRAIN_DEADLINE)) {
+      LOG.warn(
+          "requests for the prefix {} did not end within {} s, so an unused object may remain",
+          prefix,
+          DRAIN_DEADLINE.toSeconds());
+    }
     client.closer().run();
   }
 }

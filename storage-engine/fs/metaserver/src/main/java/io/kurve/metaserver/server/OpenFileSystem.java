@@ -68,6 +68,7 @@ final class OpenFileSystem implements AutoCloseable {
   private final EventLoop loop;
   private final Parts parts;
   private final FileMetadata served;
+  private final MountAdmission admission;
   private final SharedFileSystem opened;
   private final Deque<Runnable> closers;
 
@@ -78,12 +79,18 @@ final class OpenFileSystem implements AutoCloseable {
   private SharedFileSystem copied;
 
   private OpenFileSystem(
-      Resources resources, Parts parts, Deque<Runnable> closers, SharedFileSystem opened) {
+      Resources resources,
+      Parts parts,
+      Deque<Runnable> closers,
+      SharedFileSystem opened,
+      MountAdmission admission) {
+    this.admission = admission;
     this.loop = resources.loop();
     this.parts = parts;
     this.closers = closers;
     Leases leases = new Leases(parts.maintenance(), loop);
-    FileMetadata files = parts.points().map(points -> points.before(leases)).orElse(leases);
+    FileMetadata files =
+        admission.before(parts.points().map(points -> points.before(leases)).orElse(leases));
     this.served = parts.volumeKey().map(key -> MountKeys.serve(files, key)).orElse(files);
     closers.push(
         () -> awaitClose(resources.ports(), "the leases of " + opened.name(), leases.close()));
@@ -93,11 +100,15 @@ final class OpenFileSystem implements AutoCloseable {
 
   /** Formats a blank metadata volume only while a file system that is no clone is being created. */
   static OpenFileSystem open(
-      Resources resources, AssignmentId id, SharedFileSystem record, Attempt attempt) {
+      Resources resources,
+      AssignmentId id,
+      SharedFileSystem record,
+      Attempt attempt,
+      MountAdmission admission) {
     Deque<Runnable> closers = new ArrayDeque<>();
     try {
       Parts parts = new Opening(resources, id, record, attempt, closers).parts();
-      return new OpenFileSystem(resources, parts, closers, record);
+      return new OpenFileSystem(resources, parts, closers, record, admission);
     } catch (KurveException e) {
       closers.forEach(Runnable::run);
       throw e;
@@ -380,6 +391,7 @@ final class OpenFileSystem implements AutoCloseable {
   /** Never fails. Asks no second time while the store has not answered. */
   CompletableFuture<Report> report() {
     if (report.isDone()) {
+      long pause = admission.confirmedPause();
       Empty empty = Empty.getDefaultInstance();
       report =
           ask(FileRequest.newBuilder().setGetUsage(empty))
@@ -387,7 +399,11 @@ final class OpenFileSystem implements AutoCloseable {
                   ask(FileRequest.newBuilder().setListSessions(empty)), this::reportOf, loop)
               .thenComposeAsync(parts.orders()::complete, loop)
               .thenComposeAsync(
-                  known -> parts.namespace().isUnchangedClone().thenApply(known::withUnchanged),
+                  known ->
+                      parts
+                          .namespace()
+                          .isUnchangedClone()
+                          .thenApply(unchanged -> known.withMountCheck(pause, unchanged)),
                   loop)
               .thenApply(this::withOverduePoint)
               .exceptionally(failure -> Report.failed(Namespace.explained(failure)))
