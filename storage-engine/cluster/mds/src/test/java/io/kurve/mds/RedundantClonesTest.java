@@ -11,9 +11,11 @@ import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin;
 import io.kurve.mds.backup.MetadataCopy;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -121,11 +123,24 @@ class RedundantClonesTest extends FileSystemFixture {
             : files().deleteFileSystem(web.id(), Optional.of(Duration.ZERO), false);
     cluster.run(Duration.ofSeconds(1));
     assertThat(server.mountPause(web.id())).isNotZero();
-    cluster.run(Duration.ofSeconds(5));
+    cluster.run(Duration.ofSeconds(7));
 
     assertThat(request.toCompletableFuture()).isCompletedExceptionally();
     assertThat(server.mountPause(web.id())).isZero();
     assertThat(cluster.await(files().fileSystemByName("web")).id()).isEqualTo(web.id());
+  }
+
+  @Test
+  void aRefusedDeletionHoldsUpNoMount() {
+    SharedFileSystem web = create("web", Optional.empty());
+    server.sessions = List.of(new SharedFileSystem.Session(1, "node", Duration.ZERO));
+    cluster.run(Duration.ofSeconds(2));
+
+    CompletionStage<Void> deletion = files().deleteFileSystem(web.id(), Optional.empty(), false);
+    cluster.run(Duration.ofMillis(1500));
+
+    assertThat(deletion).isCompletedExceptionally();
+    assertThat(server.mountPause(web.id())).isZero();
   }
 
   private static Optional<Duration> retention(History history) {

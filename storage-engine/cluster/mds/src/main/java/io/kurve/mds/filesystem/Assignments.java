@@ -75,7 +75,7 @@ public final class Assignments {
     this.volumes = volumes;
     this.purge = purge;
     this.serving = serving;
-    this.mountPauses = new MountPauses(context.random());
+    this.mountPauses = new MountPauses(context.loop(), context.random());
     this.metaservers = new Metaservers(context.loop());
     this.failures = new CreationFailures(context.loop());
     this.rebalancing = new Rebalancing(this, context.loop());

@@ -6,6 +6,7 @@ import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.metadata.SharedFileSystem.Session;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -36,10 +37,11 @@ final class MountCheck {
    * since. An older one could miss a new mount, or show one that has just ended.
    */
   void refuseMounted(FileSystemRecord record) {
-    if (paused.add(record.id())) {
+    Optional<Report> latest = assignments.report(record).filter(Report::serving);
+    // A request that will be refused must not hold up mounts, or a salvage between its sessions.
+    if (latest.filter(one -> liveHosts(one).isEmpty()).isPresent() && paused.add(record.id())) {
       assignments.mountPauses().begin(record.id());
     }
-    long pause = assignments.mountPauses().number(record.id());
     boolean fresh =
         assignments
             .heard(record)
@@ -49,14 +51,8 @@ final class MountCheck {
               return known.count() >= heartbeatsBefore.getOrDefault(name, 0L) + 2;
             })
             .isPresent();
-    Report report =
-        assignments
-            .report(record)
-            .filter(latest -> fresh && latest.serving())
-            .filter(latest -> latest.mountPause().orElse(pause) == pause)
-            .orElseThrow(() -> mayBeMounted(record));
-    List<String> hosts =
-        report.sessions().stream().filter(Session::isLive).map(Session::host).distinct().toList();
+    Report report = latest.filter(_ -> fresh).orElseThrow(() -> mayBeMounted(record));
+    List<String> hosts = liveHosts(report);
     if (!hosts.isEmpty()) {
       throw new KurveException(
           ErrorCode.IN_USE,
@@ -64,6 +60,18 @@ final class MountCheck {
           "unmount it first; if the host is dead, run `kurve fs evict %s --host %s`"
               .formatted(record.name(), hosts.getFirst()));
     }
+    long pause = assignments.mountPauses().number(record.id());
+    if (report.mountPause().orElse(pause) != pause) {
+      throw mayBeMounted(record);
+    }
+  }
+
+  private static List<String> liveHosts(Report report) {
+    return report.sessions().stream()
+        .filter(Session::isLive)
+        .map(Session::host)
+        .distinct()
+        .toList();
   }
 
   /** When the request has been committed or has failed. */

@@ -1,6 +1,8 @@
 package io.kurve.mds.filesystem;
 
+import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.RandomSource;
+import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -11,10 +13,15 @@ import java.util.TreeMap;
 final class MountPauses {
   private record Pause(long number, int requests) {}
 
+  /** Lets a repeated request use the pause that a slow metaserver has yet to confirm. */
+  private static final Duration LINGER = Duration.ofSeconds(2);
+
+  private final EventLoop loop;
   private final RandomSource random;
   private final Map<Long, Pause> byFileSystem = new TreeMap<>();
 
-  MountPauses(RandomSource random) {
+  MountPauses(EventLoop loop, RandomSource random) {
+    this.loop = loop;
     this.random = random;
   }
 
@@ -29,6 +36,10 @@ final class MountPauses {
   }
 
   void end(long fileSystem) {
+    EventLoop.Timer _ = loop.schedule(LINGER, () -> release(fileSystem));
+  }
+
+  private void release(long fileSystem) {
     byFileSystem.computeIfPresent(
         fileSystem,
         (_, pause) ->
