@@ -126,10 +126,15 @@ final class VotesOutliveTrimmingTest {
     processes.copysets().forEach(copyset -> write(copyset, ListStateMachine.command("before")));
     processes.copysets().forEach(this::trim);
     CopysetKey busy = processes.copysets().getFirst();
+    // An election on a slow machine appends to an idle group in the same way.
+    write(processes.copysets().getLast(), ListStateMachine.command("stray"));
     for (int written = 0; written < LAPS * RING_BYTES; written += COMMAND_BYTES) {
       write(busy, ByteBuffer.allocate(COMMAND_BYTES));
       if (written / COMMAND_BYTES % COMMANDS_A_CHECKPOINT == 0) {
-        trim(busy);
+        // As a chunkserver does under log pressure: one entry of any group would pin the ring.
+        processes.copysets().stream()
+            .filter(copyset -> !processes.replicas(copyset).stream().allMatch(this::isTrimmed))
+            .forEach(this::trim);
       }
     }
     countLeaders();
@@ -200,8 +205,12 @@ final class VotesOutliveTrimmingTest {
           DEADLINE,
           () -> {
             var _ = replica.log().checkpoint().toCompletableFuture().join();
-            return replica.log().status().indexes().first() > replica.machine().position().index();
+            return isTrimmed(replica);
           });
     }
+  }
+
+  private boolean isTrimmed(LoopbackProcesses.Replica replica) {
+    return replica.log().status().indexes().first() > replica.machine().position().index();
   }
 }
