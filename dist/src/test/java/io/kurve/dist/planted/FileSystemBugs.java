@@ -181,7 +181,7 @@ final class FileSystemBugs {
               "LOCK_TAKEN_WITHOUT_A_FENCE",
               "metaserver",
               "namespace/Locks",
-              "holders.forEach(holder -> admission.fence(records.session(holder).orElseThrow()));",
+              "admission.fence(fenced);",
               "",
               "maintenance/NamespaceTest",
               "f17ALockMovesOnlyWithAFenceOfItsUnresponsiveHolder",

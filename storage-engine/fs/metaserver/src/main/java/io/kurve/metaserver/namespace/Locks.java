@@ -8,17 +8,22 @@ import io.kurve.metaserver.records.Records;
 import io.kurve.metaserver.records.Table;
 import io.kurve.metaserver.records.v1.LocksRecord;
 import io.kurve.metaserver.records.v1.LocksRecord.Held;
+import io.kurve.metaserver.records.v1.SessionRecord;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The fcntl and flock locks, as one session uses them. A lock counts only while its session exists,
  * so the transaction that fences a session frees all its locks without visiting them (F17).
  */
 record Locks(Records records, Admission admission, Liveness liveness, long session) {
+  private static final Logger LOG = LoggerFactory.getLogger(Locks.class);
+
   private static final int LOCKS_PER_FILE = 4096;
 
   FileReply.Builder test(Lock request) {
@@ -64,7 +69,17 @@ record Locks(Records records, Admission admission, Liveness liveness, long sessi
     List<Held> after = without(locks, joined);
     after.add(Held.newBuilder().setSession(session).setLock(joined).build());
     write(inode.id(), after);
-    holders.forEach(holder -> admission.fence(records.session(holder).orElseThrow()));
+    for (long holder : holders) {
+      SessionRecord fenced = records.session(holder).orElseThrow();
+      admission.fence(fenced);
+      records
+          .transaction()
+          .whenApplied(() ->
+              LOG.warn(
+                  "Fenced session {} of unresponsive host {}, because another mount needs its lock",
+                  holder,
+                  fenced.getMount().getHost()));
+    }
     return Inodes.reply(inode);
   }
 
