@@ -244,7 +244,9 @@ public final class FsCommand {
       name = "delete",
       description = {
         "Moves a file system to the recycle bin. Refuses while it is mounted.",
-        "With a retention of 0, which is a playground's default, the data is destroyed at once."
+        "With a retention of 0, which is a playground's default, the data is destroyed at once.",
+        "Without --retention, a clone that has no data of its own is destroyed at once while its"
+            + " snapshot and source exist; clone the snapshot again to get it back."
       },
       mixinStandardHelpOptions = true)
   int delete(

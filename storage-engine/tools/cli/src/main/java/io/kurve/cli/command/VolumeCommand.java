@@ -291,7 +291,9 @@ public final class VolumeCommand {
         "The volume stays in the recycle bin for the cluster's retention time (24h by"
             + " default; 0 in a playground) and can be restored with undelete. Volumes in the"
             + " recycle bin count against the capacity.",
-        "The volume's snapshots and clones remain."
+        "The volume's snapshots and clones remain.",
+        "Without --retention, a clone that has no data of its own is destroyed at once while its"
+            + " snapshot and source exist; clone the snapshot again to get it back."
       },
       mixinStandardHelpOptions = true)
   int delete(
