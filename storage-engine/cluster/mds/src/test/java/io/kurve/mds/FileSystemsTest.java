@@ -273,13 +273,15 @@ class FileSystemsTest {
     create("home");
     AssignmentId before = first.assignments.getFirst().id();
     pauseFirst();
+    cluster.run(Duration.ofMinutes(2));
     pauseFirst();
     FakeMetaserver second = new FakeMetaserver(cluster, "m-2");
+    cluster.run(Duration.ofMinutes(2));
 
     pauseFirst();
     assertThat(first.assignments).map(one -> one.id()).containsExactly(before);
 
-    cluster.run(Duration.ofSeconds(35));
+    cluster.run(Duration.ofMinutes(5));
     pauseFirst();
     assertThat(second.assignments).hasSize(1);
   }

@@ -26,7 +26,9 @@ final class Metaservers {
    */
   private static final Duration FAILOVER_WHEN_SLOW = Duration.ofSeconds(15);
 
-  private static final int CALM_HEARTBEATS = 60;
+  /** An overloaded node may be punctual for minutes between two stalls. */
+  private static final long CALM_HEARTBEATS =
+      Duration.ofMinutes(5).dividedBy(MetaserverRegistry.HEARTBEAT_INTERVAL);
 
   private final EventLoop loop;
   private final Map<String, Heard> heard = new TreeMap<>();
