@@ -158,7 +158,13 @@ record RemoteCommands(SimCluster cluster, SimProcess from) implements Chunkserve
     return askServer(
         target,
         "write copy " + piece.header().revision(),
-        server -> server.copies(target.store()).write(authority, piece));
+        server ->
+            // As in the real server, only a confirmed store accepts a copy.
+            server
+                .running()
+                .map(_ -> server.copies(target.store()))
+                .orElseThrow(SimCluster::notRunning)
+                .write(authority, piece));
   }
 
   @Override

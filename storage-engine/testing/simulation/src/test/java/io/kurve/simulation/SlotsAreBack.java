@@ -5,7 +5,9 @@ import io.kurve.core.id.ChunkId;
 import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.unit.Geometry;
+import io.kurve.mds.record.StoredRecord;
 import io.kurve.mds.volume.SegmentRecord;
+import io.kurve.mds.volume.SnapshotRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +25,7 @@ final class SlotsAreBack {
 
   private final SimCluster cluster;
   private final Set<String> lasting;
+  private final RemoteSnapshots snapshots;
   private List<DiskInfo> reported = List.of();
   private long lookedNanos;
   private String why = "not looked yet";
@@ -33,6 +36,8 @@ final class SlotsAreBack {
   SlotsAreBack(SimCluster cluster, Set<String> lasting) {
     this.cluster = cluster;
     this.lasting = lasting;
+    this.snapshots =
+        new RemoteSnapshots(new RemoteMds(cluster, cluster.hosts().getFirst().process()));
   }
 
   /** What is not as it should be. */
@@ -65,6 +70,7 @@ final class SlotsAreBack {
     if (!passing.isEmpty()) {
       why = "the MDS still has " + passing;
       passing.forEach(this::delete);
+      deleteLateSnapshots();
       return false;
     }
     for (SimChunkserver server : cluster.chunkservers()) {
@@ -92,6 +98,16 @@ final class SlotsAreBack {
                       fenceAll(life, volume);
                     }
                   }));
+    }
+  }
+
+  /** A request that arrives after its snapshot was deleted has taken another snapshot. */
+  private void deleteLateSnapshots() {
+    for (StoredRecord record : cluster.records().toList()) {
+      if (record instanceof SnapshotRecord snapshot
+          && snapshot.state() == SnapshotRecord.State.READY) {
+        var _ = snapshots.deleteSnapshot(snapshot.id());
+      }
     }
   }
 

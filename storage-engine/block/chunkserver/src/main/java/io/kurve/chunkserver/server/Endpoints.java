@@ -218,6 +218,7 @@ final class Endpoints implements DataHandler, ReplicaService, ChunkserverCommand
     return call(open -> open.commands().digests(target, copyset, comparison, ticket));
   }
 
+  /** Not before the confirmation: the new revision would disguise an old image of the disk. */
   @Override
   public CompletionStage<Void> writeMetadataCopy(
       ReplicaId target, Authority authority, CopyPiece piece) {
