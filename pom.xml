@@ -30,7 +30,7 @@
     <module>storage-engine/block/client</module>
     <module>storage-engine/fs/protocol</module>
     <module>storage-engine/base/objectstore</module>
-    <module>storage-engine/tools/backup</module>
+    <module>storage-engine/block/backup</module>
     <module>storage-engine/fs/metaserver</module>
     <module>storage-engine/fs/client</module>
     <module>storage-engine/node/volume-host</module>
