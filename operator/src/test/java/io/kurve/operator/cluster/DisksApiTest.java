@@ -125,7 +125,7 @@ class DisksApiTest extends WorldFixture {
     world.engine.replicas = 1;
     world.disksOf(1).set(0, bare("pci-1", Optional.empty(), 0));
     world.create(
-        Files.readString(Path.of("../e2e/examples/single-node.yaml"))
+        Files.readString(Path.of("../deploy/examples/single-node.yaml"))
             .replace("name: kurve", "name: " + world.name)
             .replace(
                 "  chunkservers:",
