@@ -185,7 +185,7 @@ storageClasses:
   reclaimPolicy: Delete
   # Allows ReadWriteMany claims of kurve-block. Their applications must coordinate their own writes.
   allowSharedBlock: false
-  # StorageClass parameters of all classes (cluster, pool, retention; mkfsOptions, iops and bandwidth, except kurve-shared): see docs/reference/KUBERNETES.md.
+  # StorageClass parameters of all classes (cluster, pool, retention; mkfsOptions, iops and bandwidth, except kurve-shared): see docs/reference/kubernetes.md.
   parameters: {}
   # Each of these pools, and each of cluster.spec.pools, gets four more classes, such as kurve-ext4-POOL.
   pools: []

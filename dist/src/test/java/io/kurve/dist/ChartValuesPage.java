@@ -27,7 +27,7 @@ final class ChartValuesPage {
             # Chart values
 
             These are the values of [values.yaml](../../charts/kurve/values.yaml). The chart rejects unknown ones. The
-            [Kubernetes reference](KUBERNETES.md#chart-values) has the limits, and the values that all workloads take.
+            [Kubernetes reference](kubernetes.md#chart-values) has the limits, and the values that all workloads take.
 
             """);
     page.append(Markdown.header("Value", "Default", "Meaning"));

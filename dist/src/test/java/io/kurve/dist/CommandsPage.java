@@ -58,7 +58,7 @@ final class CommandsPage {
     return """
     # Commands
 
-    This page has the `--help` of every command. [Command line](CLI.md) has value formats, further behaviour, JSON keys and exit codes.
+    This page has the `--help` of every command. [Command line](cli.md) has value formats, further behaviour, JSON keys and exit codes.
     """
         + section("Administration", commands)
         + section("Servers", servers());

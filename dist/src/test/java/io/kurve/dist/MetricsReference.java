@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The rows of docs/reference/METRICS.md. */
+/** The rows of docs/reference/metrics.md. */
 public final class MetricsReference {
   private static final Pattern ROW =
       Pattern.compile("(?m)^\\| `(kurve_\\w+)(?:\\{([\\w,]+)})?` \\| (\\w+) \\|");
@@ -20,7 +20,7 @@ public final class MetricsReference {
   private MetricsReference() {}
 
   static Page page() throws IOException {
-    return Page.read(Page.ROOT.resolve("docs/reference/METRICS.md"));
+    return Page.read(Page.ROOT.resolve("docs/reference/metrics.md"));
   }
 
   /** By name. */

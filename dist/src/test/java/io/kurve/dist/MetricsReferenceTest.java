@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Compares the names in docs/reference/METRICS.md with the sources. MetricsIT compares types and
+ * Compares the names in docs/reference/metrics.md with the sources. MetricsIT compares types and
  * labels.
  */
 final class MetricsReferenceTest {

@@ -20,7 +20,7 @@ final class ResourcesPage {
           # Resources
 
           These are the fields of Kurve's resources, as `kubectl explain` shows them. A rule is the message with which the API server refuses
-          a wrong value. The [Kubernetes reference](KUBERNETES.md) describes what the operator does with the fields.
+          a wrong value. The [Kubernetes reference](kubernetes.md) describes what the operator does with the fields.
           """);
 
   /** Where each set of fields was first listed. */

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Compares the classes and tests that SAFETY.md and the ADRs name with the sources. */
+/** Compares the classes and tests that safety.md and the ADRs name with the sources. */
 final class SafetyTableTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
@@ -125,7 +125,7 @@ final class SafetyTableTest {
   }
 
   private static List<MatchResult> rules() throws IOException {
-    String page = Files.readString(ROOT.resolve("docs/internals/SAFETY.md"));
+    String page = Files.readString(ROOT.resolve("docs/internals/safety.md"));
     List<MatchResult> rules = RULE.matcher(page).results().toList();
     assertThat(rules)
         .hasSizeGreaterThanOrEqualTo(55 + 24 + 16)

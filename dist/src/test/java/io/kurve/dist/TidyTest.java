@@ -141,7 +141,7 @@ final class TidyTest {
   /** Libraries, plug-ins, and what plug-ins fetch. */
   @Test
   void everyDependencyHasItsReason() throws IOException {
-    String reasons = Files.readString(ROOT.resolve("docs/internals/DEPENDENCIES.md"));
+    String reasons = Files.readString(ROOT.resolve("docs/internals/dependencies.md"));
     Pattern artifact =
         Pattern.compile(
             "<(?:dependency|plugin|extension|path)>\\s*(?:<groupId>(?<group>[^<]+)</groupId>\\s*)?"
@@ -160,7 +160,7 @@ final class TidyTest {
     }
     assertThat(named).contains("jraft-core", "protoc", "os-maven-plugin", "google-java-format");
     assertThat(named)
-        .as("in docs/internals/DEPENDENCIES.md")
+        .as("in docs/internals/dependencies.md")
         .allSatisfy(name ->
             assertThat(
                     Pattern.compile("(?m)^\\|[^|]*\\b" + name + "\\b[^|]*\\|")

@@ -43,7 +43,7 @@ final class PlantedLinesTest {
   void eachRuleHasABugOrAReasonWhyNot() throws IOException {
     List<String> planted = RuleBug.all().map(RuleBug::rule).toList();
     assertThat(
-            RULE.matcher(Files.readString(Path.of("..", "docs", "internals", "SAFETY.md")))
+            RULE.matcher(Files.readString(Path.of("..", "docs", "internals", "safety.md")))
                 .results()
                 .map(heading -> heading.group(1))
                 .filter(rule -> !planted.contains(rule)))

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** pjdfstest and fsx on a shared file system; docs/reference/CONFORMANCE.md has the results. */
+/** pjdfstest and fsx on a shared file system; docs/reference/conformance.md has the results. */
 @Tag("long")
 @TestInstance(Lifecycle.PER_CLASS)
 @ExtendWith(SharedPlayground.class)
@@ -93,7 +93,7 @@ final class FileSystemConformanceIT {
             "--path=" + mount,
             "--secondary-fs=" + mount.getParent());
     String summary = Shell.await(run, LIMIT).ok().out().strip().lines().toList().getLast();
-    assertThat(Files.readString(Shell.ROOT.resolve("docs/reference/CONFORMANCE.md")))
+    assertThat(Files.readString(Shell.ROOT.resolve("docs/reference/conformance.md")))
         .contains(summary);
   }
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Rarer system calls on real mounts. Each behaves as on a local file system, or is refused as
- * docs/reference/CONFORMANCE.md says.
+ * docs/reference/conformance.md says.
  */
 @ExtendWith(SharedPlayground.class)
 @Order(SharedPlayground.ORDER)

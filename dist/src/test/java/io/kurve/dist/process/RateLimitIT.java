@@ -39,7 +39,7 @@ final class RateLimitIT {
     }
   }
 
-  /** Prints the figures for docs/reference/PERFORMANCE.md. */
+  /** Prints the figures for docs/reference/performance.md. */
   @Test
   void aNeighbourIsNotThrottled() throws Exception {
     try (TestPlayground playground = TestPlayground.up(folder)) {

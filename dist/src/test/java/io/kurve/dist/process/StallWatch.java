@@ -50,7 +50,7 @@ final class StallWatch implements AutoCloseable {
   }
 
   /**
-   * Ends the watch, prints the longest stall for docs/concepts/FAILURES.md, and fails if it was a
+   * Ends the watch, prints the longest stall for docs/concepts/failures.md, and fails if it was a
    * hang.
    */
   void report(String event) throws InterruptedException {

@@ -137,7 +137,7 @@ class OperatorMetricsTest {
   void theReferenceHasEachMetricWithItsLabels() throws IOException {
     take(Stream.of(volume("a:1", "data", "Bound")), NIGHTLY, TROUBLED);
 
-    assertThat(Files.readString(Path.of("../docs/reference/METRICS.md")))
+    assertThat(Files.readString(Path.of("../docs/reference/metrics.md")))
         .contains(
             metrics.collect().stream()
                 .map(family -> family.samples.getFirst())

@@ -1,6 +1,6 @@
 /**
  * Backups of snapshots, and copies of the metadata, in a bucket; see
- * docs/internals/BACKUP_FORMAT.md. Calls block. The clock, the threads, the randomness, the bucket
+ * docs/internals/backup-format.md. Calls block. The clock, the threads, the randomness, the bucket
  * and the cluster come through ports.
  */
 @NullMarked

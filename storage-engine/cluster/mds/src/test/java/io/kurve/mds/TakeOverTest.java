@@ -154,7 +154,7 @@ class TakeOverTest {
     assertThat(holders()).extracting(Attachment::state).containsExactly(Attachment.State.OPEN);
   }
 
-  /** The bound that docs/internals/SAFETY.md states, in simulated time. */
+  /** The bound that docs/internals/safety.md states, in simulated time. */
   @Test
   void aDeadHoldersVolumeIsTakenOverWithinFifteenSeconds() {
     cluster.await(cluster.mds.services().metadata().renew("host-1", List.of(first.attachment())));

@@ -95,7 +95,7 @@ class ConnectionsTest {
 
   @Test
   void exitCodesAreThoseOfTheDocument() throws IOException {
-    String document = Files.readString(Path.of("..", "..", "..", "docs", "reference", "CLI.md"));
+    String document = Files.readString(Path.of("..", "..", "..", "docs", "reference", "cli.md"));
     for (ExitCode code : ExitCode.values()) {
       assertThat(document).contains("| " + code.number() + " | " + code.meaning() + " |");
     }

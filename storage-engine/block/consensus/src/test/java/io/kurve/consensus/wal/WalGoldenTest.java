@@ -38,7 +38,7 @@ class WalGoldenTest {
 
   @Test
   void allTypesAreDocumented() throws IOException {
-    String page = Files.readString(Path.of("../../../docs/internals/ON_DISK_FORMAT.md"));
+    String page = Files.readString(Path.of("../../../docs/internals/on-disk-format.md"));
     String table = page.substring(page.indexOf("| Type | Record | Body |"));
     Set<WalRecord.Type> documented =
         Pattern.compile("(?m)^\\| (\\d+(?:, \\d+)*) \\|")

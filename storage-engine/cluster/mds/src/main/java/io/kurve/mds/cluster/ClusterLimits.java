@@ -6,7 +6,7 @@ import io.kurve.core.unit.ByteSize;
 
 /**
  * The largest cluster whose image fits the MDS's default heap, and whose lists fit one message
- * (docs/reference/DEFAULTS.md). Each method throws NO_SPACE if the cluster would be beyond a limit.
+ * (docs/reference/defaults.md). Each method throws NO_SPACE if the cluster would be beyond a limit.
  */
 public final class ClusterLimits {
   public static final int MAX_DISKS = 1_000;

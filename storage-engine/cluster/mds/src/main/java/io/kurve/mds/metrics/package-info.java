@@ -1,4 +1,4 @@
-/** The cluster's figures as Prometheus metrics (docs/reference/METRICS.md, ADR 120). */
+/** The cluster's figures as Prometheus metrics (docs/reference/metrics.md, ADR 120). */
 @NullMarked
 package io.kurve.mds.metrics;
 

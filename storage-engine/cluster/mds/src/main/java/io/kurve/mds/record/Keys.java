@@ -3,7 +3,7 @@ package io.kurve.mds.record;
 import java.util.HexFormat;
 
 /**
- * The keys of the metadata store. docs/internals/ON_DISK_FORMAT.md lists the key of every kind of
+ * The keys of the metadata store. docs/internals/on-disk-format.md lists the key of every kind of
  * record.
  */
 public final class Keys {

@@ -113,7 +113,7 @@ public class RecordCodecTest {
   private static final CopysetKey COPYSET =
       new CopysetKey(new CopysetId(4), new CopysetGeneration(1));
 
-  /** Kind, type and version of each, as docs/internals/ON_DISK_FORMAT.md has them. */
+  /** Kind, type and version of each, as docs/internals/on-disk-format.md has them. */
   private static final Pattern DOCUMENTED =
       Pattern.compile("\\| (\\d+) \\| `(\\w+Record)` \\| (\\d+) \\|");
 
@@ -132,7 +132,7 @@ public class RecordCodecTest {
     assertThat(types)
         .containsExactlyInAnyOrderElementsOf(
             Tables.codec().kinds().stream().map(RecordKind::type).toList());
-    String page = Files.readString(Path.of("../../../docs/internals/ON_DISK_FORMAT.md"));
+    String page = Files.readString(Path.of("../../../docs/internals/on-disk-format.md"));
     assertThat(
             DOCUMENTED
                 .matcher(page)

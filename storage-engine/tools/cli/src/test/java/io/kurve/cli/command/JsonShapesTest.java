@@ -50,14 +50,14 @@ class JsonShapesTest {
 
   @Test
   void soAreTheCodesOfErrors() throws IOException {
-    String document = Files.readString(Path.of("..", "..", "..", "docs", "reference", "CLI.md"));
+    String document = Files.readString(Path.of("..", "..", "..", "docs", "reference", "cli.md"));
     assertThat(ErrorCode.values())
         .allSatisfy(code -> assertThat(document).contains("`" + code + "`"));
   }
 
   @Test
   void theyAreAllInTheDocument() throws IOException {
-    String document = Files.readString(Path.of("..", "..", "..", "docs", "reference", "CLI.md"));
+    String document = Files.readString(Path.of("..", "..", "..", "docs", "reference", "cli.md"));
     for (Class<? extends Record> shape : SHAPES) {
       assertThat(Arrays.stream(shape.getRecordComponents()).map(RecordComponent::getName))
           .as(shape.getSimpleName())
