@@ -27,11 +27,30 @@ final class DocumentLinksTest {
     Path docs = Page.ROOT.resolve("docs");
     List<String> pages =
         Page.all().stream()
+            .filter(page -> !page.hasMoved())
             .map(page -> docs.relativize(page.file()).toString())
             .filter(name ->
                 !name.startsWith("adr/") && !name.startsWith("..") && !name.equals("README.md"))
             .toList();
     assertThat(pages).isNotEmpty().isSubsetOf(Page.read(docs.resolve("README.md")).relativeLinks());
+  }
+
+  @Test
+  void thePathsInMessagesOfReleasedVersionsResolve() throws IOException {
+    String links =
+        Files.readString(Path.of("src/test/resources/released-pages.txt"))
+            .replaceAll("(?m)^.+$", "[page]($0)");
+    Page messages = new Page(Page.ROOT.resolve("README.md"), links);
+    assertThat(messages.relativeLinks()).contains("docs/how-to/install.md");
+    assertThat(brokenLinks(messages)).isEmpty();
+  }
+
+  @Test
+  void fileNamesAreLowerCase() throws IOException {
+    assertThat(Page.all())
+        .filteredOn(page -> !page.hasMoved())
+        .map(page -> page.file().getFileName().toString())
+        .allMatch(name -> name.matches("([a-z0-9.-]+|README|RUNBOOK|CONTRIBUTING)\\.md"));
   }
 
   @Test

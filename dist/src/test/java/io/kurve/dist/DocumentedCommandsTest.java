@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +37,7 @@ final class DocumentedCommandsTest {
   private static final Pattern KURVE =
       Pattern.compile("(?:until |sh -c \")?(?:\\./)?kurve ([a-z].*)");
 
+  private static final Pattern PROMPTED = Pattern.compile("(?m)^\\$ ((?:.*\\\\\\n)*.*)");
   private static final Pattern SEPARATOR = Pattern.compile("&&|;| -- ");
   private static final Pattern OPTION = Pattern.compile("--[a-z][a-z-]*");
 
@@ -48,10 +50,21 @@ final class DocumentedCommandsTest {
   /** Joins continuation lines, cuts off comments, and splits each line into its commands. */
   private static List<String> fencedCommands(Page page) {
     return page.codeBlocks().stream()
+        .map(DocumentedCommandsTest::withoutOutput)
         .flatMap(block -> block.replaceAll("(\\\\\\n *|\\n {4,})", " ").lines())
         .flatMap(line -> SEPARATOR.splitAsStream(line.replaceAll("\\s+#.*", "")))
         .map(String::strip)
         .toList();
+  }
+
+  private static String withoutOutput(String block) {
+    return block.startsWith("$ ")
+        ? PROMPTED
+            .matcher(block)
+            .results()
+            .map(found -> found.group(1))
+            .collect(Collectors.joining("\n"))
+        : block;
   }
 
   /** What comes after "kurve", in fences and between the lines. */

@@ -16,7 +16,7 @@ record Page(Path file, String text) {
   static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
   /** A code block in a list item is indented. */
-  private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^( *)```[a-z]*\\n(.*?)^ *```");
+  private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^( *)```[^\\n]*\\n(.*?)^ *```");
 
   private static final Pattern CODE_SPAN = Pattern.compile("`[^`]*`");
   private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
@@ -47,6 +47,11 @@ record Page(Path file, String text) {
         .results()
         .map(block -> block.group(2).indent(-block.group(1).length()))
         .toList();
+  }
+
+  /** Whether the page only leads from a path that released messages print to the current page. */
+  boolean hasMoved() {
+    return text.startsWith("# This page has moved\n");
   }
 
   /** The text outside code blocks. */
