@@ -16,7 +16,7 @@ spec:
   terminationGracePeriodSeconds: 1
   containers:
     - name: main
-      image: kurve-e2e/tools:1
+      image: debian:12-slim
       command: [sh, -c, "date >>/data/log; sync /data/log; sleep 1000000"]
       volumeMounts: [{name: data, mountPath: /data}]
   volumes:

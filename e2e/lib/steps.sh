@@ -24,6 +24,14 @@ says() {
 # expect WHAT COMMAND...: now, without waiting.
 expect() { within 0 "$@"; }
 
+# example PAGE BLOCK...: runs those blocks of docs/PAGE.md, in a folder that looks like a checkout.
+example() {
+  say "$1: ${*:2}"
+  mkdir -p "$run/examples"
+  ln -sf "$root"/{charts,deploy} "$run/examples/"
+  env --chdir "$run/examples" "$root/build/example" "$root/docs/$1.md" "${@:2}"
+}
+
 figure() { echo "$*" | tee -a "$run/figures" >&2; }
 
 millis() { date +%s%3N; }

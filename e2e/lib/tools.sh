@@ -78,8 +78,33 @@ get_velero() {
   make_image "$velero_archive" '"Cmd": ["cp", "/velero-plugin-for-aws", "/target/"]' "" "$tools"/velero{,-plugin-for-aws} -- $velero_image
 }
 
+# Debian's PostgreSQL, with the name, the user and the socket folder of the official image.
+get_postgres() {
+  [ ! -e "$tools/postgres.tar" ] || return 0
+  need_packages /usr/lib/postgresql/15/bin/initdb:postgresql-15
+  more_files=postgres_files make_image postgres.tar '"Cmd": ["postgres"]' "" -- postgres:15
+}
+
+# postgres_files FOLDER
+postgres_files() {
+  local program home=/usr/lib/postgresql/15
+  cp --archive --parents $home/lib/*.so /usr/share/{postgresql/15,zoneinfo} "$1"
+  for program in "$home"/bin/{initdb,postgres,psql,pg_isready,pg_amcheck} /usr/bin/locale; do
+    cp --parents "$program" "$1"
+    ln -s "$program" "$1/bin/"
+    copy_libraries "$program" "$1"
+  done
+  install -D --mode 644 /dev/stdin "$1/etc/passwd" <<<'postgres:x:999:999::/tmp:/bin/sh'
+  install --directory --owner 999 "$1/var/run/postgresql"
+}
+
+# copy_libraries PROGRAM FOLDER
+copy_libraries() {
+  { ldd "$1" 2>/dev/null || true; } | { grep -o '/[^ ]*' || true; } | xargs -r cp --dereference --parents --target-directory "$2"
+}
+
 # make_image FILE CONFIG COMMANDS PROGRAM... -- NAME...: busybox, those commands of this machine, and
-# those programs at its top.
+# those programs at its top. The function $more_files may add to the folder that it is given.
 make_image() {
   local file=$1 config=$2 commands=$3 files=$tools/image/files program applet
   shift 3
@@ -90,8 +115,9 @@ make_image() {
   for program in busybox $commands; do
     program=$(command -v $program)
     cp "$program" "$files/bin/"
-    { ldd "$program" 2>/dev/null || true; } | { grep -o '/[^ ]*' || true; } | xargs -r cp --dereference --parents --target-directory "$files"
+    copy_libraries "$program" "$files"
   done
+  "${more_files:-true}" "$files"
   # Busybox's shell would run its own dd.
   [ ! -e "$files/bin/bash" ] || ln -s bash "$files/bin/sh"
   for applet in $(busybox --list); do [ -e "$files/bin/$applet" ] || ln -s busybox "$files/bin/$applet"; done

@@ -67,10 +67,15 @@ final class TestPlayground implements AutoCloseable {
     return make(root, folder, S3TestServer.KEYS, options);
   }
 
+  /** The playground that the caller makes in this folder. */
+  static TestPlayground expectedIn(Path folder) {
+    TestCosts.PLAYGROUNDS.count(1);
+    return new TestPlayground(folder.resolve("playground"));
+  }
+
   private static TestPlayground make(
       Path root, Path folder, Map<String, String> variables, String... options) throws Exception {
-    TestCosts.PLAYGROUNDS.count(1);
-    TestPlayground playground = new TestPlayground(folder.resolve("playground"));
+    TestPlayground playground = expectedIn(folder);
     try {
       playground.runUp(root, variables, options);
       return playground;
