@@ -99,10 +99,10 @@ final class ControlPlaneBugs {
           new RuleBug(
               "THE_ONLY_NODE_LOSES_ITS_SERVERS_FIRST",
               "operator",
-              "cluster/OnlyNode",
+              "reconcile/OnlyNode",
               "containsAll(staged)",
               "containsAll(List.of())",
-              "cluster/OnlyNodeTest",
+              "reconcile/OnlyNodeTest",
               "rule63TheServersLeaveTheOnlyNodeAfterTheVolumes",
               "with a staged volume"),
           new RuleBug(

@@ -13,7 +13,7 @@ import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.core.metadata.VolumeSync;
-import io.kurve.operator.cluster.Engine;
+import io.kurve.operator.engine.Engine;
 import java.util.List;
 import java.util.Optional;
 

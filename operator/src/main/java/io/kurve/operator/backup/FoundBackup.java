@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.kurve.core.metadata.ClaimSizes;
-import io.kurve.operator.cluster.Quantities;
+import io.kurve.operator.kubernetes.Quantities;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.kurve.operator.backup;
 
-import io.kurve.operator.cluster.OperatorContext;
+import io.kurve.operator.reconcile.OperatorContext;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;

@@ -2,9 +2,9 @@ package io.kurve.operator.backup;
 
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.cluster.OperatorContext;
 import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.reconcile.OperatorContext;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;

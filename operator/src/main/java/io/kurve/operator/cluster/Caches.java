@@ -8,6 +8,8 @@ import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.reconcile.OperatorContext;
+import io.kurve.operator.reconcile.Reconciliation;
 import io.kurve.operator.rollout.Verdicts;
 import java.time.Duration;
 import java.time.Instant;

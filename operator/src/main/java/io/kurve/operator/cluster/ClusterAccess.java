@@ -5,12 +5,16 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.object.Bucket;
 import io.kurve.core.security.MasterKeyName;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.ClusterState;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.ObjectStoreSpec;
+import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.pool.PoolSetup;
+import io.kurve.operator.reconcile.Reconciliation;
+import io.kurve.operator.reconcile.Secrets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -92,7 +96,7 @@ public final class ClusterAccess implements AutoCloseable {
                 ErrorCode.NOT_FOUND,
                 "cluster %s has no usable object store %s".formatted(reconciliation.name(), name),
                 "add it to the cluster's spec.objectStores, and check the condition "
-                    + ObjectStores.CONDITION));
+                    + ClusterConditions.OBJECT_STORES_READY));
   }
 
   /**

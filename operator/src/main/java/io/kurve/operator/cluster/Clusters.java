@@ -16,6 +16,7 @@ import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.security.CertificateRole;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.ClusterState;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveCluster;
@@ -27,6 +28,8 @@ import io.kurve.operator.disk.DiskVolumes;
 import io.kurve.operator.disk.Disks;
 import io.kurve.operator.disk.FolderStorage;
 import io.kurve.operator.disk.FoundStores;
+import io.kurve.operator.engine.Answer;
+import io.kurve.operator.engine.Engine;
 import io.kurve.operator.etcd.EtcdVolumes;
 import io.kurve.operator.etcd.MetadataServers;
 import io.kurve.operator.kubernetes.Finding;
@@ -34,9 +37,16 @@ import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.kubernetes.Quantities;
 import io.kurve.operator.kubernetes.Templates;
 import io.kurve.operator.pool.PoolObjects;
 import io.kurve.operator.pool.PoolSetup;
+import io.kurve.operator.reconcile.AbsenceTimers;
+import io.kurve.operator.reconcile.ClusterSecret;
+import io.kurve.operator.reconcile.OnlyNode;
+import io.kurve.operator.reconcile.OperatorContext;
+import io.kurve.operator.reconcile.Reconciliation;
+import io.kurve.operator.reconcile.Report;
 import io.kurve.operator.rollout.FileSystemFormats;
 import io.kurve.operator.rollout.Formats;
 import io.kurve.operator.rollout.Roll;
@@ -107,7 +117,7 @@ public final class Clusters {
         Optional.ofNullable(report.clusterId).or(() -> secret.map(found -> found.id().toString()));
     Optional<Finding> blocked = id.flatMap(known -> Teardown.blocked(context.client(), known));
     if (blocked.isPresent()) {
-      report.find(Report.DELETION_BLOCKED, blocked.get());
+      report.find(ClusterConditions.DELETION_BLOCKED, blocked.get());
       reconcile(cluster, report);
       return false;
     }
@@ -123,13 +133,13 @@ public final class Clusters {
     // A wipe needs the disk agents, also after the cluster was off for years.
     own.filter(_ -> tls.hasExpired())
         .flatMap(found -> tls.prepare(owned(cluster), found.ordersBootstrap()))
-        .ifPresent(refusal -> report.find(ClusterTls.CONDITION, refusal));
+        .ifPresent(refusal -> report.find(ClusterConditions.TLS_UP_TO_DATE, refusal));
     Reconciliation reconciliation = reconciliation(cluster, clusterId, own, tls);
     try (Engine _ = reconciliation.engine()) {
       Teardown teardown = new Teardown(reconciliation);
       Optional<Finding> waits = teardown.attached().or(() -> teardown.step(own, tls));
       waits.ifPresent(finding -> {
-        report.find(Report.DELETION_BLOCKED, finding);
+        report.find(ClusterConditions.DELETION_BLOCKED, finding);
         if (!finding.holds()) {
           report.find(
               Condition.READY, Finding.not(Reason.Stopping, "the cluster is being deleted"));
@@ -220,7 +230,7 @@ public final class Clusters {
           throw e;
         }
         report.find(
-            Report.UP_TO_DATE,
+            ClusterConditions.UP_TO_DATE,
             Finding.not(
                 Reason.Refused,
                 "Kubernetes refused a request: "
@@ -235,7 +245,7 @@ public final class Clusters {
     ClusterTls tls = new ClusterTls(context, cluster, secret.id());
     Owned owned = owned(cluster);
     Optional<Finding> refusal = tls.prepare(owned, secret.ordersBootstrap());
-    refusal.ifPresent(finding -> report.find(ClusterTls.CONDITION, finding));
+    refusal.ifPresent(finding -> report.find(ClusterConditions.TLS_UP_TO_DATE, finding));
     // A cluster that is to start with TLS must not start without.
     if (refusal.isPresent() && owned.all(StatefulSet.class).isEmpty()) {
       report.find(Condition.READY, refusal.get());
@@ -263,7 +273,8 @@ public final class Clusters {
       if (!mayTell && secret.hasRestoredClaims()) {
         tellDriver(reconciliation, secret, tls);
       }
-      report.find(ClusterTls.CONDITION, refusal.orElseGet(() -> tls.advance(reconciliation)));
+      report.find(
+          ClusterConditions.TLS_UP_TO_DATE, refusal.orElseGet(() -> tls.advance(reconciliation)));
       report.findPods(new PodChecks(reconciliation).check());
     }
     report.tls = tls.summary();
@@ -288,9 +299,11 @@ public final class Clusters {
       report.find(Condition.READY, mismatch.get());
       return false;
     }
-    if (mismatch.isPresent() || context.mesh().isPresent() || report.had(MeshChecks.CONDITION)) {
+    if (mismatch.isPresent()
+        || context.mesh().isPresent()
+        || report.had(ClusterConditions.MESH_MATCHES)) {
       report.find(
-          MeshChecks.CONDITION,
+          ClusterConditions.MESH_MATCHES,
           mismatch.orElseGet(() -> MeshChecks.injection(owned(cluster).all(Pod.class))));
     }
     return true;
@@ -309,7 +322,8 @@ public final class Clusters {
     owned.apply(DaemonSet.class, reconciliation.manifests().daemonSet(PodRole.KEEPER));
     RetainedMasterKeys keys = new RetainedMasterKeys(context, secret, reconciliation.spec());
     keys.save();
-    report.find(MasterKeyChecks.CONDITION, MasterKeyChecks.of(reconciliation, keys.mounted()));
+    report.find(
+        ClusterConditions.MASTER_KEYS_READY, MasterKeyChecks.of(reconciliation, keys.mounted()));
     MetadataServers servers = new MetadataServers(reconciliation);
     Memory memory =
         memories.computeIfAbsent(
@@ -326,18 +340,18 @@ public final class Clusters {
         new EarlierClusters(reconciliation, secret, report, memory.stores()).obstacle();
     if (report.foundClusters != null && earlier.isPresent()) {
       report.find(Condition.READY, earlier.get());
-      report.find(Report.METASTORE, earlier.get());
+      report.find(ClusterConditions.METASTORE_READY, earlier.get());
       return;
     }
     if (recovery.isReplacingEtcd()) {
       new EtcdVolumes(reconciliation).leaveDepartedNodes(memory.members(), true);
     }
     Finding etcd = servers.applyEtcd(secret, recovery.remedy());
-    report.find(Report.METASTORE, etcd);
+    report.find(ClusterConditions.METASTORE_READY, etcd);
 
     if (earlier.isPresent()) {
       report.find(Condition.READY, etcd.holds() ? earlier.get() : etcd);
-      report.find(Report.UP_TO_DATE, roll(reconciliation, report));
+      report.find(ClusterConditions.UP_TO_DATE, roll(reconciliation, report));
       return;
     }
     if (!servers.applyMds(etcd.holds())) {
@@ -345,7 +359,7 @@ public final class Clusters {
       if (recovery.advance(etcd, Optional.empty())) {
         startChunkservers(reconciliation, recovery);
       } else {
-        report.find(Report.UP_TO_DATE, roll(reconciliation, report));
+        report.find(ClusterConditions.UP_TO_DATE, roll(reconciliation, report));
       }
       return;
     }
@@ -394,7 +408,7 @@ public final class Clusters {
     Optional<Answer<List<SharedFileSystem>>> fileSystems =
         status.map(_ -> Answer.of(reconciliation.engine().fileSystems().listFileSystems()));
     Optional<Finding> metaservers = new Metaservers(reconciliation, fileSystems).apply();
-    metaservers.ifPresent(finding -> report.find(Metaservers.CONDITION, finding));
+    metaservers.ifPresent(finding -> report.find(ClusterConditions.METASERVERS_READY, finding));
     Optional<List<DiskInfo>> registered =
         status.flatMap(_ -> Answer.of(reconciliation.engine().inspection().disks()).value());
     Optional<Answer<Integer>> format = status.map(_ -> Formats.ask(reconciliation.engine()));
@@ -412,9 +426,9 @@ public final class Clusters {
 
     registered
         .flatMap(known -> pools.finish(own, known))
-        .ifPresent(finding -> report.find(PoolSetup.CONDITION, finding));
+        .ifPresent(finding -> report.find(ClusterConditions.POOLS_READY, finding));
     Optional<Finding> selectors = claimWaits.or(disks::selectors);
-    selectors.ifPresent(finding -> report.find(Report.DISKS_FOUND, finding));
+    selectors.ifPresent(finding -> report.find(ClusterConditions.DISKS_FOUND, finding));
     Finding ready = Verdicts.ready(reconciliation, etcd, answer, disks.silentNodes(), selectors);
     version.ifPresent(known -> saveClaims(reconciliation, secret, report, memory.claims(), known));
     boolean driverWaits =
@@ -424,16 +438,17 @@ public final class Clusters {
         ready.holds() && driverWaits
             ? Finding.not(Reason.Recovering, "the PersistentVolumes are being restored")
             : ready);
-    report.find(Report.METASTORE, servers.seenThroughMds(etcd, ready));
-    report.find(Report.HEALTHY, Verdicts.healthy(ready, metaservers, status, own));
-    report.find(Kernels.CONDITION, Kernels.of(reconciliation));
+    report.find(ClusterConditions.METASTORE_READY, servers.seenThroughMds(etcd, ready));
+    report.find(ClusterConditions.HEALTHY, Verdicts.healthy(ready, metaservers, status, own));
+    report.find(ClusterConditions.KERNELS_SUPPORTED, Kernels.of(reconciliation));
     report.versions = Verdicts.versions(reconciliation);
     report.problems = status.map(Verdicts::problems).orElse(List.of());
     version.ifPresent(known -> {
-      report.find(Policies.CONDITION, new Policies(reconciliation, report).apply(known));
+      report.find(
+          ClusterConditions.POLICY_APPLIED, new Policies(reconciliation, report).apply(known));
       Answer.of(reconciliation.engine().scrubbing().scrubStatus())
           .value()
-          .ifPresent(scrub -> report.find(Report.SCRUB_CLEAN, Verdicts.scrub(scrub)));
+          .ifPresent(scrub -> report.find(ClusterConditions.SCRUB_CLEAN, Verdicts.scrub(scrub)));
     });
     status.ifPresent(known -> show(reconciliation, known, pools, ready, report));
     fileSystems
@@ -446,27 +461,28 @@ public final class Clusters {
         servers.growEtcd(secret, status.isPresent(), () -> roll(reconciliation, report));
     Finding upToDate =
         format.map(known -> Formats.follow(reconciliation, known, rollout, report)).orElse(rollout);
-    report.find(Report.UP_TO_DATE, upToDate);
+    report.find(ClusterConditions.UP_TO_DATE, upToDate);
     status
         .flatMap(known ->
             new RetainedMasterKeys(context, secret, reconciliation.spec())
                 .review(reconciliation.engine(), rollout.holds())
                 .or(() -> MasterKeyChecks.reportedBy(known)))
-        .ifPresent(problem -> report.addProblem(MasterKeyChecks.CONDITION, problem));
+        .ifPresent(problem -> report.addProblem(ClusterConditions.MASTER_KEYS_READY, problem));
     if (upToDate.holds()
         && Objects.requireNonNullElse(report.formatVersion, 0) >= ClusterFormat.WITH_METADATA_COPIES
         && servers.upgradeEtcd(secret)) {
-      report.find(Report.UP_TO_DATE, Finding.not(Reason.Rolling, "etcd is being upgraded"));
+      report.find(
+          ClusterConditions.UP_TO_DATE, Finding.not(Reason.Rolling, "etcd is being upgraded"));
     }
     fileSystems
         .flatMap(Answer::value)
         .ifPresent(known ->
             report.find(
-                FileSystemFormats.CONDITION,
+                ClusterConditions.FILE_SYSTEMS_UP_TO_DATE,
                 FileSystemFormats.follow(reconciliation, known, upToDate)));
     // Last, so that a Secret that Kubernetes refuses for its size holds up nothing else.
     report.find(
-        ObjectStores.CONDITION,
+        ClusterConditions.OBJECT_STORES_READY,
         ObjectStores.reconcile(reconciliation, fileSystems.flatMap(Answer::value)));
   }
 

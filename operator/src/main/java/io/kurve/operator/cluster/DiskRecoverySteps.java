@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.unit.Count;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.disk.DiskVolumes;
@@ -13,6 +14,10 @@ import io.kurve.operator.failover.VolumeUsers;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
+import io.kurve.operator.reconcile.ClusterSecret;
+import io.kurve.operator.reconcile.OperatorContext;
+import io.kurve.operator.reconcile.Reconciliation;
+import io.kurve.operator.reconcile.Report;
 import io.kurve.operator.rollout.Verdicts;
 import java.time.Duration;
 import java.time.Instant;
@@ -36,7 +41,6 @@ import java.util.stream.Stream;
  * </pre>
  */
 final class DiskRecoverySteps {
-  static final String CONDITION = "RecoveredFromDisks";
   private static final String MDS_OPTIONS = "from-disks";
   private static final String ETCD_EPOCH = "etcd-epoch";
   private static final String OUTDATED_PODS = "outdated-pods";
@@ -122,7 +126,9 @@ final class DiskRecoverySteps {
         pods(PodRole.MDS).forEach(reconciliation.owned()::delete);
         withdraw();
       }
-      wanted.withoutOrder().ifPresent(finding -> report.find(CONDITION, finding));
+      wanted
+          .withoutOrder()
+          .ifPresent(finding -> report.find(ClusterConditions.RECOVERED_FROM_DISKS, finding));
       return false;
     }
     if (wanted.isSpent() && !(ordered && wanted.earlier().equals(Optional.of(Reason.Recovering)))) {
@@ -136,7 +142,7 @@ final class DiskRecoverySteps {
       Finding waiting = Finding.not(Reason.Recovering, text + " — " + wanted.remedyWhileWaiting());
       // The condition would mark an order as spent that is not recorded yet.
       if (isOrdered()) {
-        report.find(CONDITION, waiting);
+        report.find(ClusterConditions.RECOVERED_FROM_DISKS, waiting);
       }
       report.find(Condition.READY, waiting);
     });
@@ -210,7 +216,7 @@ final class DiskRecoverySteps {
   }
 
   private Optional<String> finish(Finding result) {
-    report.find(CONDITION, result);
+    report.find(ClusterConditions.RECOVERED_FROM_DISKS, result);
     // First, so that a restart of the operator leaves no recovery without a result.
     report.write();
     if (isOrdered()) {

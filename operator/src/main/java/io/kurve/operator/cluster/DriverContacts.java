@@ -1,6 +1,8 @@
 package io.kurve.operator.cluster;
 
 import io.fabric8.kubernetes.api.model.Secret;
+import io.kurve.operator.reconcile.OperatorContext;
+import io.kurve.operator.reconcile.Secrets;
 import io.kurve.protocol.control.ClusterContact;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;

@@ -5,12 +5,16 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.unit.Count;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.disk.DiskVolumes;
 import io.kurve.operator.disk.FoundStores;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.reconcile.ClusterSecret;
+import io.kurve.operator.reconcile.Reconciliation;
+import io.kurve.operator.reconcile.Report;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -109,7 +113,7 @@ record EarlierClusters(
   }
 
   private Finding refuse(Finding refusal) {
-    report.find(DiskRecoverySteps.CONDITION, refusal);
+    report.find(ClusterConditions.RECOVERED_FROM_DISKS, refusal);
     return Finding.not(Reason.EarlierClusterFound, refusal.message());
   }
 

@@ -6,8 +6,10 @@ import io.fabric8.kubernetes.api.model.NodeSystemInfo;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Nodes;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.reconcile.Reconciliation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,8 +25,6 @@ import java.util.stream.Collectors;
  * distribution may have added a feature to an older version.
  */
 public final class Kernels {
-
-  static final String CONDITION = "KernelsSupported";
 
   private static final Pattern VERSION = Pattern.compile("([0-9]{1,4})\\.([0-9]{1,4})");
   private static final int MOST_NAMED = 2;

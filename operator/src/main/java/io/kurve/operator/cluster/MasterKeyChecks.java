@@ -5,6 +5,8 @@ import io.kurve.operator.api.MasterKeySpec;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.MasterKeyFiles;
+import io.kurve.operator.reconcile.Reconciliation;
+import io.kurve.operator.reconcile.Secrets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 record MasterKeyChecks(
     List<MasterKeySpec> keys, Function<String, Optional<Map<String, String>>> secrets) {
-  static final String CONDITION = "MasterKeysReady";
 
   private static final Pattern KEY_TEXT = Pattern.compile("\\p{XDigit}{64}");
 

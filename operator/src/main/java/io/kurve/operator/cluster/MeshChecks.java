@@ -13,7 +13,6 @@ import java.util.Optional;
 
 /** Whether a cluster's pods are in the same mesh as the operator and the CSI driver. */
 final class MeshChecks {
-  static final String CONDITION = "MeshMatches";
 
   private MeshChecks() {}
 

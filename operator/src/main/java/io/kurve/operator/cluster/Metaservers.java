@@ -9,11 +9,13 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.unit.Count;
 import io.kurve.operator.api.FileSystemsSpec;
 import io.kurve.operator.api.Reason;
+import io.kurve.operator.engine.Answer;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
+import io.kurve.operator.reconcile.Reconciliation;
 import io.kurve.operator.rollout.Verdicts;
 import java.util.List;
 import java.util.Objects;
@@ -25,7 +27,6 @@ import java.util.Optional;
  * the image works and has a metaserver (ADR 093). Kubernetes replaces them, one at a time.
  */
 public final class Metaservers {
-  public static final String CONDITION = "MetaserversReady";
 
   private final Reconciliation reconciliation;
   private final Owned owned;

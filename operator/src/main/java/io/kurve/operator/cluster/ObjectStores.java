@@ -8,6 +8,9 @@ import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.reconcile.OperatorContext;
+import io.kurve.operator.reconcile.Reconciliation;
+import io.kurve.operator.reconcile.Secrets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -25,7 +28,6 @@ import java.util.stream.Stream;
  * backups, because a kubelet can read the whole Secret of each of its pods (rule S7).
  */
 final class ObjectStores {
-  static final String CONDITION = "ObjectStoresReady";
 
   /**
    * The driver's list lags, so it may still create a file system in a store that was just removed.

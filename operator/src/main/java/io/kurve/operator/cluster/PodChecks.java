@@ -15,6 +15,7 @@ import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.Pods;
+import io.kurve.operator.reconcile.Reconciliation;
 import io.kurve.operator.rollout.Verdicts;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -31,7 +32,6 @@ import java.util.stream.Stream;
  * are not ready.
  */
 final class PodChecks {
-  static final String CONDITION = "PodsReady";
 
   private static final String NAME_LABEL = "app.kubernetes.io/name";
   private static final Set<String> CHART_WORKLOADS =

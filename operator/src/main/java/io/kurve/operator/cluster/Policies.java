@@ -8,7 +8,12 @@ import io.kurve.core.unit.TimeSpan;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.api.RebuildSpec;
 import io.kurve.operator.api.ScrubSpec;
+import io.kurve.operator.engine.Answer;
+import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Quantities;
+import io.kurve.operator.reconcile.Reconciliation;
+import io.kurve.operator.reconcile.Report;
 import io.kurve.operator.rollout.Formats;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +26,6 @@ import java.util.stream.Stream;
  * had is left to {@code kurve cluster policy}. One that leaves the spec returns to its default.
  */
 final class Policies {
-  static final String CONDITION = "PolicyApplied";
 
   private final Reconciliation reconciliation;
   private final Report report;

@@ -1,10 +1,12 @@
 package io.kurve.operator.cluster;
 
 import io.kurve.core.id.ClusterId;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.reconcile.Report;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,13 +33,14 @@ record RecoveryAnnotations(
         Owned.name(cluster),
         id,
         cluster.getMetadata().getAnnotations(),
-        report.earlierReason(DiskRecoverySteps.CONDITION));
+        report.earlierReason(ClusterConditions.RECOVERED_FROM_DISKS));
   }
 
   /** Also reports that an order has been removed, so that the next order counts. */
   boolean isNewOrder(Report report) {
     if (!ordersRecovery()) {
-      withoutOrder().ifPresent(finding -> report.find(DiskRecoverySteps.CONDITION, finding));
+      withoutOrder()
+          .ifPresent(finding -> report.find(ClusterConditions.RECOVERED_FROM_DISKS, finding));
     }
     return ordersRecovery() && !isSpent();
   }

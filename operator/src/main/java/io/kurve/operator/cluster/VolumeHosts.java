@@ -10,6 +10,7 @@ import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
 import io.kurve.operator.kubernetes.TlsMounts;
+import io.kurve.operator.reconcile.Reconciliation;
 import io.kurve.operator.rollout.Verdicts;
 import java.util.List;
 import java.util.Objects;

@@ -14,10 +14,10 @@ import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.Claim;
 import io.kurve.operator.api.KurveDisk.State;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.cluster.Answer;
-import io.kurve.operator.cluster.Reconciliation;
 import io.kurve.operator.disk.Selection.Choice;
+import io.kurve.operator.engine.Answer;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.reconcile.Reconciliation;
 import java.util.List;
 import java.util.Optional;
 

@@ -8,11 +8,11 @@ import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.core.metadata.DiskFiles;
 import io.kurve.core.metadata.Pool;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.Claim;
 import io.kurve.operator.api.KurveDisk.State;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.cluster.Reconciliation;
 import io.kurve.operator.cluster.Teardown;
 import io.kurve.operator.disk.Selection.Choice;
 import io.kurve.operator.disk.Sharing.Verdict;
@@ -20,7 +20,7 @@ import io.kurve.operator.disk.Sightings.Sighting;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
-import io.kurve.operator.pool.PoolSetup;
+import io.kurve.operator.reconcile.Reconciliation;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -115,7 +115,7 @@ final class DiskOffers {
           disk,
           Reason.ClusterNotReady,
           "the disk will be claimed when pool %s exists — see the cluster's condition %s"
-              .formatted(pool, PoolSetup.CONDITION));
+              .formatted(pool, ClusterConditions.POOLS_READY));
     } else if (known.isEmpty() && zone.isEmpty() && survey.zoneLabel(pool).isPresent()) {
       refuse(disk, withoutLabel(survey.zoneLabel(pool).get()));
     } else if (onClaim || DiskFiles.isFile(now) || now.store().isPresent() || isAlone(disk, now)) {

@@ -5,9 +5,9 @@ import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.Claim;
 import io.kurve.operator.api.KurveDisk.State;
-import io.kurve.operator.cluster.Quantities;
-import io.kurve.operator.cluster.Reconciliation;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Quantities;
+import io.kurve.operator.reconcile.Reconciliation;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

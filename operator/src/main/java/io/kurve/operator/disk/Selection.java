@@ -7,7 +7,7 @@ import io.kurve.core.metadata.DiskFiles;
 import io.kurve.core.metadata.Pool;
 import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.PoolSpec;
-import io.kurve.operator.cluster.Quantities;
+import io.kurve.operator.kubernetes.Quantities;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

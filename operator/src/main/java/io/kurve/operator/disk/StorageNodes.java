@@ -3,7 +3,7 @@ package io.kurve.operator.disk;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveDisk;
-import io.kurve.operator.cluster.Reconciliation;
+import io.kurve.operator.reconcile.Reconciliation;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;

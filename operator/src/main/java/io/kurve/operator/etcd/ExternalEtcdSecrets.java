@@ -2,11 +2,11 @@ package io.kurve.operator.etcd;
 
 import io.kurve.operator.api.ExternalEtcd;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.cluster.OperatorContext;
-import io.kurve.operator.cluster.Secrets;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.MetastoreAccess;
 import io.kurve.operator.kubernetes.MetastoreAccess.Credential;
+import io.kurve.operator.reconcile.OperatorContext;
+import io.kurve.operator.reconcile.Secrets;
 import java.util.Map;
 import java.util.Optional;
 

@@ -6,7 +6,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.failure.KurveException;
 import io.kurve.operator.api.FailoverSpec;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.cluster.Engine;
+import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Statuses;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.StorageHandle;
 import io.kurve.operator.api.FailoverSpec;
 import io.kurve.operator.api.KurveCluster;
-import io.kurve.operator.cluster.Engine;
+import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import java.util.HashMap;

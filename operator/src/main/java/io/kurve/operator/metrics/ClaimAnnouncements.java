@@ -10,7 +10,7 @@ import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.KurveSchedule;
 import io.kurve.operator.api.KurveSchedule.ClaimStatus;
 import io.kurve.operator.cluster.Clusters;
-import io.kurve.operator.cluster.Engine;
+import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.metrics.Inventory.Binding;
 import java.util.ArrayList;

@@ -12,12 +12,12 @@ import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.PoolSpec;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.cluster.Answer;
-import io.kurve.operator.cluster.Engine;
-import io.kurve.operator.cluster.Reconciliation;
 import io.kurve.operator.disk.Disks;
+import io.kurve.operator.engine.Answer;
+import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.reconcile.Reconciliation;
 import io.kurve.operator.rollout.Formats;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +34,6 @@ import java.util.concurrent.CompletionStage;
  * Like {@link Formats}, this class uses only reasons that the last release can read.
  */
 public final class PoolSetup {
-  public static final String CONDITION = "PoolsReady";
 
   private final ClusterSpec spec;
   private final Pools mds;

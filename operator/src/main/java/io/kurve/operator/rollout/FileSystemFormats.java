@@ -3,15 +3,14 @@ package io.kurve.operator.rollout;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.operator.api.FileSystemsSpec;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.cluster.Answer;
-import io.kurve.operator.cluster.Reconciliation;
+import io.kurve.operator.engine.Answer;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.reconcile.Reconciliation;
 import java.util.List;
 import java.util.Optional;
 
 /** Raises shared file systems to {@code spec.fileSystems.formatVersion}, after a rollout. */
 public final class FileSystemFormats {
-  public static final String CONDITION = "FileSystemsUpToDate";
 
   /** So that a pass over many file systems stays short. */
   private static final int MAX_UPGRADES_PER_PASS = 64;

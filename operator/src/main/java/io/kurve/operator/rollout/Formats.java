@@ -2,12 +2,13 @@ package io.kurve.operator.rollout;
 
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.FormatUpgrade;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.cluster.Answer;
-import io.kurve.operator.cluster.Engine;
-import io.kurve.operator.cluster.Reconciliation;
-import io.kurve.operator.cluster.Report;
+import io.kurve.operator.engine.Answer;
+import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.reconcile.Reconciliation;
+import io.kurve.operator.reconcile.Report;
 import java.util.Optional;
 
 /**
@@ -18,7 +19,6 @@ import java.util.Optional;
  * that it knows, and leaves {@code status.formatVersion} out for format 1.
  */
 public final class Formats {
-  public static final String CONDITION = "FormatUpToDate";
 
   private Formats() {}
 
@@ -69,7 +69,7 @@ public final class Formats {
               Reason.Refused,
               "the cluster has format %d, which can't be lowered to %d — remove spec.formatVersion"
                   .formatted(version, wanted));
-      report.find(CONDITION, refused);
+      report.find(ClusterConditions.FORMAT_UP_TO_DATE, refused);
       return rollout.holds() ? refused : rollout;
     }
     if (!rollout.holds()) {
@@ -97,7 +97,7 @@ public final class Formats {
   private static void show(Report report, int version) {
     report.formatVersion = version == ClusterFormat.FIRST ? null : version;
     report.find(
-        CONDITION,
+        ClusterConditions.FORMAT_UP_TO_DATE,
         version >= ClusterFormat.NEWEST
             ? Finding.good(describe(version))
             : Finding.not(Reason.NotSelected, describe(version)));
@@ -106,7 +106,7 @@ public final class Formats {
   /** Scripts ask for a format and wait for the condition, even if a newer format exists. */
   private static void showReached(Report report, int version) {
     report.formatVersion = version;
-    report.find(CONDITION, Finding.good(describe(version)));
+    report.find(ClusterConditions.FORMAT_UP_TO_DATE, Finding.good(describe(version)));
   }
 
   private static String describe(int version) {
@@ -130,7 +130,7 @@ public final class Formats {
         Finding.not(
             Reason.RollWaits,
             "the upgrade from format %d to %d is waiting: %s".formatted(version, wanted, cause));
-    report.find(CONDITION, finding);
+    report.find(ClusterConditions.FORMAT_UP_TO_DATE, finding);
     return finding;
   }
 }

@@ -12,12 +12,12 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.api.TlsSpec;
 import io.kurve.operator.api.TlsStep;
 import io.kurve.operator.api.TlsSummary;
-import io.kurve.operator.cluster.OperatorContext;
-import io.kurve.operator.cluster.Reconciliation;
-import io.kurve.operator.cluster.Secrets;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.reconcile.OperatorContext;
+import io.kurve.operator.reconcile.Reconciliation;
+import io.kurve.operator.reconcile.Secrets;
 import io.kurve.operator.tls.TlsPlan.Delivery;
 import io.kurve.operator.tls.TlsPlanner.Life;
 import io.kurve.operator.tls.TlsRecord.OwnAuthority;
@@ -42,7 +42,6 @@ import org.jspecify.annotations.Nullable;
  * records the next step, which the next reconciliation publishes.
  */
 public final class ClusterTls {
-  public static final String CONDITION = "TlsUpToDate";
 
   private final OperatorContext context;
   private final KurveCluster cluster;

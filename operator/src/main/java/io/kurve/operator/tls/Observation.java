@@ -2,7 +2,7 @@ package io.kurve.operator.tls;
 
 import io.kurve.core.security.CertificateRole;
 import io.kurve.core.security.TlsStatus;
-import io.kurve.operator.cluster.Answer;
+import io.kurve.operator.engine.Answer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

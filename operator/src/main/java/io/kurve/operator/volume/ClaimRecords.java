@@ -6,10 +6,11 @@ import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.Provisioning;
 import io.kurve.core.metadata.SavedClaim;
 import io.kurve.core.unit.Count;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.cluster.Reconciliation;
-import io.kurve.operator.cluster.Report;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.reconcile.Reconciliation;
+import io.kurve.operator.reconcile.Report;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,8 +35,6 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public final class ClaimRecords {
-  public static final String SAVED = "ClaimsSaved";
-  private static final String RESTORED = "ClaimsRestored";
   private static final Logger LOG = LoggerFactory.getLogger(ClaimRecords.class);
   private static final Duration MIN_PAUSE = Duration.ofSeconds(10);
   private static final Duration PAUSE_PER_RECORD = Duration.ofMillis(10);
@@ -98,8 +97,8 @@ public final class ClaimRecords {
       failingSince = null;
       lastStamp = stamp;
       next = now.plus(MIN_PAUSE).plus(PAUSE_PER_RECORD.multipliedBy(plan.records().size()));
-      report.find(RESTORED, plan.restored());
-      report.find(SAVED, plan.saved());
+      report.find(ClusterConditions.CLAIMS_RESTORED, plan.restored());
+      report.find(ClusterConditions.CLAIMS_SAVED, plan.saved());
       return true;
     } catch (KurveException e) {
       reportFailure(reconciliation, report, e.oneLine());
@@ -121,7 +120,7 @@ public final class ClaimRecords {
     }
     if (now.isAfter(failingSince.plus(MAX_UNREPORTED_FAILURE))) {
       report.find(
-          SAVED,
+          ClusterConditions.CLAIMS_SAVED,
           Finding.not(
               Reason.MetadataCopyFailed,
               "claims are neither saved to the metadata nor restored from it: " + cause));

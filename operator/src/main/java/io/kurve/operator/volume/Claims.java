@@ -3,10 +3,10 @@ package io.kurve.operator.volume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.operator.api.KurveVolume;
-import io.kurve.operator.cluster.OperatorContext;
 import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.reconcile.OperatorContext;
 import java.util.Optional;
 
 /** A volume's claim: that of the PersistentVolume with the volume's name. */

@@ -4,10 +4,10 @@ import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.cluster.OperatorContext;
-import io.kurve.operator.cluster.Quantities;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.kubernetes.Quantities;
+import io.kurve.operator.reconcile.OperatorContext;
 import java.util.Optional;
 
 /**

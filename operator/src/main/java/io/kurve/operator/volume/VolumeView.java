@@ -12,11 +12,12 @@ import io.kurve.core.metadata.SpaceUsage;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.core.security.MasterKeyName;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.cluster.Metaservers;
-import io.kurve.operator.cluster.Quantities;
+import io.kurve.operator.engine.FileSystemReports;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.kubernetes.Quantities;
 import java.util.List;
 import java.util.Optional;
 
@@ -123,7 +124,7 @@ record VolumeView(
           Finding.not(
               Reason.WaitingForMetaserver,
               "no metaserver serves the file system, so calls wait — see the condition "
-                  + Metaservers.CONDITION
+                  + ClusterConditions.METASERVERS_READY
                   + " of its KurveCluster"));
     }
     return report.sessions().stream()

@@ -16,6 +16,7 @@ import io.fabric8.kubernetes.api.model.storage.VolumeAttachment;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
@@ -185,7 +186,7 @@ class ClustersApiTest extends WorldFixture {
     world.disksOf(1).set(0, FakeEngine.disk(world.serial(1), Optional.empty(), Optional.empty()));
     world.reconciliation();
     assertThat(reason(world.disk(1, world.serial(1)))).isEqualTo(Reason.WrongContent);
-    assertThat(world.condition(Report.HEALTHY).message()).contains("it is empty");
+    assertThat(world.condition(ClusterConditions.HEALTHY).message()).contains("it is empty");
 
     world.broken = _ -> true;
     Stream.of(PodRole.ETCD, PodRole.MDS)
@@ -399,7 +400,7 @@ class ClustersApiTest extends WorldFixture {
     world.admin.resource(world.cluster()).delete();
 
     assertThat(world.reconciliation()).isFalse();
-    assertThat(world.condition(Report.DELETION_BLOCKED).message()).contains(world.name);
+    assertThat(world.condition(ClusterConditions.DELETION_BLOCKED).message()).contains(world.name);
     assertThat(sets()).hasSize(3);
 
     phase.accept("Available");

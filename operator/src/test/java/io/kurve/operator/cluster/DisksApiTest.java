@@ -14,6 +14,7 @@ import io.kurve.core.metadata.DiskAgent.Kind;
 import io.kurve.core.metadata.DiskAgent.Names;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
@@ -134,7 +135,8 @@ class DisksApiTest extends WorldFixture {
       world.reconciliation();
       world.kubernetesActs();
     }
-    assertThat(world.condition(Report.DISKS_FOUND).reason()).isEqualTo(Reason.NoSuchDisk);
+    assertThat(world.condition(ClusterConditions.DISKS_FOUND).reason())
+        .isEqualTo(Reason.NoSuchDisk);
     assertThat(world.cluster().getStatus().message()).contains("my-empty-disk");
 
     world.patch(

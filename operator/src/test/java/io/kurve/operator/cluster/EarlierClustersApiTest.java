@@ -11,10 +11,10 @@ import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.DiskAgent.FoundStore;
 import io.kurve.core.metadata.SavedClaim;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.kubernetes.PodRole;
-import io.kurve.operator.volume.ClaimRecords;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +40,8 @@ class EarlierClustersApiTest extends WorldFixture {
     world.passes(1);
     world.later = StoreWatch.LENGTH;
     world.passes(2);
-    assertThat(world.condition(DiskRecoverySteps.CONDITION).message()).contains("still writing");
+    assertThat(world.condition(ClusterConditions.RECOVERED_FROM_DISKS).message())
+        .contains("still writing");
     assertThat(world.pods(PodRole.MDS)).isEmpty();
 
     order("null");
@@ -94,7 +95,7 @@ class EarlierClustersApiTest extends WorldFixture {
     assertThat(world.cluster().getStatus().message()).endsWith("recover-from-disks=" + id);
     order("'" + id + "'");
     world.passes(4);
-    assertThat(world.condition(DiskRecoverySteps.CONDITION).holds()).isTrue();
+    assertThat(world.condition(ClusterConditions.RECOVERED_FROM_DISKS).holds()).isTrue();
     assertThat(world.secretKeys()).doesNotContain("bootstrap", "etcd-epoch");
     assertThat(volume.require().getSpec())
         .usingRecursiveComparison()
@@ -107,13 +108,13 @@ class EarlierClustersApiTest extends WorldFixture {
     world.engine.refusesClaims = true;
     world.later = Duration.ofSeconds(40);
     world.passes(1);
-    assertThat(world.condition(ClaimRecords.SAVED).holds()).isTrue();
+    assertThat(world.condition(ClusterConditions.CLAIMS_SAVED).holds()).isTrue();
     world.later = Duration.ofMinutes(2);
     world.passes(1);
-    assertThat(world.condition(ClaimRecords.SAVED).message()).contains("etcd is full");
+    assertThat(world.condition(ClusterConditions.CLAIMS_SAVED).message()).contains("etcd is full");
     world.engine.refusesClaims = false;
     world.passes(1);
-    assertThat(world.condition(ClaimRecords.SAVED).holds()).isTrue();
+    assertThat(world.condition(ClusterConditions.CLAIMS_SAVED).holds()).isTrue();
     assertThat(world.engine.claims).isEmpty();
     assertThat(volume.get()).isNull();
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodStatus;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.Reason;
@@ -31,8 +32,10 @@ class EtcdApiTest extends WorldFixture {
     end(1, 5);
     world.reconciliation();
     assertThat(world.condition(Condition.READY).reason()).isNotEqualTo(Reason.AsWanted);
-    assertThat(world.condition(Report.METASTORE).reason()).isEqualTo(Reason.EtcdVolumeNotDurable);
-    assertThat(world.condition(Report.METASTORE).message()).contains("spec.etcd.dataDir");
+    assertThat(world.condition(ClusterConditions.METASTORE_READY).reason())
+        .isEqualTo(Reason.EtcdVolumeNotDurable);
+    assertThat(world.condition(ClusterConditions.METASTORE_READY).message())
+        .contains("spec.etcd.dataDir");
     assertThat(volumes()).noneMatch(PersistentVolume::isMarkedForDeletion);
 
     setDataDir("/data");

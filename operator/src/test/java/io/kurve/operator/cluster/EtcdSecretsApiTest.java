@@ -9,6 +9,8 @@ import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
+import io.kurve.operator.reconcile.ClusterSecret;
+import io.kurve.operator.reconcile.Secrets;
 import io.kurve.pki.CertificateAuthority;
 import java.time.Duration;
 import java.time.Instant;

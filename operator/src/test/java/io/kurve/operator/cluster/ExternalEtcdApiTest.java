@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.Reason;
@@ -33,10 +34,11 @@ class ExternalEtcdApiTest extends WorldFixture {
     secret("login", "username: u, password: p");
     world.kubernetesActs();
     world.reconciliation();
-    assertThat(world.condition(Report.METASTORE).reason()).isEqualTo(Reason.MdsUnreachable);
+    assertThat(world.condition(ClusterConditions.METASTORE_READY).reason())
+        .isEqualTo(Reason.MdsUnreachable);
 
     world.settle();
-    assertThat(world.condition(Report.METASTORE).holds()).isTrue();
+    assertThat(world.condition(ClusterConditions.METASTORE_READY).holds()).isTrue();
     assertThat(world.owned().of(StatefulSet.class, PodRole.ETCD)).isEmpty();
     assertThat(world.owned().of(PersistentVolume.class, PodRole.ETCD)).isEmpty();
     assertThat(world.secretKeys())

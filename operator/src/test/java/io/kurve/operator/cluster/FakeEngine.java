@@ -61,6 +61,7 @@ import io.kurve.core.metadata.VolumeSync;
 import io.kurve.core.object.Bucket;
 import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.security.TlsStatus;
+import io.kurve.operator.engine.Engine;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.lang.reflect.Proxy;
 import java.time.Duration;

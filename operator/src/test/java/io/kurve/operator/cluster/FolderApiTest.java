@@ -10,6 +10,7 @@ import io.kurve.core.metadata.DiskAgent.Names;
 import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.core.metadata.DiskFiles;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
@@ -63,7 +64,8 @@ class FolderApiTest extends WorldFixture {
 
     world.change("{'storage':{'folder':{'path':'/other'}}}");
     world.reconciliation();
-    assertThat(world.condition(Report.DISKS_FOUND).message()).contains("path has changed");
+    assertThat(world.condition(ClusterConditions.DISKS_FOUND).message())
+        .contains("path has changed");
     world.change("{'storage':null}");
     world.passes(2);
 
@@ -83,12 +85,13 @@ class FolderApiTest extends WorldFixture {
 
   @Test
   void theClusterSaysWhyANodeGetsNoFile() {
-    assertThat(world.condition(Report.DISKS_FOUND).message()).contains("0.2.0 or newer");
+    assertThat(world.condition(ClusterConditions.DISKS_FOUND).message()).contains("0.2.0 or newer");
 
     world.plug(1, planned(1, Optional.of(new Obstacle(ObstacleKind.UNREADABLE, "it is tmpfs"))));
     world.passes(2);
 
-    assertThat(world.condition(Report.DISKS_FOUND).message()).contains(world.node(1), "tmpfs");
+    assertThat(world.condition(ClusterConditions.DISKS_FOUND).message())
+        .contains(world.node(1), "tmpfs");
     assertThat(world.engine.orders).isEmpty();
   }
 

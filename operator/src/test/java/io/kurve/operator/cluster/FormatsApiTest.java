@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.ClusterState.Phase;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.PodRole;
-import io.kurve.operator.rollout.FileSystemFormats;
-import io.kurve.operator.rollout.Formats;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,7 +21,7 @@ class FormatsApiTest extends WorldFixture {
     world.engine.format = 1;
     ready();
     assertThat(world.engine.format).isOne();
-    assertThat(world.condition(Formats.CONDITION).message())
+    assertThat(world.condition(ClusterConditions.FORMAT_UP_TO_DATE).message())
         .contains("format 1", "spec.formatVersion");
     assertThat(world.cluster().getStatus().formatVersion())
         .as("a field that the previous operator can't read")
@@ -34,12 +33,13 @@ class FormatsApiTest extends WorldFixture {
       world.kubernetesActs();
     }
     assertThat(world.engine.format).isOne();
-    assertThat(world.condition(Formats.CONDITION).message()).contains("rollout is not complete");
+    assertThat(world.condition(ClusterConditions.FORMAT_UP_TO_DATE).message())
+        .contains("rollout is not complete");
 
     world.settle();
     assertThat(world.engine.format).isEqualTo(4);
     assertThat(world.cluster().getStatus().formatVersion()).isEqualTo(4);
-    assertThat(world.condition(Formats.CONDITION).holds()).isTrue();
+    assertThat(world.condition(ClusterConditions.FORMAT_UP_TO_DATE).holds()).isTrue();
   }
 
   @Test
@@ -64,18 +64,18 @@ class FormatsApiTest extends WorldFixture {
     ready();
     world.engine.serve(3, "old-files", Optional.empty());
     world.settle();
-    assertThat(world.condition(FileSystemFormats.CONDITION).message())
+    assertThat(world.condition(ClusterConditions.FILE_SYSTEMS_UP_TO_DATE).message())
         .contains("old-files", "set spec.fileSystems.formatVersion to 2");
 
     world.change("{'fileSystems':{'formatVersion':2}}");
     world.settle();
-    assertThat(world.condition(FileSystemFormats.CONDITION).message())
+    assertThat(world.condition(ClusterConditions.FILE_SYSTEMS_UP_TO_DATE).message())
         .contains("the cluster's format is too old");
     assertThat(world.engine.fileSystems.values()).map(SharedFileSystem::format).containsExactly(1);
 
     world.change("{'formatVersion':4}");
     world.settle();
-    assertThat(world.condition(FileSystemFormats.CONDITION).holds()).isTrue();
+    assertThat(world.condition(ClusterConditions.FILE_SYSTEMS_UP_TO_DATE).holds()).isTrue();
     assertThat(world.engine.fileSystems.values()).map(SharedFileSystem::format).containsExactly(2);
   }
 
@@ -92,7 +92,8 @@ class FormatsApiTest extends WorldFixture {
 
     world.engine.mdsIsOld = () -> true;
     world.reconciliation();
-    assertThat(world.condition(Formats.CONDITION).reason()).isEqualTo(Reason.RollWaits);
+    assertThat(world.condition(ClusterConditions.FORMAT_UP_TO_DATE).reason())
+        .isEqualTo(Reason.RollWaits);
 
     world.engine.mdsIsOld = () -> false;
     world.change("{'formatVersion':null}");
@@ -119,7 +120,7 @@ class FormatsApiTest extends WorldFixture {
     world.apply("formatVersion: 2,");
     world.settle();
     assertThat(world.cluster().getStatus().formatVersion()).isEqualTo(4);
-    assertThat(world.condition(Formats.CONDITION).holds()).isTrue();
+    assertThat(world.condition(ClusterConditions.FORMAT_UP_TO_DATE).holds()).isTrue();
   }
 
   @Test
@@ -129,7 +130,8 @@ class FormatsApiTest extends WorldFixture {
     world.change("{'formatVersion':2}");
     world.settle();
     assertThat(world.engine.format).isEqualTo(2);
-    assertThat(world.condition(Formats.CONDITION).holds()).isTrue();
-    assertThat(world.condition(Formats.CONDITION).message()).contains("format 2", "rate limits");
+    assertThat(world.condition(ClusterConditions.FORMAT_UP_TO_DATE).holds()).isTrue();
+    assertThat(world.condition(ClusterConditions.FORMAT_UP_TO_DATE).message())
+        .contains("format 2", "rate limits");
   }
 }

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.kurve.core.security.MasterKeyName;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.KurveRestore.Phase;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
-import io.kurve.operator.tls.ClusterTls;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +29,7 @@ class MasterKeysApiTest extends RestoreFixture {
   void ruleS7OnlyTheMdsMountsMasterKeysAndAWipeLeavesTheirSecret() {
     world.change(KEYS);
     world.reconciliation();
-    assertThat(world.condition(MasterKeyChecks.CONDITION).reason())
+    assertThat(world.condition(ClusterConditions.MASTER_KEYS_READY).reason())
         .isEqualTo(Reason.MasterKeyUnusable);
     world.create(
         "{apiVersion: v1, kind: Secret, metadata: {name: keys-of-a, namespace: %s}, stringData: {a.1: %s}}"
@@ -131,10 +131,10 @@ class MasterKeysApiTest extends RestoreFixture {
     world.passes(3);
 
     assertThat(world.podUids()).isEqualTo(pods);
-    assertThat(world.condition(MasterKeyChecks.CONDITION).holds()).isFalse();
+    assertThat(world.condition(ClusterConditions.MASTER_KEYS_READY).holds()).isFalse();
     assertThat(world.cluster().getStatus().message())
         .contains("master key default is not in spec.masterKeys");
-    assertThat(world.condition(ClusterTls.CONDITION).message())
+    assertThat(world.condition(ClusterConditions.TLS_UP_TO_DATE).message())
         .isEqualTo("all connections use TLS");
 
     world.engine.hasEncryptedVolumes = false;

@@ -12,6 +12,7 @@ import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.Mesh;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.reconcile.ClusterSecret;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;

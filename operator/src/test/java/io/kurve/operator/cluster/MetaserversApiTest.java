@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.apps.DaemonSet;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.PodRole;
@@ -30,7 +31,7 @@ class MetaserversApiTest extends WorldFixture {
     BooleanSupplier mdsRuns = world.engine.mdsRuns;
     world.engine.mdsRuns = () -> false;
     world.reconciliation();
-    assertThat(world.condition(Metaservers.CONDITION).holds())
+    assertThat(world.condition(ClusterConditions.METASERVERS_READY).holds())
         .as("also while the MDS is down")
         .isTrue();
     world.engine.mdsRuns = mdsRuns;
@@ -67,7 +68,8 @@ class MetaserversApiTest extends WorldFixture {
     world.engine.mdsIsOld = () -> images(PodRole.MDS).contains("kurve:old");
     world.apply(SMALL + "image: 'kurve:old', fileSystems: {metaservers: 2},");
     world.settle();
-    assertThat(world.condition(Metaservers.CONDITION).reason()).isEqualTo(Reason.ImageTooOld);
+    assertThat(world.condition(ClusterConditions.METASERVERS_READY).reason())
+        .isEqualTo(Reason.ImageTooOld);
     assertThat(world.owned().all(Deployment.class)).isEmpty();
 
     changeImage("kurve:1", () -> !images(PodRole.METASERVER).isEmpty());
@@ -99,15 +101,18 @@ class MetaserversApiTest extends WorldFixture {
     world.reconciliation();
     world.kubernetesActs();
     world.reconciliation();
-    assertThat(world.condition(Report.UP_TO_DATE).message())
+    assertThat(world.condition(ClusterConditions.UP_TO_DATE).message())
         .contains("metaservers", "its final log line");
-    assertThat(world.condition(Metaservers.CONDITION).holds()).as("the old one serves").isTrue();
+    assertThat(world.condition(ClusterConditions.METASERVERS_READY).holds())
+        .as("the old one serves")
+        .isTrue();
 
     world.engine.serve(
         7, world.name, Optional.empty(), new SharedFileSystem.Session(1, "a", Duration.ZERO));
     world.admin.resource(world.cluster()).delete();
     world.reconciliation();
-    assertThat(world.condition(Report.DELETION_BLOCKED).message()).contains("is mounted on a");
+    assertThat(world.condition(ClusterConditions.DELETION_BLOCKED).message())
+        .contains("is mounted on a");
 
     world.engine.fileSystems.clear();
     for (int i = 0; i < 3; i++) {

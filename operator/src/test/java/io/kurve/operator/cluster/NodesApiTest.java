@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.PodRole;
@@ -108,7 +109,8 @@ class NodesApiTest extends WorldFixture {
     String first = world.pods(PodRole.MDS).getFirst().getMetadata().getUid();
     world.change("{'etcd':{'members':3},'mds':{'replicas':3},'pool':{'replicas':3}}");
     world.passes(4);
-    assertThat(world.condition(Report.UP_TO_DATE).reason()).isEqualTo(Reason.TooFewNodes);
+    assertThat(world.condition(ClusterConditions.UP_TO_DATE).reason())
+        .isEqualTo(Reason.TooFewNodes);
     assertThat(world.podUids()).doesNotContain(first);
 
     world.broken = pod -> pod.endsWith("etcd-1");

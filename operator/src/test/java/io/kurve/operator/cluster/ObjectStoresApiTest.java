@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kurve.core.object.Bucket;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.reconcile.Secrets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +45,7 @@ class ObjectStoresApiTest extends WorldFixture {
     world.later = Duration.ofHours(1);
     world.engine.serve(7, world.name, Optional.of(Bucket.parse("http://s3/b")));
     world.reconciliation();
-    assertThat(world.condition(ObjectStores.CONDITION).reason())
+    assertThat(world.condition(ClusterConditions.OBJECT_STORES_READY).reason())
         .isEqualTo(Reason.ObjectStoreRemoved);
     world.engine.fileSystems.clear();
     world.engine.mdsRuns = () -> false;

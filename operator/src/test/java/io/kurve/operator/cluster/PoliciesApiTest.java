@@ -6,6 +6,7 @@ import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.RebuildLimits;
 import io.kurve.core.metadata.ScrubPolicy;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.ClusterState.Phase;
 import io.kurve.operator.api.Condition;
 import java.time.Duration;
@@ -73,14 +74,14 @@ class PoliciesApiTest extends WorldFixture {
     assertThat(world.engine.orders).isEmpty();
     assertThat(world.podUids()).isEqualTo(before);
     assertThat(world.cluster().getStatus().phase()).isEqualTo(Phase.Ready);
-    assertThat(world.condition(Report.SCRUB_CLEAN).holds()).isTrue();
+    assertThat(world.condition(ClusterConditions.SCRUB_CLEAN).holds()).isTrue();
 
     world.engine.scrubProblems =
         List.of(
             new ClusterInspection.Reason("BLOCKS_LOST", "cs-3", "a block is lost", "restore it"));
     world.reconciliation();
-    assertThat(world.condition(Report.SCRUB_CLEAN).holds()).isFalse();
-    assertThat(world.condition(Report.SCRUB_CLEAN).message())
+    assertThat(world.condition(ClusterConditions.SCRUB_CLEAN).holds()).isFalse();
+    assertThat(world.condition(ClusterConditions.SCRUB_CLEAN).message())
         .startsWith("BLOCKS_LOST")
         .contains("DISK_ERASED");
   }

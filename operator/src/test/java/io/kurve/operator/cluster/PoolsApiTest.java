@@ -10,6 +10,7 @@ import io.kurve.core.id.StoreId;
 import io.kurve.core.metadata.DiskLabels;
 import io.kurve.core.metadata.FailureDomain;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.ClusterState;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveDisk;
@@ -19,7 +20,6 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.disk.Disks;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
-import io.kurve.operator.pool.PoolSetup;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -38,8 +38,10 @@ class PoolsApiTest extends WorldFixture {
     world.dying = true;
     world.change(HDD);
     world.passes(1);
-    assertThat(world.condition(PoolSetup.CONDITION).message()).contains("0 of the 3 servers");
-    assertThat(world.condition(Report.DISKS_FOUND).message()).contains("the devices of pool hdd");
+    assertThat(world.condition(ClusterConditions.POOLS_READY).message())
+        .contains("0 of the 3 servers");
+    assertThat(world.condition(ClusterConditions.DISKS_FOUND).message())
+        .contains("the devices of pool hdd");
     String own = world.name + "-own";
     world.create(
         "{apiVersion: kurve.io/v1alpha1, kind: KurveVolume, metadata: {name: %s}, spec: {pool: %s.hdd, size: 32Mi}}"
@@ -100,7 +102,7 @@ class PoolsApiTest extends WorldFixture {
     world.change("{'pools':null}");
     world.admin.resource(world.disk(1, "h1")).delete();
     world.passes(3);
-    assertThat(world.condition(PoolSetup.CONDITION).message())
+    assertThat(world.condition(ClusterConditions.POOLS_READY).message())
         .contains("can't be removed: it has disks");
     assertThat(NODES).map(node -> claim(node, "h" + node).pool()).containsOnly("hdd");
     assertThat(world.disk(2, "h2").getStatus().conditions().getFirst().message())
@@ -112,7 +114,8 @@ class PoolsApiTest extends WorldFixture {
     world.passes(1);
     assertThat(world.engine.pools).containsOnlyKeys("default");
     assertThat(hdd()).isNull();
-    assertThat(world.condition(PoolSetup.CONDITION).message()).contains("kubectl delete kurvedisk");
+    assertThat(world.condition(ClusterConditions.POOLS_READY).message())
+        .contains("kubectl delete kurvedisk");
   }
 
   @Test
@@ -152,7 +155,7 @@ class PoolsApiTest extends WorldFixture {
     world.change("{'zones':{}}");
     world.plug(3, FakeEngine.disk("new", Optional.empty(), Optional.empty()));
     world.passes(10);
-    assertThat(world.condition(PoolSetup.CONDITION).message())
+    assertThat(world.condition(ClusterConditions.POOLS_READY).message())
         .contains(world.node(3), "has no label topology.kubernetes.io/zone");
     assertThat(world.disk(3, "new").getStatus().conditions().getFirst().reason())
         .isEqualTo(Reason.NoFailureDomain);

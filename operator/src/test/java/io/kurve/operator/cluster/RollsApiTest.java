@@ -10,6 +10,7 @@ import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.core.metadata.Maintenance.StopAnswer;
 import io.kurve.core.metadata.Maintenance.StopRefusal;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk.State;
 import io.kurve.operator.kubernetes.Owned;
@@ -39,7 +40,7 @@ class RollsApiTest extends WorldFixture {
           .hasSizeLessThan(2);
       world.kubernetesActs();
     }
-    assertThat(world.condition(Report.UP_TO_DATE).message()).contains("a replica lags");
+    assertThat(world.condition(ClusterConditions.UP_TO_DATE).message()).contains("a replica lags");
     assertThat(world.cluster().getStatus().versions())
         .containsEntry("mds", List.of("kurve:2"))
         .containsEntry("chunkserver", List.of("kurve:1"));
@@ -79,7 +80,7 @@ class RollsApiTest extends WorldFixture {
     world.kubernetesActs();
     world.kubernetesActs();
     world.reconciliation();
-    assertThat(world.condition(Report.UP_TO_DATE).message()).contains("a replica lags");
+    assertThat(world.condition(ClusterConditions.UP_TO_DATE).message()).contains("a replica lags");
 
     world.engine.permit = new StopAnswer.Permitted(Duration.ofMinutes(1));
     world.owned().delete(chunkserversOn(3).getFirst());
@@ -159,7 +160,7 @@ class RollsApiTest extends WorldFixture {
     world.reconciliation();
     world.kubernetesActs();
     world.reconciliation();
-    assertThat(world.condition(Report.UP_TO_DATE).message()).contains("cordoned");
+    assertThat(world.condition(ClusterConditions.UP_TO_DATE).message()).contains("cordoned");
     assertThat(world.owned().all(Pod.class)).allMatch(Pods::isReady);
   }
 
@@ -205,7 +206,8 @@ class RollsApiTest extends WorldFixture {
       world.kubernetesActs();
     }
     assertThat(world.owned().all(Pod.class)).filteredOn(pod -> !Pods.isReady(pod)).hasSize(1);
-    assertThat(world.condition(Report.UP_TO_DATE).message()).contains("its final log line");
+    assertThat(world.condition(ClusterConditions.UP_TO_DATE).message())
+        .contains("its final log line");
     if (!broken.test("keeper")) {
       world.owned().delete(world.pods(PodRole.KEEPER).getFirst());
       world.kubernetesActs();
@@ -242,7 +244,7 @@ class RollsApiTest extends WorldFixture {
     world.reconciliation();
     assertThat(world.cluster().getStatus().versions())
         .containsEntry("chunkserver", List.of("kurve:2"));
-    assertThat(world.condition(Report.UP_TO_DATE).message())
+    assertThat(world.condition(ClusterConditions.UP_TO_DATE).message())
         .contains("volume hosts", "its final log line");
 
     world.broken = _ -> false;
@@ -285,7 +287,8 @@ class RollsApiTest extends WorldFixture {
     world.kubernetesActs();
     world.reconciliation();
 
-    assertThat(world.condition(Report.UP_TO_DATE).message()).contains("PodDisruptionBudget");
+    assertThat(world.condition(ClusterConditions.UP_TO_DATE).message())
+        .contains("PodDisruptionBudget");
     assertThat(world.engine.orders).isEmpty();
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.PodSpec;
 import io.kurve.operator.api.KurveRestore.Phase;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.reconcile.Secrets;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;

@@ -10,13 +10,14 @@ import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.kurve.core.security.TlsFiles;
 import io.kurve.core.security.TlsMode;
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.api.TlsStep;
 import io.kurve.operator.api.TlsSummary;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
-import io.kurve.operator.tls.ClusterTls;
+import io.kurve.operator.reconcile.Secrets;
 import io.kurve.pki.CertificateAuthority;
 import io.kurve.pki.CertificateFacts;
 import io.kurve.protocol.control.ClusterContact;
@@ -43,7 +44,8 @@ class TlsApiTest extends WorldFixture {
     world.settle();
 
     assertThat(step()).isEqualTo(TlsStep.Optional);
-    assertThat(world.condition(ClusterTls.CONDITION).message()).contains("still gives full access");
+    assertThat(world.condition(ClusterConditions.TLS_UP_TO_DATE).message())
+        .contains("still gives full access");
     assertThat(tlsAndKeySecretsOf(PodRole.VOLUME_HOST)).containsOnly("tls-node");
     assertThat(tlsAndKeySecretsOf(PodRole.DISK_AGENT)).containsOnly("tls-disk-agent");
     assertThat(tlsAndKeySecretsOf(PodRole.KEEPER)).isEmpty();
@@ -90,7 +92,8 @@ class TlsApiTest extends WorldFixture {
     world.engine.hasEncryptedVolumes = true;
     world.change("{'tls':{'mode':'Disabled'}}");
     world.passes(1);
-    assertThat(world.condition(ClusterTls.CONDITION).reason()).isEqualTo(Reason.Refused);
+    assertThat(world.condition(ClusterConditions.TLS_UP_TO_DATE).reason())
+        .isEqualTo(Reason.Refused);
 
     world.engine.hasEncryptedVolumes = false;
     assertThat(stepsUntilSettled())

@@ -38,6 +38,7 @@ import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
 import io.kurve.operator.kubernetes.Statuses;
+import io.kurve.operator.reconcile.OperatorContext;
 import io.kurve.operator.volume.UserVolumes;
 import io.kurve.testkit.TestCosts;
 import java.time.Duration;

@@ -14,7 +14,7 @@ import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.VolumeAdmin.VolumeUse;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.FailoverSpec;
-import io.kurve.operator.cluster.Engine;
+import io.kurve.operator.engine.Engine;
 import io.kurve.testkit.volume.VolumeFixture;
 import java.lang.reflect.Proxy;
 import java.time.Duration;

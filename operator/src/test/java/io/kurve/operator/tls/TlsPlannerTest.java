@@ -10,7 +10,7 @@ import io.kurve.core.security.TlsStatus;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.api.TlsSpec.Mode;
 import io.kurve.operator.api.TlsStep;
-import io.kurve.operator.cluster.Answer;
+import io.kurve.operator.engine.Answer;
 import io.kurve.operator.tls.TlsPlan.Delivery;
 import io.kurve.operator.tls.TlsPlan.Rotation;
 import io.kurve.operator.tls.TlsPlanner.Decision;

@@ -1,4 +1,4 @@
-package io.kurve.operator.cluster;
+package io.kurve.operator.engine;
 
 import io.kurve.core.metadata.ClusterInspection;
 import io.kurve.core.metadata.DiskAgent;

@@ -1,4 +1,4 @@
-package io.kurve.operator.cluster;
+package io.kurve.operator.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Quantity;
 import java.math.BigDecimal;

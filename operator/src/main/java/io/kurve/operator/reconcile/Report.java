@@ -1,5 +1,6 @@
-package io.kurve.operator.cluster;
+package io.kurve.operator.reconcile;
 
+import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.ClusterState;
 import io.kurve.operator.api.ClusterState.Phase;
 import io.kurve.operator.api.Condition;
@@ -8,9 +9,6 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.api.TlsSummary;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Statuses;
-import io.kurve.operator.pool.PoolSetup;
-import io.kurve.operator.tls.ClusterTls;
-import io.kurve.operator.volume.ClaimRecords;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,35 +23,28 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Report {
 
-  static final String METASTORE = "MetastoreReady";
-  static final String HEALTHY = "Healthy";
-  static final String DISKS_FOUND = "DisksFound";
-  static final String SCRUB_CLEAN = "ScrubClean";
-  static final String UP_TO_DATE = "UpToDate";
-  static final String DELETION_BLOCKED = "DeletionBlocked";
-
   private final Statuses statuses;
   private final KurveCluster cluster;
   private final ClusterState before;
   private final Map<String, Finding> findings = new TreeMap<>();
 
-  @Nullable String clusterId;
+  public @Nullable String clusterId;
 
   /** Unlike the other fields, each pass finds these anew. */
-  @Nullable List<String> foundClusters;
+  public @Nullable List<String> foundClusters;
 
   public @Nullable Integer formatVersion;
-  @Nullable String capacity;
-  @Nullable String used;
-  @Nullable String free;
-  @Nullable List<ClusterState.PoolState> pools;
-  @Nullable List<String> managedSettings;
-  @Nullable String stopping;
-  @Nullable TlsSummary tls;
-  Map<String, List<String>> versions;
-  List<String> problems;
+  public @Nullable String capacity;
+  public @Nullable String used;
+  public @Nullable String free;
+  public @Nullable List<ClusterState.PoolState> pools;
+  public @Nullable List<String> managedSettings;
+  public @Nullable String stopping;
+  public @Nullable TlsSummary tls;
+  public Map<String, List<String>> versions;
+  public List<String> problems;
 
-  Report(Statuses statuses, KurveCluster cluster) {
+  public Report(Statuses statuses, KurveCluster cluster) {
     this.statuses = statuses;
     this.cluster = cluster;
     this.before =
@@ -93,24 +84,24 @@ public final class Report {
   }
 
   /** Call this last: a cluster that lacks a pod is never healthy. */
-  void findPods(Finding pods) {
-    find(PodChecks.CONDITION, pods);
+  public void findPods(Finding pods) {
+    find(ClusterConditions.PODS_READY, pods);
     if (!pods.holds()) {
-      addProblem(HEALTHY, pods);
+      addProblem(ClusterConditions.HEALTHY, pods);
     }
   }
 
   /** A problem that this pass has found earlier stays in the condition. */
-  void addProblem(String type, Finding problem) {
+  public void addProblem(String type, Finding problem) {
     findings.merge(type, problem, (earlier, _) -> earlier.holds() ? problem : earlier);
   }
 
   /** Whether an earlier pass has written the condition. */
-  boolean had(String type) {
+  public boolean had(String type) {
     return earlierReason(type).isPresent();
   }
 
-  Optional<Reason> earlierReason(String type) {
+  public Optional<Reason> earlierReason(String type) {
     return before.conditions().stream()
         .filter(one -> one.type().equals(type))
         .map(Condition::reason)
@@ -118,14 +109,15 @@ public final class Report {
   }
 
   /** Returns whether nothing is wrong or under way. */
-  boolean write() {
+  public boolean write() {
     statuses.write(cluster, ClusterState::conditions, findings, this::state);
     return cluster.getStatus().phase() == Phase.Ready;
   }
 
   private static boolean isUpdate(Condition condition) {
-    return condition.type().equals(UP_TO_DATE)
-        || (condition.type().equals(ClusterTls.CONDITION) && !condition.reason().warns());
+    return condition.type().equals(ClusterConditions.UP_TO_DATE)
+        || (condition.type().equals(ClusterConditions.TLS_UP_TO_DATE)
+            && !condition.reason().warns());
   }
 
   private ClusterState state(List<Condition> conditions) {
@@ -133,24 +125,24 @@ public final class Report {
         conditions.stream().collect(Collectors.toMap(Condition::type, one -> one));
     Optional<Condition> first =
         Stream.of(
-                DELETION_BLOCKED,
-                MeshChecks.CONDITION,
-                PodChecks.CONDITION,
+                ClusterConditions.DELETION_BLOCKED,
+                ClusterConditions.MESH_MATCHES,
+                ClusterConditions.PODS_READY,
                 Condition.READY,
-                UP_TO_DATE,
-                HEALTHY,
-                PoolSetup.CONDITION,
-                Policies.CONDITION,
-                MasterKeyChecks.CONDITION,
-                ObjectStores.CONDITION,
-                ClaimRecords.SAVED,
-                ClusterTls.CONDITION)
+                ClusterConditions.UP_TO_DATE,
+                ClusterConditions.HEALTHY,
+                ClusterConditions.POOLS_READY,
+                ClusterConditions.POLICY_APPLIED,
+                ClusterConditions.MASTER_KEYS_READY,
+                ClusterConditions.OBJECT_STORES_READY,
+                ClusterConditions.CLAIMS_SAVED,
+                ClusterConditions.TLS_UP_TO_DATE)
             .flatMap(type -> Stream.ofNullable(byType.get(type)))
             .filter(one -> one.reason() != Reason.AsWanted)
             // A refused pod causes the other problems. A pod that is not ready is usually their
             // effect.
             .filter(one ->
-                !one.type().equals(PodChecks.CONDITION)
+                !one.type().equals(ClusterConditions.PODS_READY)
                     || (one.reason() == Reason.Refused && findings.containsKey(one.type())))
             .findFirst();
     Phase phase;

@@ -1,4 +1,4 @@
-package io.kurve.operator.cluster;
+package io.kurve.operator.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

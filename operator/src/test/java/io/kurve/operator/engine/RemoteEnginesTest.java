@@ -1,4 +1,4 @@
-package io.kurve.operator.cluster;
+package io.kurve.operator.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

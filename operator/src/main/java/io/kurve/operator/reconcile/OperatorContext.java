@@ -1,7 +1,8 @@
-package io.kurve.operator.cluster;
+package io.kurve.operator.reconcile;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.operator.api.Mesh;
+import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.Statuses;
 import io.kurve.protocol.control.ClusterContact;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package io.kurve.operator.volume;
+package io.kurve.operator.engine;
 
 import io.kurve.core.metadata.ClusterInspection.ClusterStatus;
 import io.kurve.core.metadata.SharedFileSystem;

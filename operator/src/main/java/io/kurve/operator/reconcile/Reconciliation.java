@@ -1,4 +1,4 @@
-package io.kurve.operator.cluster;
+package io.kurve.operator.reconcile;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Node;
@@ -14,7 +14,9 @@ import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.disk.DiskVolumes;
 import io.kurve.operator.disk.Sightings;
+import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.kubernetes.Nodes;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
@@ -42,7 +44,7 @@ public record Reconciliation(
   private static final Set<String> REMOVAL_TAINTS =
       Set.of("karpenter.sh/disrupted", "ToBeDeletedByClusterAutoscaler");
 
-  Reconciliation on(OnlyNode state) {
+  public Reconciliation on(OnlyNode state) {
     return new Reconciliation(context, cluster, id, owned, manifests, engine, state);
   }
 
@@ -65,7 +67,7 @@ public record Reconciliation(
   }
 
   /** The image that a manifest gives its pods, after the user's patches. */
-  String image(ObjectNode workload) {
+  public String image(ObjectNode workload) {
     return Pods.image(
         client()
             .getKubernetesSerialization()

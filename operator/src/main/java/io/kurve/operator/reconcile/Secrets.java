@@ -1,4 +1,4 @@
-package io.kurve.operator.cluster;
+package io.kurve.operator.reconcile;
 
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Secret;

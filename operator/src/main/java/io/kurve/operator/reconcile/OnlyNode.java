@@ -1,4 +1,4 @@
-package io.kurve.operator.cluster;
+package io.kurve.operator.reconcile;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Node;
@@ -36,7 +36,7 @@ public enum OnlyNode {
   private static final String STAGED = "kubernetes.io/csi/" + VolumeHandle.CSI_DRIVER + "^";
   private static final long NODES_PER_PAGE = 5;
 
-  static OnlyNode find(KubernetesClient client, ClusterSpec spec) {
+  public static OnlyNode find(KubernetesClient client, ClusterSpec spec) {
     return of(
         Pages.stream(client.nodes(), NODES_PER_PAGE)
             .filter(node ->
@@ -83,7 +83,7 @@ public enum OnlyNode {
    * Opens the budgets before any call to a server can fail, and holds the operator until all
    * clusters have done so.
    */
-  void applyBudgets(Reconciliation reconciliation) {
+  public void applyBudgets(Reconciliation reconciliation) {
     Owned owned = reconciliation.owned();
     if (this == RELEASED) {
       Stream.of(PodRole.values())

@@ -1,4 +1,4 @@
-package io.kurve.operator.cluster;
+package io.kurve.operator.reconcile;
 
 import io.fabric8.kubernetes.api.model.Secret;
 import io.kurve.core.id.ClusterId;
@@ -34,7 +34,7 @@ import java.util.stream.Collectors;
  *   an MDS of that id has answered ──one update──> id, keys            only now disks are taken
  * </pre>
  *
- * Nothing puts the order back, except that {@link DiskRecoverySteps} lets etcd begin anew. Pods
+ * Nothing puts the order back, except that {@code DiskRecoverySteps} lets etcd begin anew. Pods
  * read it at each start: without it an empty etcd stays empty, and an MDS makes no cluster. The
  * Secret outlives a cluster whose data is retained.
  */
@@ -49,15 +49,15 @@ public record ClusterSecret(Secret secret) {
   private static final String RESTORED_CLAIMS = "restored-claims";
   private static final String ETCD_VERSION = "etcd-version";
   private static final String NEWEST_ETCD = "3.6";
-  static final String LAST_RECOVERY = "last-recovery";
-  static final String NEW_ETCD = "new-etcd";
+  public static final String LAST_RECOVERY = "last-recovery";
+  public static final String NEW_ETCD = "new-etcd";
   private static final List<String> ORDER = List.of(NEW_ETCD, "bootstrap");
 
-  static Optional<ClusterSecret> find(OperatorContext context, String cluster) {
+  public static Optional<ClusterSecret> find(OperatorContext context, String cluster) {
     return Secrets.find(context, Manifests.secretName(cluster)).map(ClusterSecret::new);
   }
 
-  static ClusterSecret create(OperatorContext context, KurveCluster cluster) {
+  public static ClusterSecret create(OperatorContext context, KurveCluster cluster) {
     ClusterSpec spec = cluster.getSpec();
     Map<String, String> order = new HashMap<>();
     order.put(
@@ -78,7 +78,7 @@ public record ClusterSecret(Secret secret) {
   }
 
   /** With a new cluster key. */
-  static ClusterSecret create(
+  public static ClusterSecret create(
       OperatorContext context,
       KurveCluster cluster,
       ClusterId id,
@@ -98,7 +98,7 @@ public record ClusterSecret(Secret secret) {
   }
 
   /** The ids of all clusters that have a Secret here, retained clusters included. */
-  static Set<String> allIds(OperatorContext context) {
+  public static Set<String> allIds(OperatorContext context) {
     return Pages.stream(
             context.client().secrets().inNamespace(context.namespace()).withLabel(Owned.CLUSTER))
         .map(found -> new ClusterSecret(found).text(ID))
@@ -109,7 +109,7 @@ public record ClusterSecret(Secret secret) {
    * One update gives a cluster that has never served the id of an earlier cluster, and another
    * order.
    */
-  void adopt(OperatorContext context, ClusterId earlier, Map<String, String> order) {
+  public void adopt(OperatorContext context, ClusterId earlier, Map<String, String> order) {
     Map<String, String> texts = new HashMap<>(order);
     texts.put(FORMER_ID, text(ID));
     texts.put(ID, earlier.toString());
@@ -118,12 +118,12 @@ public record ClusterSecret(Secret secret) {
   }
 
   /** After {@link #adopt}, the status has the former id for one more pass. */
-  boolean belongsTo(String statusId) {
+  public boolean belongsTo(String statusId) {
     return statusId.equals(text(ID)) || statusId.equals(text(FORMER_ID));
   }
 
   /** Whether the spec describes this cluster, perhaps with more members or replicas. */
-  boolean fits(ClusterSpec spec) {
+  public boolean fits(ClusterSpec spec) {
     return shape()
         .equals(shape(spec, etcdMembers(spec), Math.min(replicas(spec), spec.pool().replicas())));
   }
@@ -158,7 +158,7 @@ public record ClusterSecret(Secret secret) {
     put(context, Map.of(SHAPE, shape(spec, etcdMembers(spec) + 1, replicas(spec))));
   }
 
-  void recordReplicas(OperatorContext context, ClusterSpec spec, int reached) {
+  public void recordReplicas(OperatorContext context, ClusterSpec spec, int reached) {
     if (reached > replicas(spec) && reached <= spec.pool().replicas()) {
       put(context, Map.of(SHAPE, shape(spec, etcdMembers(spec), reached)));
     }
@@ -168,15 +168,15 @@ public record ClusterSecret(Secret secret) {
    * Changes with each new Secret and each recovery: Kubernetes may then lack the objects of the
    * claims.
    */
-  String claimStamp() {
+  public String claimStamp() {
     return secret.getMetadata().getUid() + text(LAST_RECOVERY);
   }
 
-  boolean hasRestoredClaims() {
+  public boolean hasRestoredClaims() {
     return ordersBootstrap() || text(RESTORED_CLAIMS).equals(claimStamp());
   }
 
-  void recordRestoredClaims(OperatorContext context) {
+  public void recordRestoredClaims(OperatorContext context) {
     if (!hasRestoredClaims()) {
       put(context, Map.of(RESTORED_CLAIMS, claimStamp()));
     }
@@ -196,16 +196,16 @@ public record ClusterSecret(Secret secret) {
         .formatted(etcd, replicas, spec.failureDomainLabel());
   }
 
-  String shape() {
+  public String shape() {
     return text(SHAPE);
   }
 
-  ClusterId id() {
+  public ClusterId id() {
     return ClusterId.parse(text(ID));
   }
 
   /** With a certificate, the contact does not have the cluster key. */
-  ClusterContact contact(List<HostAndPort> mds, Optional<TlsMaterial> tls) {
+  public ClusterContact contact(List<HostAndPort> mds, Optional<TlsMaterial> tls) {
     return new ClusterContact(id(), tls.isPresent() ? "" : text(KEY), mds, tls);
   }
 
@@ -215,7 +215,7 @@ public record ClusterSecret(Secret secret) {
   }
 
   /** An MDS has served: from now on an empty metadata store is a lost one. */
-  void withdrawOrder(OperatorContext context) {
+  public void withdrawOrder(OperatorContext context) {
     // A new cluster has no claims to restore.
     if (ordersBootstrap()) {
       put(context, Map.of(RESTORED_CLAIMS, claimStamp()));
@@ -234,7 +234,7 @@ public record ClusterSecret(Secret secret) {
     remove(context, List.of(ETCD_CERTIFICATE, ETCD_KEY));
   }
 
-  void put(OperatorContext context, Map<String, String> texts) {
+  public void put(OperatorContext context, Map<String, String> texts) {
     texts.forEach((key, text) ->
         secret
             .getData()
@@ -242,14 +242,14 @@ public record ClusterSecret(Secret secret) {
     secret.setMetadata(context.client().resource(secret).update().getMetadata());
   }
 
-  void remove(OperatorContext context, List<String> keys) {
+  public void remove(OperatorContext context, List<String> keys) {
     if (secret.getData().keySet().removeAll(keys)) {
       secret.setMetadata(context.client().resource(secret).update().getMetadata());
     }
   }
 
   /** Empty if the key is missing. */
-  String text(String key) {
+  public String text(String key) {
     return Secrets.texts(secret).getOrDefault(key, "");
   }
 

@@ -1,4 +1,4 @@
-package io.kurve.operator.cluster;
+package io.kurve.operator.engine;
 
 import io.kurve.core.id.ClusterId;
 import io.kurve.protocol.control.ClusterContact;

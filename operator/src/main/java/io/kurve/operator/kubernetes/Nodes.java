@@ -1,21 +1,20 @@
-package io.kurve.operator.cluster;
+package io.kurve.operator.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.NodeStatus;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.kurve.operator.kubernetes.Pages;
 import java.util.List;
 import java.util.Map;
 
 /** Lists nodes without their bulky parts, so that thousands fit into the operator's heap. */
-final class Nodes {
+public final class Nodes {
   /** With its images and managed fields, a node is many times larger than other objects. */
   private static final long NODES_PER_PAGE = 100;
 
   private Nodes() {}
 
   /** The results are incomplete, and must not be written back. */
-  static List<Node> summaries(KubernetesClient client, Map<String, String> labels) {
+  public static List<Node> summaries(KubernetesClient client, Map<String, String> labels) {
     return Pages.stream(client.nodes().withLabels(labels), NODES_PER_PAGE)
         .map(Nodes::summary)
         .toList();

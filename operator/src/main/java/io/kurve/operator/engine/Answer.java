@@ -1,4 +1,4 @@
-package io.kurve.operator.cluster;
+package io.kurve.operator.engine;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
