@@ -13,6 +13,7 @@ import io.kurve.operator.rollout.Formats;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -28,7 +29,7 @@ record BackupSearch(KubernetesClient client, KurveRestore restore) {
   ObjectNode job(ClusterAccess cluster, Commands commands) {
     KurveRestore.Source source = restore.getSpec().source();
     Optional<String> asOf = Optional.ofNullable(source.asOf());
-    String namespace = RestoreStep.sourceNamespace(restore);
+    String namespace = sourceNamespace(restore);
     Command main = commands.find(mainKind(), namespace, source.claim(), asOf);
     if (mainKind() == BackupKind.RECOVERY_POINT) {
       return cluster.jobs().query(main);
@@ -64,7 +65,7 @@ record BackupSearch(KubernetesClient client, KurveRestore restore) {
         .formatted(
             restore.getSpec().objectStore(),
             mainKind() == BackupKind.RECOVERY_POINT ? "recovery point" : "backup",
-            RestoreStep.sourceNamespace(restore),
+            sourceNamespace(restore),
             source.claim(),
             source.asOf() == null ? "" : " as of " + source.asOf());
   }
@@ -82,5 +83,10 @@ record BackupSearch(KubernetesClient client, KurveRestore restore) {
         .backups()
         .stream()
         .map(backup -> backup.as(kind));
+  }
+
+  static String sourceNamespace(KurveRestore restore) {
+    return Objects.requireNonNullElse(
+        restore.getSpec().source().namespace(), restore.getMetadata().getNamespace());
   }
 }

@@ -17,24 +17,6 @@ import org.jspecify.annotations.Nullable;
 /** The command lines of schedules and restores, for one bucket. */
 record Commands(Bucket bucket, Optional<String> keySecret) {
 
-  /** Labels of a backup. They are stored in buckets, so they never change. */
-  static final String SCHEDULE = "kurve.io/schedule";
-
-  static final String NAMESPACE = "kurve.io/namespace";
-  static final String CLAIM = "kurve.io/claim";
-  static final String STORAGE_CLASS = "kurve.io/storage-class";
-  static final String VOLUME_MODE = "kurve.io/volume-mode";
-  static final String ACCESS_MODES = "kurve.io/access-modes";
-
-  /** The backups of an encrypted volume or file system have this label. */
-  static final String MASTER_KEY = "kurve.io/master-key";
-
-  /** The list of recovery points adds this label. */
-  private static final String FILE_SYSTEM_UUID = "kurve.io/uuid";
-
-  /** Separates the access modes, because a label can't have a comma. */
-  static final String MODE_SEPARATOR = ":";
-
   /**
    * @throws KurveException if the key is missing
    */
@@ -51,14 +33,16 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
             "create",
             snapshot,
             s3(),
-            label(SCHEDULE, schedule),
-            label(NAMESPACE, claim.getMetadata().getNamespace()),
-            label(CLAIM, Owned.name(claim)),
+            label(BackupLabelKeys.SCHEDULE, schedule),
+            label(BackupLabelKeys.NAMESPACE, claim.getMetadata().getNamespace()),
+            label(BackupLabelKeys.CLAIM, Owned.name(claim)),
             label(
-                STORAGE_CLASS,
+                BackupLabelKeys.STORAGE_CLASS,
                 Objects.requireNonNullElse(claim.getSpec().getStorageClassName(), "")),
-            label(VOLUME_MODE, claim.getSpec().getVolumeMode()),
-            label(ACCESS_MODES, String.join(MODE_SEPARATOR, claim.getSpec().getAccessModes())));
+            label(BackupLabelKeys.VOLUME_MODE, claim.getSpec().getVolumeMode()),
+            label(
+                BackupLabelKeys.ACCESS_MODES,
+                String.join(BackupLabelKeys.MODE_SEPARATOR, claim.getSpec().getAccessModes())));
     ClaimManifest.backupLabels(claim).forEach((key, value) -> arguments.add(label(key, value)));
     return new Command(arguments, keySecret);
   }
@@ -75,9 +59,9 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
         "prune",
         ownerOf(snapshot),
         s3(),
-        label(SCHEDULE, schedule),
-        label(NAMESPACE, claim.getMetadata().getNamespace()),
-        label(CLAIM, Owned.name(claim)),
+        label(BackupLabelKeys.SCHEDULE, schedule),
+        label(BackupLabelKeys.NAMESPACE, claim.getMetadata().getNamespace()),
+        label(BackupLabelKeys.CLAIM, Owned.name(claim)),
         "--keep=" + keep);
   }
 
@@ -97,8 +81,8 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
             kind,
             "list",
             s3(),
-            label(NAMESPACE, namespace),
-            label(CLAIM, claim),
+            label(BackupLabelKeys.NAMESPACE, namespace),
+            label(BackupLabelKeys.CLAIM, claim),
             "--newest",
             "--output=json");
     asOf.ifPresent(time -> arguments.add("--as-of=" + time));
@@ -123,7 +107,7 @@ record Commands(Bucket bucket, Optional<String> keySecret) {
               "import",
               ownerOf(backup.name()),
               s3(),
-              "--uuid=" + backup.labels().get(FILE_SYSTEM_UUID),
+              "--uuid=" + backup.labels().get(BackupLabelKeys.FILE_SYSTEM_UUID),
               "--id=" + backup.id(),
               "--as=" + volume,
               "--pool=" + pool),

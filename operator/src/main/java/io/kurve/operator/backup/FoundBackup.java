@@ -54,7 +54,7 @@ record FoundBackup(
 
   /** Whether the volume or file system was encrypted. */
   boolean hadMasterKey() {
-    return labels.containsKey(Commands.MASTER_KEY);
+    return labels.containsKey(BackupLabelKeys.MASTER_KEY);
   }
 
   /** Why it can't be restored with a class that has a masterKey, or with one that has none. */
@@ -117,17 +117,21 @@ record FoundBackup(
 
   /** Empty also for a claim that had no class. */
   Optional<String> storageClass() {
-    return Optional.ofNullable(labels.get(Commands.STORAGE_CLASS)).filter(name -> !name.isEmpty());
+    return Optional.ofNullable(labels.get(BackupLabelKeys.STORAGE_CLASS))
+        .filter(name -> !name.isEmpty());
   }
 
   String volumeMode() {
     return labels.getOrDefault(
-        Commands.VOLUME_MODE, fileSystem == null && !kind().isShared() ? "Block" : "Filesystem");
+        BackupLabelKeys.VOLUME_MODE,
+        fileSystem == null && !kind().isShared() ? "Block" : "Filesystem");
   }
 
   List<String> accessModes() {
     String usual = kind().isShared() ? "ReadWriteMany" : "ReadWriteOnce";
     return List.of(
-        labels.getOrDefault(Commands.ACCESS_MODES, usual).split(Commands.MODE_SEPARATOR));
+        labels
+            .getOrDefault(BackupLabelKeys.ACCESS_MODES, usual)
+            .split(BackupLabelKeys.MODE_SEPARATOR));
   }
 }

@@ -17,7 +17,7 @@ final class Ownership {
   static ObjectNode give(ObjectNode manifest, KurveSchedule schedule) {
     manifest
         .withObject("/metadata/labels")
-        .put(Commands.SCHEDULE, Owned.name(schedule))
+        .put(BackupLabelKeys.SCHEDULE, Owned.name(schedule))
         .put(SCHEDULE_UID, schedule.getMetadata().getUid());
     manifest
         .withArray("/metadata/ownerReferences")

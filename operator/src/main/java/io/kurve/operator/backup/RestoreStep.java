@@ -22,7 +22,6 @@ import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.JobManifests.Command;
 import io.kurve.operator.reconcile.OperatorContext;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -80,11 +79,6 @@ final class RestoreStep {
     this.cluster = cluster;
     this.target = RestoreTarget.of(restore);
     this.jobs = jobs;
-  }
-
-  static String sourceNamespace(KurveRestore restore) {
-    return Objects.requireNonNullElse(
-        restore.getSpec().source().namespace(), restore.getMetadata().getNamespace());
   }
 
   /** The backup, if this step has seen it. */

@@ -39,8 +39,8 @@ record RestoreTarget(String volume, String namespace, String claim) {
     Map<String, String> annotations = job.getMetadata().getAnnotations();
     return new RestoreTarget(
         Owned.label(job, VOLUME),
-        Objects.requireNonNull(annotations.get(Commands.NAMESPACE)),
-        Objects.requireNonNull(annotations.get(Commands.CLAIM)));
+        Objects.requireNonNull(annotations.get(BackupLabelKeys.NAMESPACE)),
+        Objects.requireNonNull(annotations.get(BackupLabelKeys.CLAIM)));
   }
 
   /** The Jobs of all restores. */
@@ -54,8 +54,8 @@ record RestoreTarget(String volume, String namespace, String claim) {
     job.withObject("/metadata").put("name", name);
     job.withObject("/metadata/labels").put(VOLUME, volume);
     job.withObject("/metadata/annotations")
-        .put(Commands.NAMESPACE, namespace)
-        .put(Commands.CLAIM, claim);
+        .put(BackupLabelKeys.NAMESPACE, namespace)
+        .put(BackupLabelKeys.CLAIM, claim);
     return job;
   }
 

@@ -51,7 +51,7 @@ final class RestoredClaim {
     this.backup = backup;
     ClaimManifest stored = ClaimManifest.of(backup);
     this.original =
-        target.namespace().equals(RestoreStep.sourceNamespace(restore))
+        target.namespace().equals(BackupSearch.sourceNamespace(restore))
             ? stored
             : stored.withoutTracking();
     this.keepsName = target.claim().equals(restore.getSpec().source().claim());

@@ -94,7 +94,7 @@ public final class Restores {
   private void advance(KurveRestore restore) {
     String own = restore.getMetadata().getNamespace();
     if (!own.equals(context.namespace())
-        && !(own.equals(RestoreStep.sourceNamespace(restore))
+        && !(own.equals(BackupSearch.sourceNamespace(restore))
             && own.equals(RestoreTarget.of(restore).namespace()))) {
       String message =
           "a restore in namespace %s can't name another namespace — ask an administrator to create it in %s"

@@ -106,7 +106,7 @@ final class ScheduledBackups {
                         verification(claim, commands),
                         commands.prune(kindOf(claim), snapshot, name, object, keep));
             job.withObject("/metadata").put("name", jobName(claim));
-            job.withObject("/metadata/annotations").put(Commands.CLAIM, claim.title());
+            job.withObject("/metadata/annotations").put(BackupLabelKeys.CLAIM, claim.title());
             cluster.owned().apply(Job.class, Ownership.give(job, schedule));
           });
     }
@@ -126,7 +126,7 @@ final class ScheduledBackups {
   void deleteSpentJobs() {
     List<String> wanted = running().stream().map(this::jobName).toList();
     Ownership.jobsOf(schedule, cluster)
-        .filter(job -> job.getMetadata().getAnnotations().containsKey(Commands.CLAIM))
+        .filter(job -> job.getMetadata().getAnnotations().containsKey(BackupLabelKeys.CLAIM))
         .filter(job -> !wanted.contains(Owned.name(job)))
         .toList()
         .forEach(cluster.owned()::delete);

@@ -147,7 +147,7 @@ final class ScheduledSnapshots {
                   handle(snapshot),
                   snapshot.name(),
                   object,
-                  Map.of(Commands.SCHEDULE, Owned.name(schedule))));
+                  Map.of(BackupLabelKeys.SCHEDULE, Owned.name(schedule))));
     } catch (KubernetesClientException e) {
       report.note(
           claim,

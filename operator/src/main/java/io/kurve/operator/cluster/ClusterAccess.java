@@ -10,6 +10,7 @@ import io.kurve.operator.api.ClusterState;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.ObjectStoreSpec;
 import io.kurve.operator.engine.Engine;
+import io.kurve.operator.kubernetes.EncryptionKeyMount;
 import io.kurve.operator.kubernetes.JobManifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.pool.PoolSetup;
@@ -103,10 +104,10 @@ public final class ClusterAccess implements AutoCloseable {
    * @throws KurveException NOT_FOUND if a pod could not mount the key
    */
   public void requireEncryptionKey(String secret) {
-    if (!secret(secret).containsKey(JobManifests.KEY_ITEM)) {
+    if (!secret(secret).containsKey(EncryptionKeyMount.KEY_ITEM)) {
       throw new KurveException(
           ErrorCode.NOT_FOUND,
-          "there is no Secret %s with the key %s".formatted(secret, JobManifests.KEY_ITEM),
+          "there is no Secret %s with the key %s".formatted(secret, EncryptionKeyMount.KEY_ITEM),
           "create it in the namespace " + reconciliation.context().namespace());
     }
   }

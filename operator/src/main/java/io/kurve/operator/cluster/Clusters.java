@@ -253,9 +253,9 @@ public final class Clusters {
     }
     Reconciliation reconciliation =
         reconciliation(cluster, secret.id(), Optional.of(secret), tls)
-            .on(OnlyNode.find(context.client(), cluster.getSpec()));
+            .on(OnlyNodeDrain.find(context.client(), cluster.getSpec()));
     try (Engine _ = reconciliation.engine()) {
-      reconciliation.onlyNode().applyBudgets(reconciliation);
+      OnlyNodeDrain.applyBudgets(reconciliation);
       // A new driver would give empty volumes to claims whose records are not reserved yet (rule
       // 61).
       if (!secret.hasRestoredClaims()

@@ -1,7 +1,6 @@
 package io.kurve.operator.cluster;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
-import io.fabric8.kubernetes.api.model.ObjectReference;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
@@ -12,7 +11,6 @@ import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.batch.v1.CronJob;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
-import io.fabric8.kubernetes.api.model.storage.VolumeAttachment;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
@@ -21,16 +19,14 @@ import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.DiskFiles;
 import io.kurve.core.metadata.SharedFileSystem;
-import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.disk.Disks;
-import io.kurve.operator.disk.Sightings;
 import io.kurve.operator.engine.Answer;
 import io.kurve.operator.etcd.EtcdSecrets;
+import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
@@ -38,14 +34,14 @@ import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.VolumeSnapshots;
 import io.kurve.operator.pool.PoolObjects;
 import io.kurve.operator.reconcile.ClusterSecret;
+import io.kurve.operator.reconcile.DiskOwnership;
+import io.kurve.operator.reconcile.DiskSites;
 import io.kurve.operator.reconcile.Reconciliation;
 import io.kurve.operator.tls.ClusterTls;
 import io.kurve.operator.volume.SavedVolumes;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -54,8 +50,6 @@ import org.jspecify.annotations.Nullable;
  * disks, metadata and key only if it says Wipe.
  */
 public final class Teardown {
-
-  public static final String DRIVER = VolumeHandle.CSI_DRIVER;
 
   private static final List<String> LAST_TO_GO =
       List.of(PodRole.DISK_AGENT.label(), PodRole.CACHE_CLEANER.label());
@@ -75,44 +69,10 @@ public final class Teardown {
     this.owned = reconciliation.owned();
   }
 
-  /**
-   * Those that a claim has, a node has, or the driver has yet to delete; each as "name (claim)".
-   */
-  public static List<String> boundVolumes(KubernetesClient client, Predicate<String> handle) {
-    // Kubernetes detaches a volume seconds after its claim is gone, and that needs the cluster.
-    Set<String> attached =
-        Set.copyOf(
-            Pages.extract(
-                client.resources(VolumeAttachment.class),
-                attachment ->
-                    Optional.ofNullable(
-                        attachment.getSpec().getSource().getPersistentVolumeName())));
-    return Pages.matching(
-            client.persistentVolumes(),
-            volume ->
-                volume.getSpec().getCsi() != null
-                    && DRIVER.equals(volume.getSpec().getCsi().getDriver()))
-        .stream()
-        .filter(volume -> handle.test(volume.getSpec().getCsi().getVolumeHandle()))
-        .filter(volume -> isInUse(volume) || attached.contains(Owned.name(volume)))
-        .map(volume -> {
-          ObjectReference claim = volume.getSpec().getClaimRef();
-          return Owned.name(volume)
-              + (claim == null ? "" : " (" + claim.getNamespace() + "/" + claim.getName() + ")");
-        })
-        .toList();
-  }
-
-  private static boolean isInUse(PersistentVolume volume) {
-    String phase = volume.getStatus().getPhase();
-    return "Bound".equals(phase)
-        || ("Released".equals(phase)
-            && "Delete".equals(volume.getSpec().getPersistentVolumeReclaimPolicy()));
-  }
-
   /** Empty when nothing holds it up. */
   static Optional<Finding> blocked(KubernetesClient client, String clusterId) {
-    List<String> bound = boundVolumes(client, handle -> handle.startsWith(clusterId + ":"));
+    List<String> bound =
+        Bindings.boundVolumes(client, handle -> handle.startsWith(clusterId + ":"));
     return bound.isEmpty()
         ? boundSnapshots(client, ClusterId.parse(clusterId))
         : Optional.of(
@@ -255,9 +215,9 @@ public final class Teardown {
     Map<String, DiskAgent> agents = reconciliation.agents();
     boolean last = Pages.all(reconciliation.client().resources(KurveCluster.class)).size() <= 1;
     for (KurveDisk disk : Pages.all(reconciliation.client().resources(KurveDisk.class))) {
-      Optional<KurveDisk.Claim> claim = Disks.ownClaim(reconciliation, disk);
+      Optional<KurveDisk.Claim> claim = DiskOwnership.ownClaim(reconciliation, disk);
       // A volume claim is deleted instead.
-      if (wipe && claim.isPresent() && !Sightings.isOnClaim(disk)) {
+      if (wipe && claim.isPresent() && !DiskSites.isOnClaim(disk)) {
         Optional<String> why = wipe(agents.get(disk.getSpec().node()), disk, claim.get());
         if (why.isPresent()) {
           return Optional.of(
@@ -268,9 +228,9 @@ public final class Teardown {
         }
       }
       if (claim.isPresent()
-          || Disks.isOfOwnVolume(reconciliation, disk)
+          || DiskOwnership.isOfOwnVolume(reconciliation, disk)
           || DiskFiles.isFileOf(reconciliation.id(), disk.getSpec().identity())
-          || (last && Disks.claim(disk).isEmpty())) {
+          || (last && DiskOwnership.claim(disk).isEmpty())) {
         reconciliation.client().resource(disk).delete();
       }
     }

@@ -11,10 +11,13 @@ import io.kurve.core.metadata.ClusterInspection.DiskInfo;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.kubernetes.Nodes;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
 import io.kurve.operator.kubernetes.Quantities;
+import io.kurve.operator.reconcile.DiskOwnership;
+import io.kurve.operator.reconcile.DiskSites;
 import io.kurve.operator.reconcile.Reconciliation;
 import java.util.List;
 import java.util.Objects;
@@ -44,19 +47,20 @@ public final class Chunkservers {
     // A new one on a cordoned node could not start, and would look like the first step of a drain.
     List<KurveDisk> served =
         disks.stream()
-            .filter(disk -> Disks.claim(disk).filter(KurveDisk.Claim::formatted).isPresent())
+            .filter(
+                disk -> DiskOwnership.claim(disk).filter(KurveDisk.Claim::formatted).isPresent())
             .filter(disk ->
                 sets.contains(reconciliation.manifests().chunkserverName(disk))
-                    || Sightings.isOnClaim(disk)
+                    || DiskSites.isOnClaim(disk)
                     || reconciliation
                         .node(disk.getSpec().node())
-                        .filter(node -> !Reconciliation.isBeingDrained(node))
+                        .filter(node -> !Nodes.isBeingDrained(node))
                         .isPresent())
             .toList();
     served.forEach(disk -> sets.add(reconciliation.manifests().chunkserverName(disk)));
     // First: one more that is ready must not let two go.
     applyBudget(reconciliation, sets.size(), status, registered.orElse(List.of()));
-    served.forEach(disk -> apply(reconciliation, disk, Disks.claim(disk).orElseThrow()));
+    served.forEach(disk -> apply(reconciliation, disk, DiskOwnership.claim(disk).orElseThrow()));
   }
 
   private static void applyBudget(
@@ -94,14 +98,11 @@ public final class Chunkservers {
                     info -> List.of(DiskState.ONLINE, DiskState.UNSTABLE).contains(info.state()));
     return !Pods.isRunning(pod)
         || (missed
-            && reconciliation
-                .node(pod.getSpec().getNodeName())
-                .filter(Reconciliation::isReady)
-                .isEmpty());
+            && reconciliation.node(pod.getSpec().getNodeName()).filter(Nodes::isReady).isEmpty());
   }
 
   private static void apply(Reconciliation reconciliation, KurveDisk disk, KurveDisk.Claim claim) {
-    if (!Sightings.isOnClaim(disk)) {
+    if (!DiskSites.isOnClaim(disk)) {
       String name = reconciliation.manifests().chunkserverName(disk);
       String path = DiskLinks.path(claim.link());
       if (hasMoved(reconciliation.owned(), name, path)) {
@@ -133,7 +134,7 @@ public final class Chunkservers {
       // A disk that was moved has a chunkserver on its new node.
       boolean moved =
           disks.stream()
-              .flatMap(disk -> Disks.claim(disk).stream())
+              .flatMap(disk -> DiskOwnership.claim(disk).stream())
               .anyMatch(
                   claim -> claim.formatted() && StoreId.parse(claim.storeId()).isOrSucceeds(store));
       boolean needed =
@@ -154,9 +155,9 @@ public final class Chunkservers {
   private static boolean isEmptiedAfterDrain(
       Reconciliation reconciliation, KurveDisk disk, List<DiskInfo> registered) {
     return reconciliation.spec().replacesNodes()
-        && !Sightings.isOnClaim(disk)
-        && Disks.claim(disk)
-            .flatMap(claim -> Disks.registration(registered, claim::covers))
+        && !DiskSites.isOnClaim(disk)
+        && DiskOwnership.claim(disk)
+            .flatMap(claim -> DiskOwnership.registration(registered, claim::covers))
             .filter(info -> info.copysets() == 0 && info.state() == DiskState.OFFLINE)
             .isPresent()
         && reconciliation.isCordoned(disk.getSpec().node());

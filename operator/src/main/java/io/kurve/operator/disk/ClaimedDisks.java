@@ -17,6 +17,7 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.disk.Selection.Choice;
 import io.kurve.operator.engine.Answer;
 import io.kurve.operator.kubernetes.Finding;
+import io.kurve.operator.reconcile.DiskSites;
 import io.kurve.operator.reconcile.Reconciliation;
 import java.util.List;
 import java.util.Optional;
@@ -57,7 +58,7 @@ final class ClaimedDisks {
   }
 
   private void format(KurveDisk disk, Claim claim) {
-    DiskAgent agent = survey.agents().get(Sightings.site(disk));
+    DiskAgent agent = survey.agents().get(DiskSites.site(disk));
     if (agent == null) {
       return;
     }
@@ -200,7 +201,7 @@ final class ClaimedDisks {
 
   /** Empty unless the spec now selects the disk for another pool than its own. */
   private String otherPool(KurveDisk disk, Claim claim) {
-    List<FoundDisk> seen = Sightings.isOnClaim(disk) ? List.of() : sightings.of(disk);
+    List<FoundDisk> seen = DiskSites.isOnClaim(disk) ? List.of() : sightings.of(disk);
     return !seen.isEmpty()
             && Selection.choose(
                     reconciliation.spec(), survey.onNode(disk.getSpec().node(), seen.getFirst()))

@@ -8,18 +8,19 @@ import io.kurve.core.metadata.DiskAgent.Obstacle;
 import io.kurve.core.metadata.DiskAgent.ObstacleKind;
 import io.kurve.core.metadata.DiskFiles;
 import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.ClusterConditions;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.Claim;
 import io.kurve.operator.api.KurveDisk.State;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.cluster.Teardown;
 import io.kurve.operator.disk.Selection.Choice;
 import io.kurve.operator.disk.Sharing.Verdict;
 import io.kurve.operator.disk.Sightings.Sighting;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
+import io.kurve.operator.reconcile.DiskSites;
 import io.kurve.operator.reconcile.Reconciliation;
 import java.util.List;
 import java.util.Optional;
@@ -80,7 +81,7 @@ final class DiskOffers {
   }
 
   private void take(KurveDisk disk, FoundDisk now, String domain, Choice.Selected selected) {
-    boolean onClaim = Sightings.isOnClaim(disk);
+    boolean onClaim = DiskSites.isOnClaim(disk);
     Optional<DiskInfo> known = now.store().flatMap(store -> survey.registration(store::equals));
     // A disk with replicas returns to their pool, whichever pool selects it today.
     String pool =
@@ -201,8 +202,8 @@ final class DiskOffers {
         .orElseGet(() ->
             new Sharing(survey.agents())
                 .test(
-                    new Sighting(Sightings.site(disk), now),
-                    sightings.lookalikes(Sightings.site(disk), now)));
+                    new Sighting(DiskSites.site(disk), now),
+                    sightings.lookalikes(DiskSites.site(disk), now)));
   }
 
   /** The place that a test has found, unless its node has lost that device or is gone. */
@@ -212,7 +213,7 @@ final class DiskOffers {
         .filter(place -> {
           String node = place.substring(0, place.indexOf(':'));
           return survey.found().containsKey(node)
-              ? sightings.lookalikes(Sightings.site(disk), now).stream()
+              ? sightings.lookalikes(DiskSites.site(disk), now).stream()
                   .anyMatch(other -> other.place().equals(place))
               : survey.nodes().containsKey(node);
         });
@@ -223,7 +224,7 @@ final class DiskOffers {
     return Pages.stream(reconciliation.client().resources(VolumeAttachment.class))
         .anyMatch(one ->
             one.getSpec().getNodeName().equals(node)
-                && !one.getSpec().getAttacher().equals(Teardown.DRIVER));
+                && !one.getSpec().getAttacher().equals(VolumeHandle.CSI_DRIVER));
   }
 
   private Optional<Finding> against(KurveDisk disk, FoundDisk now, String domain) {

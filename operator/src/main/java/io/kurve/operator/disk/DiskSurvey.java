@@ -8,9 +8,11 @@ import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.DiskFiles;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.engine.Answer;
+import io.kurve.operator.kubernetes.Nodes;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.pool.PoolSetup;
+import io.kurve.operator.reconcile.DiskOwnership;
 import io.kurve.operator.reconcile.Reconciliation;
 import java.util.List;
 import java.util.Map;
@@ -112,13 +114,13 @@ record DiskSurvey(
   boolean mayBeSwapped(KurveDisk disk) {
     String volumeClaim = disk.getSpec().volumeClaim();
     if (volumeClaim != null) {
-      return Disks.isOfOwnVolume(reconciliation, disk) && volumes.isDeleted(volumeClaim);
+      return DiskOwnership.isOfOwnVolume(reconciliation, disk) && volumes.isDeleted(volumeClaim);
     }
     Node node = nodes.get(disk.getSpec().node());
-    return node != null && !Reconciliation.isReady(node) && !sightings.answered(disk);
+    return node != null && !Nodes.isReady(node) && !sightings.answered(disk);
   }
 
   Optional<DiskInfo> registration(Predicate<StoreId> store) {
-    return Disks.registration(registered.orElse(List.of()), store);
+    return DiskOwnership.registration(registered.orElse(List.of()), store);
   }
 }

@@ -5,16 +5,18 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.storage.StorageClass;
 import io.kurve.core.metadata.Pool;
+import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.PoolSpec;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.api.VolumeClaimsSpec;
-import io.kurve.operator.cluster.Teardown;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
 import io.kurve.operator.kubernetes.Quantities;
+import io.kurve.operator.reconcile.DiskOwnership;
+import io.kurve.operator.reconcile.DiskSites;
 import io.kurve.operator.reconcile.Reconciliation;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,9 +30,6 @@ import java.util.stream.IntStream;
  * of its own until it holds a store; {@link Disks} treats it as any other disk.
  */
 public final class DiskVolumes {
-
-  /** The label of the pods that use such a claim. */
-  public static final String CLAIM = "kurve.io/volume-claim";
 
   /** On the claim, because that outlives its KurveDisk when a cluster is retained. */
   private static final String DOMAIN = "kurve.io/failure-domain";
@@ -73,7 +72,7 @@ public final class DiskVolumes {
     Set<String> unprepared = new TreeSet<>(wanted());
     for (KurveDisk disk : disks) {
       String name = disk.getSpec().volumeClaim();
-      KurveDisk.Claim claim = Disks.claim(disk).orElseThrow();
+      KurveDisk.Claim claim = DiskOwnership.claim(disk).orElseThrow();
       if (name != null && claim.formatted()) {
         unprepared.remove(name);
         recordDomain(name, claim.failureDomain());
@@ -126,7 +125,7 @@ public final class DiskVolumes {
               Finding.not(
                   Reason.VolumeClaimWaits,
                   "claim %s is being deleted — delete the pods with the label %s=%s"
-                      .formatted(name, CLAIM, name)));
+                      .formatted(name, DiskSites.CLAIM_LABEL, name)));
     }
     Optional<VolumeClaimsSpec> spec =
         reconciliation.spec().poolNamed(poolOf(name)).map(PoolSpec::volumeClaims);
@@ -137,7 +136,7 @@ public final class DiskVolumes {
     String className = spec.get().storageClassName();
     StorageClass storageClass =
         reconciliation.client().resources(StorageClass.class).withName(className).get();
-    if (storageClass != null && storageClass.getProvisioner().equals(Teardown.DRIVER)) {
+    if (storageClass != null && storageClass.getProvisioner().equals(VolumeHandle.CSI_DRIVER)) {
       return Optional.of(
           Finding.not(
               Reason.Refused,

@@ -8,7 +8,6 @@ import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.DiskAgent.FoundDisk;
 import io.kurve.core.metadata.DiskFiles;
 import io.kurve.operator.api.KurveDisk;
-import io.kurve.operator.api.KurveDisk.Claim;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
@@ -17,6 +16,8 @@ import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
 import io.kurve.operator.pool.PoolSetup;
 import io.kurve.operator.reconcile.AbsenceTimers;
+import io.kurve.operator.reconcile.DiskOwnership;
+import io.kurve.operator.reconcile.DiskSites;
 import io.kurve.operator.reconcile.Reconciliation;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -27,7 +28,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 
 /**
  * A cluster's disks, from being found to being formatted once (rule 28).
@@ -112,23 +112,17 @@ public final class Disks {
         objects.stream()
             .sorted(Comparator.comparing(one -> !withEtcd.contains(one.getSpec().node())))
             .toList()) {
-      if (claim(disk).isEmpty() && !isForeignFile(disk)) {
+      if (DiskOwnership.claim(disk).isEmpty() && !isForeignFile(disk)) {
         offer(disk);
       }
     }
     // Afterwards: a disk that is being formatted can't be compared with those of other nodes.
     for (KurveDisk disk : objects) {
-      ownClaim(reconciliation, disk).ifPresent(claim -> claimed.keepOwn(disk, claim));
+      DiskOwnership.ownClaim(reconciliation, disk).ifPresent(claim -> claimed.keepOwn(disk, claim));
     }
-    return objects.stream().filter(disk -> ownClaim(reconciliation, disk).isPresent()).toList();
-  }
-
-  public static Optional<Claim> claim(KurveDisk disk) {
-    return Optional.ofNullable(disk.getStatus()).map(KurveDisk.Status::claim);
-  }
-
-  public static Optional<Claim> ownClaim(Reconciliation reconciliation, KurveDisk disk) {
-    return claim(disk).filter(claim -> claim.clusterId().equals(reconciliation.id().toString()));
+    return objects.stream()
+        .filter(disk -> DiskOwnership.ownClaim(reconciliation, disk).isPresent())
+        .toList();
   }
 
   /** See {@link DiskSurvey#silentNodes}. */
@@ -156,7 +150,7 @@ public final class Disks {
             reconciliation.spec(),
             sightings
                 .all()
-                .filter(one -> Sightings.claimAt(one.site()).isEmpty())
+                .filter(one -> DiskSites.claimAt(one.site()).isEmpty())
                 .map(one -> survey.onNode(one.site(), one.disk()))
                 .toList(),
             reconciliation.client().getKubernetesSerialization()::asJson);
@@ -174,7 +168,7 @@ public final class Disks {
       return;
     }
     String node = nodeOf(site);
-    Optional<String> volumeClaim = Sightings.claimAt(site);
+    Optional<String> volumeClaim = DiskSites.claimAt(site);
     String identity = disk.names().identity();
     String plain =
         volumeClaim
@@ -212,16 +206,10 @@ public final class Disks {
     if (sightings.answered(disk)) {
       // A claim's agent may have moved to another failure domain.
       return sightings.of(disk).isEmpty()
-          || !nodeOf(Sightings.site(disk)).equals(disk.getSpec().node());
+          || !nodeOf(DiskSites.site(disk)).equals(disk.getSpec().node());
     }
-    return isOfOwnVolume(reconciliation, disk)
+    return DiskOwnership.isOfOwnVolume(reconciliation, disk)
         && !volumes.wanted().contains(disk.getSpec().volumeClaim());
-  }
-
-  /** Whether the disk is on a claim that this cluster has made. */
-  public static boolean isOfOwnVolume(Reconciliation reconciliation, KurveDisk disk) {
-    return Sightings.isOnClaim(disk)
-        && Owned.label(disk, Owned.CLUSTER).equals(reconciliation.name());
   }
 
   private boolean isFree(String name, String plain) {
@@ -240,13 +228,5 @@ public final class Disks {
       return;
     }
     offers.offer(disk);
-  }
-
-  /** The newest one: a disk that has erased itself registers again, under a higher number. */
-  public static Optional<DiskInfo> registration(
-      List<DiskInfo> registered, Predicate<StoreId> store) {
-    return registered.stream()
-        .filter(info -> store.test(info.replica().store()))
-        .max(Comparator.comparing(info -> info.replica().chunkserver()));
   }
 }

@@ -12,6 +12,7 @@ import io.kurve.operator.disk.Selection.Choice;
 import io.kurve.operator.kubernetes.AgentFolder;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Quantities;
+import io.kurve.operator.reconcile.DiskOwnership;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,7 +49,7 @@ public record FolderStorage(ClusterSpec spec, ClusterId cluster, List<KurveDisk>
   /** A folder that has claimed files, and that the spec no longer names. */
   private Optional<String> formerFolder() {
     return objects.stream()
-        .flatMap(disk -> Disks.claim(disk).stream())
+        .flatMap(disk -> DiskOwnership.claim(disk).stream())
         .filter(claim -> claim.clusterId().equals(cluster.toString()))
         .map(KurveDisk.Claim::link)
         .filter(DiskLinks::isFile)

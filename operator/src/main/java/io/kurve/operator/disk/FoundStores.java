@@ -12,6 +12,7 @@ import io.kurve.operator.engine.Answer;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
+import io.kurve.operator.reconcile.DiskSites;
 import io.kurve.operator.reconcile.Reconciliation;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +51,7 @@ public record FoundStores(List<FoundStore> selected, List<String> silentSites) {
               stores.stream()
                   .filter(store ->
                       DiskFiles.isFile(store.disk())
-                          || Sightings.claimAt(site).isPresent()
+                          || DiskSites.claimAt(site).isPresent()
                           || Selection.choose(
                                   reconciliation.spec(), new Selection.OnNode(store.disk(), labels))
                               instanceof Selection.Choice.Selected)
@@ -76,7 +77,7 @@ public record FoundStores(List<FoundStore> selected, List<String> silentSites) {
     reconciliation
         .owned()
         .of(StatefulSet.class, PodRole.CLAIM_AGENT)
-        .forEach(set -> sites.add(Sightings.siteOfClaim(Owned.name(set))));
+        .forEach(set -> sites.add(DiskSites.siteOfClaim(Owned.name(set))));
     return sites;
   }
 

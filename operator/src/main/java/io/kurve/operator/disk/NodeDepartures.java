@@ -11,6 +11,8 @@ import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.reconcile.AbsenceTimers;
+import io.kurve.operator.reconcile.DiskOwnership;
+import io.kurve.operator.reconcile.DiskSites;
 import io.kurve.operator.reconcile.Reconciliation;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +43,8 @@ final class NodeDepartures {
     List<KurveDisk> disks =
         survey.sightings().objects().stream()
             .filter(disk ->
-                Disks.claim(disk).isEmpty() || Disks.ownClaim(reconciliation, disk).isPresent())
+                DiskOwnership.claim(disk).isEmpty()
+                    || DiskOwnership.ownClaim(reconciliation, disk).isPresent())
             .toList();
     disks.forEach(this::recordMachine);
     Set<String> gone =
@@ -68,7 +71,7 @@ final class NodeDepartures {
 
   private void recordMachine(KurveDisk disk) {
     machine(disk)
-        .filter(_ -> !Sightings.isOnClaim(disk) && showsStore(disk))
+        .filter(_ -> !DiskSites.isOnClaim(disk) && showsStore(disk))
         .ifPresent(machine -> {
           if (!machine.equals(disk.getMetadata().getAnnotations().put(MACHINE, machine))) {
             disk.setMetadata(reconciliation.client().resource(disk).update().getMetadata());
@@ -83,7 +86,7 @@ final class NodeDepartures {
   }
 
   private boolean showsStore(KurveDisk disk) {
-    return Disks.claim(disk)
+    return DiskOwnership.claim(disk)
         .filter(claim ->
             survey.sightings().of(disk).stream()
                 .flatMap(found -> found.store().stream())
@@ -94,11 +97,11 @@ final class NodeDepartures {
   private boolean isMissing(KurveDisk disk) {
     // A volume claim follows its pod within a zone, but a failure domain of one node ends with that
     // node.
-    if (Sightings.isOnClaim(disk)
+    if (DiskSites.isOnClaim(disk)
         && !reconciliation.spec().failureDomainLabel().equals(Manifests.HOSTNAME)) {
       return false;
     }
-    if (Sightings.isOnClaim(disk)
+    if (DiskSites.isOnClaim(disk)
         && reconciliation
             .owned()
             .named(Pod.class, reconciliation.manifests().chunkserverName(disk) + "-0")
@@ -121,7 +124,7 @@ final class NodeDepartures {
   /** Returns whether the KurveDisk may be deleted. */
   private boolean release(KurveDisk disk) {
     Optional<DiskInfo> known =
-        Disks.claim(disk).flatMap(claim -> survey.registration(claim::covers));
+        DiskOwnership.claim(disk).flatMap(claim -> survey.registration(claim::covers));
     if (known
         .filter(info -> info.state() == DiskState.ONLINE || info.state() == DiskState.UNSTABLE)
         .isPresent()) {
@@ -147,7 +150,7 @@ final class NodeDepartures {
     Set<String> taken =
         survey.sightings().objects().stream()
             .filter(disk ->
-                Disks.ownClaim(reconciliation, disk)
+                DiskOwnership.ownClaim(reconciliation, disk)
                     .filter(claim -> claim.poolName().equals(pool))
                     .isPresent())
             .map(disk -> disk.getSpec().node())

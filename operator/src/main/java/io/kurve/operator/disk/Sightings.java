@@ -7,6 +7,8 @@ import io.kurve.core.metadata.DiskFiles;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.Claim;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.reconcile.DiskOwnership;
+import io.kurve.operator.reconcile.DiskSites;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,9 +23,6 @@ import java.util.stream.Stream;
  */
 public record Sightings(Map<String, List<FoundDisk>> found, List<KurveDisk> objects) {
 
-  /** No node's name has a slash. */
-  private static final String CLAIM_SITE = "claim/";
-
   /** A device, and the site of the agent that sees it. */
   record Sighting(String site, FoundDisk disk) {
     String place() {
@@ -35,41 +34,20 @@ public record Sightings(Map<String, List<FoundDisk>> found, List<KurveDisk> obje
     }
   }
 
-  /** Names the agent that is responsible for the disk. */
-  static String site(KurveDisk disk) {
-    String claim = disk.getSpec().volumeClaim();
-    return claim == null ? disk.getSpec().node() : siteOfClaim(claim);
-  }
-
-  public static String siteOfClaim(String claim) {
-    return CLAIM_SITE + claim;
-  }
-
-  /** Empty for a node. */
-  static Optional<String> claimAt(String site) {
-    return site.startsWith(CLAIM_SITE)
-        ? Optional.of(site.substring(CLAIM_SITE.length()))
-        : Optional.empty();
-  }
-
-  public static boolean isOnClaim(KurveDisk disk) {
-    return disk.getSpec().volumeClaim() != null;
-  }
-
   boolean answered(KurveDisk disk) {
-    return found.containsKey(site(disk));
+    return found.containsKey(DiskSites.site(disk));
   }
 
   /** More than one if the node has several devices of that identity. */
   List<FoundDisk> of(KurveDisk disk) {
     List<FoundDisk> named =
         at(disk, one -> one.names().identity().equals(disk.getSpec().identity()));
-    Optional<Claim> claim = Disks.claim(disk);
+    Optional<Claim> claim = DiskOwnership.claim(disk);
     if (claim.isEmpty()) {
       return named.stream()
           .filter(one ->
-              at(site(disk))
-                  .filter(other -> Disks.claim(other).isPresent())
+              at(DiskSites.site(disk))
+                  .filter(other -> DiskOwnership.claim(other).isPresent())
                   .noneMatch(other -> of(other).contains(one)))
           .toList();
     }
@@ -91,12 +69,13 @@ public record Sightings(Map<String, List<FoundDisk>> found, List<KurveDisk> obje
    * its store.
    */
   List<String> duplicates(KurveDisk disk, FoundDisk now) {
-    Sighting own = new Sighting(site(disk), now);
+    Sighting own = new Sighting(DiskSites.site(disk), now);
     Stream<String> seen =
         all()
             .filter(other -> !other.equals(own))
             // A node may see the volume of a claim too, which does not make it the node's disk.
-            .filter(other -> !isOnClaim(disk) || claimAt(other.site()).isPresent())
+            .filter(
+                other -> !DiskSites.isOnClaim(disk) || DiskSites.claimAt(other.site()).isPresent())
             .filter(other ->
                 (other.site().equals(own.site()) && isNamesake(now, other.disk()))
                     || (now.store().isPresent() && now.store().equals(other.disk().store())))
@@ -104,8 +83,8 @@ public record Sightings(Map<String, List<FoundDisk>> found, List<KurveDisk> obje
     Stream<String> recorded =
         objects.stream()
             .filter(other ->
-                (isOnClaim(disk) || !answered(other))
-                    && Disks.claim(other).filter(claim -> holds(now, claim)).isPresent())
+                (DiskSites.isOnClaim(disk) || !answered(other))
+                    && DiskOwnership.claim(other).filter(claim -> holds(now, claim)).isPresent())
             .map(other -> "KurveDisk " + Owned.name(other));
     return Stream.concat(seen, recorded).toList();
   }
@@ -117,7 +96,7 @@ public record Sightings(Map<String, List<FoundDisk>> found, List<KurveDisk> obje
             other -> !answered(other) && other.getSpec().identity().equals(now.names().identity()))
         // That one holds a store, which would show on this one.
         .filter(other ->
-            Disks.claim(other)
+            DiskOwnership.claim(other)
                 .filter(claim ->
                     claim.formatted()
                         && (now.obstacle().isEmpty() || claim.clusterId().equals(clusterId)))
@@ -166,10 +145,10 @@ public record Sightings(Map<String, List<FoundDisk>> found, List<KurveDisk> obje
   }
 
   private Stream<KurveDisk> at(String site) {
-    return objects.stream().filter(object -> site(object).equals(site));
+    return objects.stream().filter(object -> DiskSites.site(object).equals(site));
   }
 
   private List<FoundDisk> at(KurveDisk disk, Predicate<FoundDisk> test) {
-    return found.getOrDefault(site(disk), List.of()).stream().filter(test).toList();
+    return found.getOrDefault(DiskSites.site(disk), List.of()).stream().filter(test).toList();
   }
 }

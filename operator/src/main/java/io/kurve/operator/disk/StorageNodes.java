@@ -3,6 +3,8 @@ package io.kurve.operator.disk;
 import io.kurve.core.metadata.ClusterInspection.DiskState;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveDisk;
+import io.kurve.operator.reconcile.DiskOwnership;
+import io.kurve.operator.reconcile.DiskSites;
 import io.kurve.operator.reconcile.Reconciliation;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,8 +27,8 @@ record StorageNodes(DiskSurvey survey) {
     Set<String> storing =
         survey.sightings().objects().stream()
             .filter(disk ->
-                !Sightings.isOnClaim(disk)
-                    && Disks.ownClaim(reconciliation, disk)
+                !DiskSites.isOnClaim(disk)
+                    && DiskOwnership.ownClaim(reconciliation, disk)
                         .filter(claim -> counts(disk, claim))
                         .isPresent())
             .map(disk -> disk.getSpec().node())

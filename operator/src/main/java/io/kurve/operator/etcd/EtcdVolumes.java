@@ -10,6 +10,7 @@ import io.kurve.operator.api.Reason;
 import io.kurve.operator.api.ZonesSpec;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Manifests;
+import io.kurve.operator.kubernetes.Nodes;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Pages;
 import io.kurve.operator.kubernetes.PodRole;
@@ -179,7 +180,7 @@ public final class EtcdVolumes {
                     .withLabel(Manifests.HOSTNAME, hostname(volume.get())));
         if (homes.isEmpty()) {
           missing.add(member);
-        } else if (homes.stream().allMatch(Reconciliation::isBeingDrained)
+        } else if (homes.stream().allMatch(Nodes::isBeingDrained)
             && pod.filter(found -> found.getSpec().getNodeName() == null).isPresent()
             && nodeForEtcd().filter(target -> keepsSpread(homes.getFirst(), target)).isPresent()) {
           departed.add(member);
@@ -211,7 +212,7 @@ public final class EtcdVolumes {
         .filter(node ->
             reconciliation.takesPods(node, PodRole.ETCD)
                 && reconciliation.takesPods(node, PodRole.CHUNKSERVER)
-                && !Reconciliation.isBeingDrained(node)
+                && !Nodes.isBeingDrained(node)
                 && reconciliation.unwantedSpotLabel(node).isEmpty())
         .toList();
   }
@@ -243,8 +244,7 @@ public final class EtcdVolumes {
   private List<String> usedDomains() {
     Set<String> taken = takenHosts();
     return reconciliation.storageNodes().stream()
-        .filter(node ->
-            taken.contains(Reconciliation.hostname(node)) && !Reconciliation.isBeingDrained(node))
+        .filter(node -> taken.contains(Nodes.hostname(node)) && !Nodes.isBeingDrained(node))
         .map(this::domain)
         .toList();
   }
@@ -255,7 +255,7 @@ public final class EtcdVolumes {
     List<String> used = usedDomains();
     Set<String> withDisks = Pods.nodesOf(owned.of(Pod.class, PodRole.CHUNKSERVER));
     return eligibleNodes().stream()
-        .filter(node -> !taken.contains(Reconciliation.hostname(node)))
+        .filter(node -> !taken.contains(Nodes.hostname(node)))
         .min(
             Comparator.comparingInt((Node node) -> Collections.frequency(used, domain(node)))
                 .thenComparing(node -> !withDisks.contains(Owned.name(node)))

@@ -16,16 +16,11 @@ import java.util.stream.Stream;
  */
 public final class JobManifests {
 
-  /** The item of a Secret that holds an encryption key. */
-  public static final String KEY_ITEM = "encryption-key";
-
   /** The names of a sequence's init containers. */
   public static final String FIRST = "first";
 
   public static final String CHECK = "check";
 
-  private static final String KEY_FOLDER = "/etc/kurve-encryption";
-  static final String KEY_FILE = KEY_FOLDER + "/" + KEY_ITEM;
   private static final int MAX_RESUMPTIONS = 6;
 
   /**
@@ -134,16 +129,11 @@ public final class JobManifests {
         .keySecret()
         .ifPresent(secret -> {
           layers.add("encryption-key");
-          values.putAll(keyValues(secret));
-          arguments.add("--encryption-key-file=" + KEY_FILE);
+          values.putAll(EncryptionKeyMount.keyValues(secret));
+          arguments.add("--encryption-key-file=" + EncryptionKeyMount.KEY_FILE);
         });
     values.put("arguments", literal(arguments));
     return manifests.withPod(PodRole.BACKUP, values, layers, usesMetastore);
-  }
-
-  /** For the layer encryption-key, which mounts the Secret at {@link #KEY_FILE}. */
-  static Map<String, String> keyValues(String secret) {
-    return Map.of("keySecret", secret, "keyFolder", KEY_FOLDER, "keyItem", KEY_ITEM);
   }
 
   private static ObjectNode mainContainer(ObjectNode job) {

@@ -36,19 +36,11 @@ import org.jspecify.annotations.Nullable;
 
 /** What one cluster runs on, from its spec. Pure: the same spec gives the same objects. */
 public final class Manifests {
-  public static final int MDS_PORT = 7400;
-  public static final int AGENT_PORT = 7420;
 
   public static final String HOSTNAME = "kubernetes.io/hostname";
 
   /** The label of the chunkservers and claim agents of every pool but the default. */
   public static final String POOL = "kurve.io/pool";
-
-  private static final int ETCD_CLIENT_PORT = 2379;
-  private static final int ETCD_PEER_PORT = 2380;
-  private static final int CHUNKSERVER_DATA_PORT = 7410;
-  private static final int CHUNKSERVER_CONTROL_PORT = 7411;
-  private static final int METASERVER_PORT = 7450;
 
   private final Templates templates;
   private final String cluster;
@@ -96,7 +88,8 @@ public final class Manifests {
     values.put(
         "mds", mdsAddresses().stream().map(HostAndPort::toString).collect(Collectors.joining(",")));
     values.put(
-        "etcdPeers", etcd(pod -> pod + "=https://" + host(pod, namespace) + ":" + ETCD_PEER_PORT));
+        "etcdPeers",
+        etcd(pod -> pod + "=https://" + host(pod, namespace) + ":" + ServerPorts.ETCD_PEER));
   }
 
   /** On every node that has a volume host. */
@@ -133,7 +126,9 @@ public final class Manifests {
   }
 
   public List<HostAndPort> mdsAddresses() {
-    return mdsPods().stream().map(pod -> new HostAndPort(host(pod, namespace), MDS_PORT)).toList();
+    return mdsPods().stream()
+        .map(pod -> new HostAndPort(host(pod, namespace), ServerPorts.MDS))
+        .toList();
   }
 
   private String etcd(UnaryOperator<String> ofPod) {
@@ -152,8 +147,9 @@ public final class Manifests {
     List<Map<String, Object>> ports =
         role == PodRole.ETCD
             ? List.of(
-                port("client", ETCD_CLIENT_PORT, "https"), port("peer", ETCD_PEER_PORT, "https"))
-            : List.of(port("control", MDS_PORT, "tcp"));
+                port("client", ServerPorts.ETCD_CLIENT, "https"),
+                port("peer", ServerPorts.ETCD_PEER, "https"))
+            : List.of(port("control", ServerPorts.MDS, "tcp"));
     return fill("service", role, Map.of("pod", pod, "ports", ports));
   }
 
@@ -165,14 +161,14 @@ public final class Manifests {
     if (spec.mesh() != Mesh.Sidecar) {
       return List.of();
     }
-    List<Map<String, Object>> agent = List.of(port("control", AGENT_PORT, "tcp"));
+    List<Map<String, Object>> agent = List.of(port("control", ServerPorts.AGENT, "tcp"));
     return List.of(
         headless(
             PodRole.CHUNKSERVER,
             List.of(
-                port("data", CHUNKSERVER_DATA_PORT, "tcp"),
-                port("control", CHUNKSERVER_CONTROL_PORT, "tcp"))),
-        headless(PodRole.METASERVER, List.of(port("files", METASERVER_PORT, "tcp"))),
+                port("data", ServerPorts.CHUNKSERVER_DATA, "tcp"),
+                port("control", ServerPorts.CHUNKSERVER_CONTROL, "tcp"))),
+        headless(PodRole.METASERVER, List.of(port("files", ServerPorts.METASERVER, "tcp"))),
         headless(PodRole.DISK_AGENT, agent),
         headless(PodRole.CLAIM_AGENT, agent));
   }
@@ -219,7 +215,7 @@ public final class Manifests {
     Optional<String> key = wanted.map(FileSystemsSpec::recoveryPointKeySecret);
     Map<String, Object> values =
         new HashMap<>(Map.of("replicas", FileSystemsSpec.metaserversOf(spec), "spread", spread));
-    key.map(JobManifests::keyValues).ifPresent(values::putAll);
+    key.map(EncryptionKeyMount::keyValues).ifPresent(values::putAll);
     ObjectNode workload =
         workload(
             PodRole.METASERVER,
@@ -232,7 +228,7 @@ public final class Manifests {
     wanted
         .map(FileSystemsSpec::recoveryPoints)
         .ifPresent(count -> arguments.add("--recovery-points").add(count.toString()));
-    key.ifPresent(_ -> arguments.add("--recovery-point-key-file").add(JobManifests.KEY_FILE));
+    key.ifPresent(_ -> arguments.add("--recovery-point-key-file").add(EncryptionKeyMount.KEY_FILE));
     return workload;
   }
 
@@ -251,7 +247,7 @@ public final class Manifests {
     return external == null
         ? MetastoreAccess.own(
             templates,
-            etcd(pod -> host(pod, namespace) + ":" + ETCD_CLIENT_PORT),
+            etcd(pod -> host(pod, namespace) + ":" + ServerPorts.ETCD_CLIENT),
             MetastoreAccess.clientSecret(cluster))
         : MetastoreAccess.external(templates, external);
   }

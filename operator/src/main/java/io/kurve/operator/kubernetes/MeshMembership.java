@@ -48,7 +48,7 @@ public final class MeshMembership {
       }
     }
     if (role == PodRole.DISK_AGENT || role == PodRole.CLAIM_AGENT) {
-      Templates.merge(pod, templates.fill("loopback-probe", Map.of("port", Manifests.AGENT_PORT)));
+      Templates.merge(pod, templates.fill("loopback-probe", Map.of("port", ServerPorts.AGENT)));
     }
   }
 }

@@ -5,11 +5,19 @@ import io.fabric8.kubernetes.api.model.NodeStatus;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
-/** Lists nodes without their bulky parts, so that thousands fit into the operator's heap. */
+/**
+ * Reads the state of nodes. Lists them without their bulky parts, so that thousands fit into the
+ * operator's heap.
+ */
 public final class Nodes {
   /** With its images and managed fields, a node is many times larger than other objects. */
   private static final long NODES_PER_PAGE = 100;
+
+  /** Autoscalers drain a node without a cordon. */
+  private static final Set<String> REMOVAL_TAINTS =
+      Set.of("karpenter.sh/disrupted", "ToBeDeletedByClusterAutoscaler");
 
   private Nodes() {}
 
@@ -30,5 +38,21 @@ public final class Nodes {
     node.setStatus(status);
     node.getMetadata().setAnnotations(Map.of());
     return node;
+  }
+
+  public static boolean isBeingDrained(Node node) {
+    return Boolean.TRUE.equals(node.getSpec().getUnschedulable())
+        || node.isMarkedForDeletion()
+        || node.getSpec().getTaints().stream()
+            .anyMatch(taint -> REMOVAL_TAINTS.contains(taint.getKey()));
+  }
+
+  public static boolean isReady(Node node) {
+    return node.getStatus().getConditions().stream()
+        .anyMatch(one -> one.getType().equals("Ready") && one.getStatus().equals("True"));
+  }
+
+  public static String hostname(Node node) {
+    return Owned.label(node, Manifests.HOSTNAME);
   }
 }

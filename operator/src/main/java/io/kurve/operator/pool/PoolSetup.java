@@ -12,11 +12,11 @@ import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.PoolSpec;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.disk.Disks;
 import io.kurve.operator.engine.Answer;
 import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
+import io.kurve.operator.reconcile.DiskOwnership;
 import io.kurve.operator.reconcile.Reconciliation;
 import io.kurve.operator.rollout.Formats;
 import java.util.ArrayList;
@@ -98,7 +98,7 @@ public final class PoolSetup {
           .ifPresentOrElse(wanted -> follow(pool, wanted, disks, registered), () -> remove(pool));
     }
     for (KurveDisk disk : disks) {
-      String pool = Disks.claim(disk).orElseThrow().poolName();
+      String pool = DiskOwnership.claim(disk).orElseThrow().poolName();
       if (spec.poolNamed(pool).isEmpty() && !takesDisks(pool)) {
         problems.add(
             Finding.not(
@@ -153,8 +153,8 @@ public final class PoolSetup {
   private static Optional<Finding> firstWithoutZone(
       Pool pool, String label, List<KurveDisk> disks, List<DiskInfo> registered) {
     for (KurveDisk disk : disks) {
-      KurveDisk.Claim claim = Disks.claim(disk).orElseThrow();
-      Optional<DiskInfo> info = Disks.registration(registered, claim::covers);
+      KurveDisk.Claim claim = DiskOwnership.claim(disk).orElseThrow();
+      Optional<DiskInfo> info = DiskOwnership.registration(registered, claim::covers);
       boolean done =
           info.flatMap(known -> known.labels().zone())
               .filter(zone -> zone.equals(claim.zone()))

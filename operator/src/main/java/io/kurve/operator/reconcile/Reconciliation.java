@@ -12,21 +12,19 @@ import io.kurve.core.metadata.DiskAgent;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.operator.api.ClusterSpec;
 import io.kurve.operator.api.KurveCluster;
-import io.kurve.operator.disk.DiskVolumes;
-import io.kurve.operator.disk.Sightings;
 import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.Manifests;
 import io.kurve.operator.kubernetes.Nodes;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
 import io.kurve.operator.kubernetes.Pods;
+import io.kurve.operator.kubernetes.ServerPorts;
 import io.kurve.operator.kubernetes.SpotLabels;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,9 +38,6 @@ public record Reconciliation(
     Manifests manifests,
     Engine engine,
     OnlyNode onlyNode) {
-  /** Autoscalers drain a node without a cordon. */
-  private static final Set<String> REMOVAL_TAINTS =
-      Set.of("karpenter.sh/disrupted", "ToBeDeletedByClusterAutoscaler");
 
   public Reconciliation on(OnlyNode state) {
     return new Reconciliation(context, cluster, id, owned, manifests, engine, state);
@@ -88,14 +83,7 @@ public record Reconciliation(
   }
 
   public boolean isCordoned(@Nullable String name) {
-    return node(name).filter(Reconciliation::isBeingDrained).isPresent();
-  }
-
-  public static boolean isBeingDrained(Node node) {
-    return Boolean.TRUE.equals(node.getSpec().getUnschedulable())
-        || node.isMarkedForDeletion()
-        || node.getSpec().getTaints().stream()
-            .anyMatch(taint -> REMOVAL_TAINTS.contains(taint.getKey()));
+    return node(name).filter(Nodes::isBeingDrained).isPresent();
   }
 
   /** The label that marks a spot node, unless the spec selects nodes by that label. */
@@ -106,12 +94,7 @@ public record Reconciliation(
 
   /** Ready, and open to that role by its labels and taints. */
   public boolean takesPods(Node node, PodRole role) {
-    return manifests.placing(role).admits(node) && isReady(node);
-  }
-
-  public static boolean isReady(Node node) {
-    return node.getStatus().getConditions().stream()
-        .anyMatch(one -> one.getType().equals("Ready") && one.getStatus().equals("True"));
+    return manifests.placing(role).admits(node) && Nodes.isReady(node);
   }
 
   /** The agents that are ready, by site: a node, or a claim. */
@@ -121,7 +104,7 @@ public record Reconciliation(
         .forEach((site, pod) ->
             agents.put(
                 site,
-                engine.agent(new HostAndPort(pod.getStatus().getPodIP(), Manifests.AGENT_PORT))));
+                engine.agent(new HostAndPort(pod.getStatus().getPodIP(), ServerPorts.AGENT))));
     return agents;
   }
 
@@ -133,7 +116,8 @@ public record Reconciliation(
         .forEach(pod -> pods.put(pod.getSpec().getNodeName(), pod));
     owned.of(Pod.class, PodRole.CLAIM_AGENT).stream()
         .filter(Pods::isReady)
-        .forEach(pod -> pods.put(Sightings.siteOfClaim(Owned.label(pod, DiskVolumes.CLAIM)), pod));
+        .forEach(
+            pod -> pods.put(DiskSites.siteOfClaim(Owned.label(pod, DiskSites.CLAIM_LABEL)), pod));
     return pods;
   }
 
@@ -149,16 +133,13 @@ public record Reconciliation(
       node.get()
           .ifPresent(found ->
               owned.apply(
-                  PersistentVolume.class, manifests.localVolume(role, pod, hostname(found), path)));
+                  PersistentVolume.class,
+                  manifests.localVolume(role, pod, Nodes.hostname(found), path)));
     } else if (!there.get().isMarkedForDeletion()
         && "Released".equals(there.get().getStatus().getPhase())) {
       there.get().getSpec().getClaimRef().setUid(null);
       there.get().getSpec().getClaimRef().setResourceVersion(null);
       client().resource(there.get()).update();
     }
-  }
-
-  public static String hostname(Node node) {
-    return Owned.label(node, Manifests.HOSTNAME);
   }
 }

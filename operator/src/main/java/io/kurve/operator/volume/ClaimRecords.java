@@ -46,17 +46,6 @@ public final class ClaimRecords {
   private Instant next = Instant.MIN;
   private String lastStamp = "";
 
-  /** The result of restoring one record. */
-  sealed interface Outcome {
-    /** Kubernetes has the objects, or the data is gone. */
-    record Settled() implements Outcome {}
-
-    /** The PersistentVolume has just been created. */
-    record Reserved() implements Outcome {}
-
-    record Pending(String cause) implements Outcome {}
-  }
-
   /**
    * @param waiting a line for each claim or snapshot that is not back yet
    * @param tooLarge the claims and snapshots that get no record
@@ -145,7 +134,7 @@ public final class ClaimRecords {
                 };
               } catch (KubernetesClientException e) {
                 // One object that a policy refuses must not hold up the others.
-                return new Outcome.Pending(
+                return new RestoreOutcome.Pending(
                     e.getStatus() == null ? e.toString() : e.getStatus().getMessage());
               }
             });
@@ -168,7 +157,7 @@ public final class ClaimRecords {
       Collection<SavedClaim> stored,
       List<SavedClaim> present,
       String stamp,
-      Function<SavedClaim, Outcome> restore) {
+      Function<SavedClaim, RestoreOutcome> restore) {
     Map<String, SavedClaim> records = new TreeMap<>();
     Map<String, String> waiting = new TreeMap<>();
     List<String> tooLarge = new ArrayList<>();
@@ -188,12 +177,12 @@ public final class ClaimRecords {
         continue;
       }
       switch (restore.apply(record)) {
-        case Outcome.Settled() -> {}
-        case Outcome.Reserved() -> {
+        case RestoreOutcome.Settled() -> {}
+        case RestoreOutcome.Reserved() -> {
           records.putIfAbsent(record.key(), record.reservedIn(stamp));
           waiting.put(record.key(), "");
         }
-        case Outcome.Pending(String cause) -> {
+        case RestoreOutcome.Pending(String cause) -> {
           records.put(record.key(), record.reservedIn(record.stamp()));
           waiting.put(record.key(), " (" + cause + ")");
         }

@@ -47,7 +47,7 @@ final class SavedSnapshots {
                 client.getKubernetesSerialization().asJson(one)));
   }
 
-  ClaimRecords.Outcome restore(SavedClaim record) {
+  RestoreOutcome restore(SavedClaim record) {
     VolumeSnapshots.Published saved =
         client
             .getKubernetesSerialization()
@@ -56,13 +56,13 @@ final class SavedSnapshots {
         || !existing().contains(saved.handle())
         || !Stream.of(saved.namespace(), saved.name(), saved.content())
             .allMatch(ObjectNames::isValid)) {
-      return new ClaimRecords.Outcome.Settled();
+      return new RestoreOutcome.Settled();
     }
     if (client.namespaces().withName(saved.namespace()).get() == null) {
-      return new ClaimRecords.Outcome.Pending("its namespace does not exist");
+      return new RestoreOutcome.Pending("its namespace does not exist");
     }
     objects.republish(saved);
-    return new ClaimRecords.Outcome.Pending("the snapshot controller has not bound it");
+    return new RestoreOutcome.Pending("the snapshot controller has not bound it");
   }
 
   private Set<String> existing() {

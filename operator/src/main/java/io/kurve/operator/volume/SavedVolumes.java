@@ -146,21 +146,21 @@ public final class SavedVolumes {
         .forEach(volume -> client.resource(volume).delete());
   }
 
-  ClaimRecords.Outcome restore(SavedClaim record) {
+  RestoreOutcome restore(SavedClaim record) {
     Details details =
         client.getKubernetesSerialization().unmarshal(record.details(), Details.class);
 
     if (byHandle.getOrDefault(details.handle(), List.of()).stream()
             .anyMatch(volume -> standsFor(volume, record, details))
         || !existing().contains(details.handle())) {
-      return new ClaimRecords.Outcome.Settled();
+      return new RestoreOutcome.Settled();
     }
     Optional<String> obstacle =
         FileSystemHandle.parse(details.handle())
             .filter(_ -> !byHandle.containsKey(details.handle()))
             .flatMap(this::forgetEarlierNodes);
     if (obstacle.isPresent()) {
-      return new ClaimRecords.Outcome.Pending(obstacle.get());
+      return new RestoreOutcome.Pending(obstacle.get());
     }
     Map<String, Object> values = new HashMap<>();
     templates
@@ -187,7 +187,7 @@ public final class SavedVolumes {
     byHandle
         .computeIfAbsent(details.handle(), _ -> new ArrayList<>())
         .add(client.resource(volume).create());
-    return new ClaimRecords.Outcome.Reserved();
+    return new RestoreOutcome.Reserved();
   }
 
   /**

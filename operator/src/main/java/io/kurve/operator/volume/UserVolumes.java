@@ -19,9 +19,9 @@ import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
 import io.kurve.operator.cluster.Clusters;
-import io.kurve.operator.cluster.Teardown;
 import io.kurve.operator.engine.Answer;
 import io.kurve.operator.engine.Engine;
+import io.kurve.operator.kubernetes.Bindings;
 import io.kurve.operator.kubernetes.Finding;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.Quantities;
@@ -119,7 +119,7 @@ public final class UserVolumes {
     }
     try (Engine _ = reconciliation.get().engine()) {
       Deletion deletion = deletion(reconciliation.get(), object);
-      List<String> bound = Teardown.boundVolumes(context.client(), deletion.handle()::equals);
+      List<String> bound = Bindings.boundVolumes(context.client(), deletion.handle()::equals);
       if (!bound.isEmpty()) {
         report(
             object,

@@ -24,9 +24,9 @@ import io.kurve.operator.api.KurveDisk.State;
 import io.kurve.operator.api.KurvePool;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.disk.Disks;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.reconcile.DiskOwnership;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -74,7 +74,7 @@ class ClustersApiTest extends WorldFixture {
           assertThat(world.secretKeys()).doesNotContain("bootstrap", "new-etcd");
           assertThat(world.admin.resources(KurveDisk.class).list().getItems())
               .anyMatch(disk ->
-                  Disks.claim(disk)
+                  DiskOwnership.claim(disk)
                       .filter(claim -> claim.storeId().equals(store.toString()))
                       .isPresent());
         };

@@ -20,9 +20,9 @@ import io.kurve.operator.api.KurveCluster;
 import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurveDisk.State;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.disk.Disks;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.reconcile.DiskOwnership;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,7 +91,7 @@ class DisksApiTest extends WorldFixture {
         };
     confirm(2, clone);
     world.reconciliation();
-    assertThat(Disks.claim(world.disk(2, clone)).orElseThrow().overwrite()).isTrue();
+    assertThat(DiskOwnership.claim(world.disk(2, clone)).orElseThrow().overwrite()).isTrue();
 
     confirm(2, shared);
     world
@@ -106,7 +106,7 @@ class DisksApiTest extends WorldFixture {
         .filter(pod -> pod.getSpec().getNodeName().equals(world.node(2)))
         .forEach(pod -> world.admin.resource(pod).withGracePeriod(0).delete());
     world.reconciliation();
-    assertThat(Disks.claim(world.disk(2, clone)).orElseThrow().overwrite()).isFalse();
+    assertThat(DiskOwnership.claim(world.disk(2, clone)).orElseThrow().overwrite()).isFalse();
     assertThat(world.disk(2, shared).getSpec().confirmWipe()).isNull();
   }
 

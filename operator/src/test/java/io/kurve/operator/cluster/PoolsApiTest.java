@@ -17,9 +17,9 @@ import io.kurve.operator.api.KurveDisk;
 import io.kurve.operator.api.KurvePool;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.disk.Disks;
 import io.kurve.operator.kubernetes.Owned;
 import io.kurve.operator.kubernetes.PodRole;
+import io.kurve.operator.reconcile.DiskOwnership;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
@@ -223,7 +223,7 @@ class PoolsApiTest extends WorldFixture {
   }
 
   private KurveDisk.Claim claim(int node, String serial) {
-    return Disks.claim(world.disk(node, serial)).orElseThrow();
+    return DiskOwnership.claim(world.disk(node, serial)).orElseThrow();
   }
 
   private KurvePool hdd() {

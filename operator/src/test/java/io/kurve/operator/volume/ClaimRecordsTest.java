@@ -24,9 +24,9 @@ final class ClaimRecordsTest {
             "now",
             record ->
                 switch (record.name()) {
-                  case "purged" -> new ClaimRecords.Outcome.Settled();
-                  case "refused" -> new ClaimRecords.Outcome.Pending("a policy");
-                  default -> new ClaimRecords.Outcome.Reserved();
+                  case "purged" -> new RestoreOutcome.Settled();
+                  case "refused" -> new RestoreOutcome.Pending("a policy");
+                  default -> new RestoreOutcome.Reserved();
                 });
 
     assertThat(plan.records().values())
@@ -55,7 +55,7 @@ final class ClaimRecordsTest {
             List.of(),
             List.of(large, claim("small", "now")),
             "now",
-            _ -> new ClaimRecords.Outcome.Settled());
+            _ -> new RestoreOutcome.Settled());
 
     assertThat(plan.records().values()).containsExactly(claim("small", "now"));
     assertThat(plan.saved().holds()).isFalse();
