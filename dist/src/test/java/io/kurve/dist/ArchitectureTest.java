@@ -474,6 +474,14 @@ final class ArchitectureTest {
           .because("each layer of a mount uses only the layers below it (ADR 144)");
 
   @ArchTest
+  static final ArchRule packagesOfTheOperatorFormNoCycles =
+      slices()
+          .matching("io.kurve.operator.(*)..")
+          .should()
+          .beFreeOfCycles()
+          .because("each layer of the operator uses only the layers below it");
+
+  @ArchTest
   static final ArchRule featuresOfTheMdsFormNoCycles =
       slices()
           .matching("io.kurve.mds.(*)..")

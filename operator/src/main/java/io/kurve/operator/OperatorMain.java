@@ -173,7 +173,7 @@ public final class OperatorMain {
                         .withLeaderCallbacks(leadership)
                         .build()));
     operator.register(new ClusterReconciler(clusters, namespace));
-    operator.register(new VolumeReconciler(new UserVolumes(context, clusters)));
+    operator.register(new VolumeReconciler(new UserVolumes(context, clusters::open)));
     operator.start();
     CollectorRegistry registry = new CollectorRegistry();
     new StandardExports().register(registry);

@@ -48,7 +48,9 @@ public record Inventory(
     Map<String, Map<String, String>> current = new HashMap<>();
     for (KurveCluster cluster : Pages.all(client.resources(KurveCluster.class))) {
       String name = Owned.name(cluster);
-      current.put(name, VolumeNames.of(clusters, name).orElse(names.getOrDefault(name, Map.of())));
+      current.put(
+          name,
+          clusters.open(name).flatMap(VolumeNames::of).orElse(names.getOrDefault(name, Map.of())));
     }
     return new Inventory(
         current,

@@ -18,7 +18,6 @@ import io.kurve.core.unit.Geometry;
 import io.kurve.operator.api.Condition;
 import io.kurve.operator.api.KurveVolume;
 import io.kurve.operator.api.Reason;
-import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.engine.Answer;
 import io.kurve.operator.engine.Engine;
 import io.kurve.operator.kubernetes.Bindings;
@@ -34,17 +33,19 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** KurveVolumes that users make: created once, grown, and deleted as their policy says. */
 public final class UserVolumes {
 
   private final OperatorContext context;
-  private final Clusters clusters;
+  private final Function<String, Optional<Reconciliation>> openCluster;
 
-  public UserVolumes(OperatorContext context, Clusters clusters) {
+  public UserVolumes(
+      OperatorContext context, Function<String, Optional<Reconciliation>> openCluster) {
     this.context = context;
-    this.clusters = clusters;
+    this.openCluster = openCluster;
   }
 
   public void reconcile(String name) {
@@ -53,7 +54,7 @@ public final class UserVolumes {
       return;
     }
     Optional<Reconciliation> reconciliation =
-        clusters.open(PoolName.parse(object.getSpec().pool()).cluster());
+        openCluster.apply(PoolName.parse(object.getSpec().pool()).cluster());
     if (reconciliation.isEmpty()) {
       report(
           object,
@@ -113,7 +114,7 @@ public final class UserVolumes {
       return true;
     }
     Optional<Reconciliation> reconciliation =
-        clusters.open(PoolName.parse(object.getSpec().pool()).cluster());
+        openCluster.apply(PoolName.parse(object.getSpec().pool()).cluster());
     if (reconciliation.isEmpty()) {
       return true;
     }

@@ -5,9 +5,9 @@ import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.Provisioning.Provisioned;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.VolumeHandle;
-import io.kurve.operator.cluster.Clusters;
 import io.kurve.operator.engine.Answer;
 import io.kurve.operator.engine.Engine;
+import io.kurve.operator.reconcile.Reconciliation;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,19 +17,18 @@ import java.util.Optional;
 public final class VolumeNames {
   private VolumeNames() {}
 
-  /** Of a cluster's volumes and shared file systems, by handle. Empty if no MDS answers. */
-  public static Optional<Map<String, String>> of(Clusters clusters, String cluster) {
-    return clusters
-        .open(cluster)
-        .flatMap(found -> {
-          try (Engine engine = found.engine()) {
-            return Answer.of(engine.provisioning().allProvisioned())
-                .value()
-                .flatMap(volumes ->
-                    Answer.orNoneIfUnsupported(Answer.of(engine.fileSystems().listFileSystems()))
-                        .map(fileSystems -> byHandle(found.id(), volumes, fileSystems)));
-          }
-        });
+  /**
+   * Of a cluster's volumes and shared file systems, by handle. Empty if no MDS answers. Closes the
+   * cluster's engine.
+   */
+  public static Optional<Map<String, String>> of(Reconciliation cluster) {
+    try (Engine engine = cluster.engine()) {
+      return Answer.of(engine.provisioning().allProvisioned())
+          .value()
+          .flatMap(volumes ->
+              Answer.orNoneIfUnsupported(Answer.of(engine.fileSystems().listFileSystems()))
+                  .map(fileSystems -> byHandle(cluster.id(), volumes, fileSystems)));
+    }
   }
 
   static Map<String, String> byHandle(

@@ -274,7 +274,7 @@ final class World implements AutoCloseable {
   }
 
   UserVolumes userVolumes() {
-    return new UserVolumes(context, clusters);
+    return new UserVolumes(context, clusters::open);
   }
 
   /** One pass over all schedules, and one over all restores. */
