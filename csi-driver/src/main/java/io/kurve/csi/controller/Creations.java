@@ -18,6 +18,7 @@ import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Driver;
+import io.kurve.csi.call.Lookups;
 import io.kurve.csi.call.Parameters;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.tool.Mkfs;

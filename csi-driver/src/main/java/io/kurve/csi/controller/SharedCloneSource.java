@@ -11,6 +11,7 @@ import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.core.object.Bucket;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.CsiException;
+import io.kurve.csi.call.Lookups;
 import io.kurve.csi.v1.CapacityRange;
 import io.kurve.csi.v1.VolumeContentSource;
 import java.util.Optional;

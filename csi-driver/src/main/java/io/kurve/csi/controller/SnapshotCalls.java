@@ -16,6 +16,7 @@ import io.kurve.csi.call.Calls;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Driver;
+import io.kurve.csi.call.Lookups;
 import io.kurve.csi.v1.Snapshot;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,6 +10,7 @@ import io.kurve.core.metadata.SnapshotHandle.Kind;
 import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.csi.call.Cluster;
+import io.kurve.csi.call.Lookups;
 import io.kurve.csi.v1.Snapshot;
 import io.kurve.csi.v1.Timestamp;
 import java.time.Instant;

@@ -1,21 +1,20 @@
-package io.kurve.csi.controller;
+package io.kurve.csi.call;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.FileSystemHandle;
 import io.kurve.core.metadata.SharedFileSystem;
-import io.kurve.csi.call.Cluster;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** For reads of objects that may not exist. */
-final class Lookups {
+public final class Lookups {
 
   private Lookups() {}
 
   /** Empty if the MDS answers NOT_FOUND. */
-  static <T> Optional<T> find(CompletionStage<T> read) {
+  public static <T> Optional<T> find(CompletionStage<T> read) {
     try {
       return Optional.of(Stages.await(read));
     } catch (KurveException e) {
@@ -27,7 +26,7 @@ final class Lookups {
   }
 
   /** Empty also if the MDS is of a release that does not know the call. */
-  static <T> Optional<T> findIfSupported(CompletionStage<T> read) {
+  public static <T> Optional<T> findIfSupported(CompletionStage<T> read) {
     try {
       return find(read);
     } catch (KurveException e) {
@@ -39,7 +38,7 @@ final class Lookups {
   }
 
   /** The handle's own id if the file system is gone: the MDS still answers a retry then. */
-  static long currentId(Cluster cluster, FileSystemHandle handle) {
+  public static long currentId(Cluster cluster, FileSystemHandle handle) {
     return findIfSupported(cluster.shared().mds().currentFileSystem(handle.id()))
         .map(SharedFileSystem::id)
         .orElse(handle.id());
