@@ -168,7 +168,7 @@ public final class BackupCommand {
     Selection selection = backup.selection();
     VolumeRules.name("volume", name);
     EncryptedVolumes.Choice choice = encryption.choice();
-    String target = pool.existing(() -> session.connections().cluster(options.cluster.cluster()));
+    String target = pool.existing(() -> session.servers(options.cluster));
     try (BackupBucket bucket = options.bucket();
         Connections.BackupClient cluster = connect(options)) {
       BackupRestorer.Restored restored =
@@ -293,6 +293,6 @@ public final class BackupCommand {
   }
 
   private Connections.BackupClient connect(CommonOptions options) {
-    return session.connections().cluster(options.cluster.cluster()).backupClient();
+    return session.servers(options.cluster).backupClient();
   }
 }

@@ -126,26 +126,21 @@ public final class BenchCommand implements Callable<Integer> {
     VolumeBench.Plan plan = plan();
     VolumeBench bench =
         new VolumeBench(
-            session.connections().cluster(cluster.cluster()),
-            serverPids(),
-            TIMEOUT,
-            session.console()::progress);
+            session.servers(cluster), serverPids(), TIMEOUT, session.console()::progress);
     VolumeBench.Result result =
         volume == null ? onOwnVolume(bench, plan) : bench.onVolume(volume, plan, overwrite);
-    session
-        .console()
-        .result(
-            output.json(),
-            result,
-            () ->
-                new Table("BENCH", result.operation() + " " + size + ", depth " + depth)
-                    .row("requests/s", Math.round(result.iops()))
-                    .row("bytes/s", new ByteSize(Math.round(result.bytesPerS())))
-                    .row("p50", Math.round(result.p50Us()) + " µs")
-                    .row("p99", Math.round(result.p99Us()) + " µs")
-                    .row("CPU per request", Math.round(result.cpuUsPerOp()) + " µs")
-                    .row("errors", result.errors())
-                    .toString());
+    session.print(
+        output,
+        result,
+        () ->
+            new Table("BENCH", result.operation() + " " + size + ", depth " + depth)
+                .row("requests/s", Math.round(result.iops()))
+                .row("bytes/s", new ByteSize(Math.round(result.bytesPerS())))
+                .row("p50", Math.round(result.p50Us()) + " µs")
+                .row("p99", Math.round(result.p99Us()) + " µs")
+                .row("CPU per request", Math.round(result.cpuUsPerOp()) + " µs")
+                .row("errors", result.errors())
+                .toString());
     return 0;
   }
 
@@ -248,28 +243,26 @@ public final class BenchCommand implements Callable<Integer> {
     }
     MachineBench.Figures figures =
         new MachineBench(folder, secondsEach, javaCommand(), session.console()::progress).run();
-    session
-        .console()
-        .result(
-            output.json(),
-            figures,
-            () ->
-                new Table("MACHINE", "")
-                    .row("bare chain p50", Math.round(figures.chainP50Us()) + " µs")
-                    .row("bare chain writes/s", Math.round(figures.chainOps()))
-                    .row("synced append p50", Math.round(figures.syncAppendP50Us()) + " µs")
-                    .row("round trip p50", Math.round(figures.roundTripP50Us()) + " µs")
-                    .row("4k random read p50", Math.round(figures.randreadP50Us()) + " µs")
-                    .row("4k random reads/s", Math.round(figures.randreadOps()))
-                    .row("4k random write p50", Math.round(figures.randwriteP50Us()) + " µs")
-                    .row("4k random writes/s", Math.round(figures.randwriteOps()))
-                    .row(
-                        "sequential write",
-                        new ByteSize(Math.round(figures.sequentialWriteBytesPerS())) + "/s")
-                    .row(
-                        "sequential read",
-                        new ByteSize(Math.round(figures.sequentialReadBytesPerS())) + "/s")
-                    .toString());
+    session.print(
+        output,
+        figures,
+        () ->
+            new Table("MACHINE", "")
+                .row("bare chain p50", Math.round(figures.chainP50Us()) + " µs")
+                .row("bare chain writes/s", Math.round(figures.chainOps()))
+                .row("synced append p50", Math.round(figures.syncAppendP50Us()) + " µs")
+                .row("round trip p50", Math.round(figures.roundTripP50Us()) + " µs")
+                .row("4k random read p50", Math.round(figures.randreadP50Us()) + " µs")
+                .row("4k random reads/s", Math.round(figures.randreadOps()))
+                .row("4k random write p50", Math.round(figures.randwriteP50Us()) + " µs")
+                .row("4k random writes/s", Math.round(figures.randwriteOps()))
+                .row(
+                    "sequential write",
+                    new ByteSize(Math.round(figures.sequentialWriteBytesPerS())) + "/s")
+                .row(
+                    "sequential read",
+                    new ByteSize(Math.round(figures.sequentialReadBytesPerS())) + "/s")
+                .toString());
     return 0;
   }
 

@@ -120,28 +120,26 @@ public final class ClusterCommand {
             .flatMap(List::stream)
             .toList();
     String health = status.health().name().toLowerCase(Locale.ROOT);
-    session
-        .console()
-        .result(
-            output.json(),
-            new StatusView(
-                health,
-                Reasons.shown(status.reasons(), session.console()),
-                Reasons.shown(notices, session.console()),
-                status.cluster().toString(),
-                status.capacityBytes(),
-                status.usedBytes(),
-                format.map(ClusterFormat::version),
-                format.map(ClusterFormat::supported),
-                versions.distinct(),
-                servers,
-                tls,
-                status.metadataCopies()),
-            () ->
-                text(health, status, format, versions, tls)
-                    + Reasons.table("NOTICE", notices)
-                    + versions.table()
-                    + hint(status));
+    session.print(
+        output,
+        new StatusView(
+            health,
+            Reasons.shown(status.reasons(), session.console()),
+            Reasons.shown(notices, session.console()),
+            status.cluster().toString(),
+            status.capacityBytes(),
+            status.usedBytes(),
+            format.map(ClusterFormat::version),
+            format.map(ClusterFormat::supported),
+            versions.distinct(),
+            servers,
+            tls,
+            status.metadataCopies()),
+        () ->
+            text(health, status, format, versions, tls)
+                + Reasons.table("NOTICE", notices)
+                + versions.table()
+                + hint(status));
   }
 
   private static List<Reason> formatNotices(Optional<ClusterFormat> format) {
@@ -187,21 +185,19 @@ public final class ClusterCommand {
       },
       mixinStandardHelpOptions = true)
   int upgrade(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
-    FormatUpgrade formats = session.connections().cluster(cluster.cluster()).formatUpgrade();
+    FormatUpgrade formats = session.servers(cluster).formatUpgrade();
     int before = VolumeCommand.call(formats.format()).version();
     int after =
         before < ClusterFormat.NEWEST
             ? VolumeCommand.call(formats.upgradeFormat(ClusterFormat.NEWEST)).version()
             : before;
-    session
-        .console()
-        .result(
-            output.json(),
-            new UpgradeView(after, before),
-            () ->
-                before == after
-                    ? "the cluster has format " + after + " already"
-                    : "the cluster's format is raised from " + before + " to " + after);
+    session.print(
+        output,
+        new UpgradeView(after, before),
+        () ->
+            before == after
+                ? "the cluster has format " + after + " already"
+                : "the cluster's format is raised from " + before + " to " + after);
     return 0;
   }
 
@@ -258,7 +254,7 @@ public final class ClusterCommand {
             Optional.ofNullable(overcommit).map(ClusterCommand::percent),
             Optional.ofNullable(retention));
     RebuildLimits.Change limitsChange = limitsChange(rebuildRate, rebuildMoves);
-    Connections.Cluster servers = session.connections().cluster(cluster.cluster());
+    Connections.Cluster servers = session.servers(cluster);
     ScrubPolicy scrub = scrubOptions.apply(servers.scrubbing());
     VolumeAdmin volumes = servers.volumes();
     VolumePolicy policy =
@@ -275,34 +271,30 @@ public final class ClusterCommand {
                 servers.maintenance().changeRebuildLimits(limitsChange),
                 VolumeCommand.LIMIT,
                 "the MDS");
-    session
-        .console()
-        .result(
-            output.json(),
-            new PolicyView(
-                policy.overcommitPercent() / 100.0,
-                policy.retention().toSeconds(),
-                limits.bytesPerSecond(),
-                limits.moves(),
-                scrub.interval().toSeconds(),
-                scrub.bytesPerSecond()),
-            () ->
-                new Table("POLICY", "VALUE")
-                    .row("overcommit", policy.overcommitPercent() / 100.0)
-                    .row("retention", TimeSpan.toHuman(policy.retention()))
-                    .row(
-                        "rebuild rate",
-                        limits.bytesPerSecond() == 0
-                            ? "no limit"
-                            : new ByteSize(limits.bytesPerSecond()).toHuman() + "/s per disk")
-                    .row("rebuild moves", limits.moves() == 0 ? "no limit" : limits.moves())
-                    .row(
-                        "scrub interval",
-                        scrub.interval().isZero() ? "off" : TimeSpan.toHuman(scrub.interval()))
-                    .row(
-                        "scrub rate",
-                        new ByteSize(scrub.bytesPerSecond()).toHuman() + "/s per disk")
-                    .toString());
+    session.print(
+        output,
+        new PolicyView(
+            policy.overcommitPercent() / 100.0,
+            policy.retention().toSeconds(),
+            limits.bytesPerSecond(),
+            limits.moves(),
+            scrub.interval().toSeconds(),
+            scrub.bytesPerSecond()),
+        () ->
+            new Table("POLICY", "VALUE")
+                .row("overcommit", policy.overcommitPercent() / 100.0)
+                .row("retention", TimeSpan.toHuman(policy.retention()))
+                .row(
+                    "rebuild rate",
+                    limits.bytesPerSecond() == 0
+                        ? "no limit"
+                        : new ByteSize(limits.bytesPerSecond()).toHuman() + "/s per disk")
+                .row("rebuild moves", limits.moves() == 0 ? "no limit" : limits.moves())
+                .row(
+                    "scrub interval",
+                    scrub.interval().isZero() ? "off" : TimeSpan.toHuman(scrub.interval()))
+                .row("scrub rate", new ByteSize(scrub.bytesPerSecond()).toHuman() + "/s per disk")
+                .toString());
     return 0;
   }
 
@@ -354,17 +346,13 @@ public final class ClusterCommand {
       mixinStandardHelpOptions = true)
   int confirmClock(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
     Connections.await(
-        session.connections().cluster(cluster.cluster()).volumes().confirmClock(),
-        VolumeCommand.LIMIT,
-        "the MDS");
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("confirmed", true),
-            () ->
-                "clock confirmed: deleted volumes are again destroyed when their"
-                    + " retention time expires");
+        session.servers(cluster).volumes().confirmClock(), VolumeCommand.LIMIT, "the MDS");
+    session.print(
+        output,
+        Map.of("confirmed", true),
+        () ->
+            "clock confirmed: deleted volumes are again destroyed when their"
+                + " retention time expires");
     return 0;
   }
 
@@ -379,12 +367,10 @@ public final class ClusterCommand {
       @Parameters(paramLabel = "FILE", description = "a new file") Path file,
       @Mixin OutputOption output) {
     ClusterKey key = ClusterKey.create(file);
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("file", file.toString(), "fingerprint", key.fingerprint()),
-            () -> "key " + key.fingerprint() + " is in " + file);
+    session.print(
+        output,
+        Map.of("file", file.toString(), "fingerprint", key.fingerprint()),
+        () -> "key " + key.fingerprint() + " is in " + file);
     return 0;
   }
 
@@ -419,13 +405,11 @@ public final class ClusterCommand {
           boolean giveBack,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
-    Maintenance maintenance = session.connections().cluster(cluster.cluster()).maintenance();
+    Maintenance maintenance = session.servers(cluster).maintenance();
     if (giveBack) {
       Connections.await(maintenance.endStop(server), VolumeCommand.LIMIT, "the MDS");
       String text = server + " has no permit to be stopped";
-      session
-          .console()
-          .result(output.json(), new StopView(server, false, 0, "GIVEN_BACK", text), () -> text);
+      session.print(output, new StopView(server, false, 0, "GIVEN_BACK", text), () -> text);
       return 0;
     }
     StopAnswer answer =
@@ -443,7 +427,7 @@ public final class ClusterCommand {
           case StopAnswer.Refused refused ->
               new StopView(server, false, 0, refused.why().name(), "not now: " + refused.text());
         };
-    session.console().result(output.json(), view, view::text);
+    session.print(output, view, view::text);
     return (view.okToStop() ? ExitCode.OK : ExitCode.NOT_NOW).number();
   }
 

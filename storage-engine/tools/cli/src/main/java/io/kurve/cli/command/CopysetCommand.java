@@ -60,17 +60,15 @@ public final class CopysetCommand {
         copysets == null
             ? Set.of()
             : copysets.stream().map(CopysetCommand::parse).collect(Collectors.toSet());
-    ClusterRecovery recovery = session.connections().cluster(cluster.cluster()).recovery();
+    ClusterRecovery recovery = session.servers(cluster).recovery();
     Losses losses =
         Connections.await(
             recovery.recoverCopysets(wanted, accepted), VolumeCommand.LIMIT, "the MDS");
     boolean recovered = accepted && !losses.copysets().isEmpty();
-    session
-        .console()
-        .result(
-            output.json(),
-            new LossesView(recovered, losses.copysets(), losses.volumes()),
-            () -> text(losses, recovered));
+    session.print(
+        output,
+        new LossesView(recovered, losses.copysets(), losses.volumes()),
+        () -> text(losses, recovered));
     return 0;
   }
 

@@ -87,12 +87,10 @@ public final class DashboardCommand implements Callable<Integer> {
             session.connections().cluster(file),
             backups,
             session.console().commands()::in)) {
-      session
-          .console()
-          .result(
-              output.json(),
-              Map.of("url", dashboard.url()),
-              () -> "the dashboard is at " + dashboard.url() + " (Ctrl-C stops it)");
+      session.print(
+          output,
+          Map.of("url", dashboard.url()),
+          () -> "the dashboard is at " + dashboard.url() + " (Ctrl-C stops it)");
       new CountDownLatch(1).await();
     } catch (InterruptedException stopped) {
       session.console().progress("the dashboard has stopped");

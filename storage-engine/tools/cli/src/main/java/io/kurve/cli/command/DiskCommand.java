@@ -77,34 +77,30 @@ public final class DiskCommand {
       mixinStandardHelpOptions = true)
   int list(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
     List<DiskInfo> disks = disks(cluster);
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("disks", disks.stream().map(DiskView::of).toList()),
-            () -> {
-              Table table =
-                  new Table(
-                      "DISK", "SERVER", "STATE", "USED", "SIZE", "COPYSETS", "LEADERS", "NUMBER");
-              disks.forEach(disk ->
-                  table.row(
-                      disk.diskName(),
-                      disk.server(),
-                      state(disk),
-                      new ByteSize(disk.usedBytes()),
-                      new ByteSize(disk.totalBytes()),
-                      disk.copysets(),
-                      disk.leaders(),
-                      disk.replica().chunkserver()));
-              if (disks.stream().anyMatch(disk -> !disk.labels().equals(DiskLabels.DEFAULT))) {
-                table
-                    .column("POOL", disks.stream().map(disk -> disk.pool().orElse("-")).toList())
-                    .column(
-                        "ZONE",
-                        disks.stream().map(disk -> disk.labels().zone().orElse("-")).toList());
-              }
-              return table.toString();
-            });
+    session.print(
+        output,
+        Map.of("disks", disks.stream().map(DiskView::of).toList()),
+        () -> {
+          Table table =
+              new Table("DISK", "SERVER", "STATE", "USED", "SIZE", "COPYSETS", "LEADERS", "NUMBER");
+          disks.forEach(disk ->
+              table.row(
+                  disk.diskName(),
+                  disk.server(),
+                  state(disk),
+                  new ByteSize(disk.usedBytes()),
+                  new ByteSize(disk.totalBytes()),
+                  disk.copysets(),
+                  disk.leaders(),
+                  disk.replica().chunkserver()));
+          if (disks.stream().anyMatch(disk -> !disk.labels().equals(DiskLabels.DEFAULT))) {
+            table
+                .column("POOL", disks.stream().map(disk -> disk.pool().orElse("-")).toList())
+                .column(
+                    "ZONE", disks.stream().map(disk -> disk.labels().zone().orElse("-")).toList());
+          }
+          return table.toString();
+        });
     return 0;
   }
 
@@ -200,24 +196,16 @@ public final class DiskCommand {
 
   private int remove(DiskInfo disk, ClusterOptions cluster, OutputOption output) {
     Connections.await(
-        session
-            .connections()
-            .cluster(cluster.cluster())
-            .maintenance()
-            .removeDisk(disk.replica().chunkserver()),
+        session.servers(cluster).maintenance().removeDisk(disk.replica().chunkserver()),
         VolumeCommand.LIMIT,
         "the MDS");
-    session
-        .console()
-        .result(
-            output.json(),
-            new DrainView(
-                disk.diskName(), disk.replica().chunkserver().value(), true, disk.copysets()),
-            () ->
-                disk.copysets() == 0
-                    ? disk.diskName()
-                        + " is empty: it is dropped from the disk list once it is down"
-                    : disk.diskName() + " is being removed: " + whatMustMove(disk));
+    session.print(
+        output,
+        new DrainView(disk.diskName(), disk.replica().chunkserver().value(), true, disk.copysets()),
+        () ->
+            disk.copysets() == 0
+                ? disk.diskName() + " is empty: it is dropped from the disk list once it is down"
+                : disk.diskName() + " is being removed: " + whatMustMove(disk));
     warnOfStuckMoves(disk, cluster);
     return 0;
   }
@@ -225,23 +213,17 @@ public final class DiskCommand {
   private int drain(String wanted, boolean drains, ClusterOptions cluster, OutputOption output) {
     DiskInfo disk = find(wanted, disks(cluster));
     Connections.await(
-        session
-            .connections()
-            .cluster(cluster.cluster())
-            .volumes()
-            .drain(disk.replica().chunkserver(), drains),
+        session.servers(cluster).volumes().drain(disk.replica().chunkserver(), drains),
         VolumeCommand.LIMIT,
         "the MDS");
-    session
-        .console()
-        .result(
-            output.json(),
-            new DrainView(
-                disk.diskName(), disk.replica().chunkserver().value(), drains, disk.copysets()),
-            () ->
-                drains
-                    ? disk.diskName() + " is draining: " + whatMustMove(disk)
-                    : disk.diskName() + " keeps its replicas and accepts new ones");
+    session.print(
+        output,
+        new DrainView(
+            disk.diskName(), disk.replica().chunkserver().value(), drains, disk.copysets()),
+        () ->
+            drains
+                ? disk.diskName() + " is draining: " + whatMustMove(disk)
+                : disk.diskName() + " keeps its replicas and accepts new ones");
     if (drains) {
       warnOfStuckMoves(disk, cluster);
     }
@@ -265,9 +247,7 @@ public final class DiskCommand {
     }
     try {
       Connections.await(
-              session.connections().cluster(cluster.cluster()).inspection().status(),
-              Duration.ofSeconds(30),
-              "the MDS")
+              session.servers(cluster).inspection().status(), Duration.ofSeconds(30), "the MDS")
           .reasons()
           .stream()
           .filter(reason -> reason.code().equals("NO_DISK_TO_MOVE_TO"))
@@ -281,7 +261,7 @@ public final class DiskCommand {
   }
 
   private List<DiskInfo> disks(ClusterOptions cluster) {
-    return disks(session.connections().cluster(cluster.cluster()));
+    return disks(session.servers(cluster));
   }
 
   static List<DiskInfo> disks(Connections.Cluster cluster) {

@@ -34,11 +34,11 @@ final class FileSystemConnection
   FileSystemConnection(Session session, ClusterOptions options) {
     this.session = session;
     this.options = options;
-    this.cluster = session.connections().cluster(options.cluster()).backupClient();
+    this.cluster = session.servers(options).backupClient();
   }
 
   FileSystems mds() {
-    return session.connections().cluster(options.cluster()).fileSystems();
+    return session.servers(options).fileSystems();
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.kurve.core.metadata.Volume;
 import io.kurve.core.unit.TimeSpan;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -52,5 +53,15 @@ record Flattening(Snapshots snapshots, Console console) {
       origin = call(snapshots.originOf(volume.id()));
     }
     return true;
+  }
+
+  /**
+   * @param kind "volume" or "file system"
+   */
+  static void printResult(
+      Session session, OutputOption output, String kind, String name, boolean hadOrigin) {
+    String outcome = hadOrigin ? " is flattened" : " has no origin: nothing to copy";
+    session.print(
+        output, Map.of("name", name, "flattened", true), () -> kind + " " + name + outcome);
   }
 }

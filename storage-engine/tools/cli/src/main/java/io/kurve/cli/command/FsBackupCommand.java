@@ -124,7 +124,7 @@ final class FsBackupCommand {
     FileSystemBackups.Destination destination =
         new FileSystemBackups.Destination(
             name,
-            pool.existing(() -> session.connections().cluster(options.cluster.cluster())),
+            pool.existing(() -> session.servers(options.cluster)),
             Optional.ofNullable(dataUrl).map(Bucket::parse),
             Optional.ofNullable(masterKey).map(MasterKeyName::parse));
     try (BackupBucket bucket = options.bucket();

@@ -8,7 +8,6 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.metadata.SharedFileSystem.State;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -43,19 +42,17 @@ final class FsCloneCommands {
 
     @Override
     public Integer call() {
-      FileSystems mds = session.connections().cluster(cluster.cluster()).fileSystems();
+      FileSystems mds = session.servers(cluster).fileSystems();
       FileSystemSnapshot snapshot = FsSnapshotCommand.find(mds, argument, null);
       SharedFileSystem result =
           new FileSystemCreation(mds, session.console())
               .await(
                   snapshot.fileSystemName(),
                   request -> mds.rollbackFileSystem(request, snapshot.id()));
-      session
-          .console()
-          .result(
-              output.json(),
-              FileSystemView.of(result),
-              () -> "file system " + result.name() + " is rolled back to " + argument);
+      session.print(
+          output,
+          FileSystemView.of(result),
+          () -> "file system " + result.name() + " is rolled back to " + argument);
       return 0;
     }
   }
@@ -85,7 +82,7 @@ final class FsCloneCommands {
 
     @Override
     public Integer call() throws InterruptedException {
-      FileSystems mds = session.connections().cluster(cluster.cluster()).fileSystems();
+      FileSystems mds = session.servers(cluster).fileSystems();
       SharedFileSystem clone = VolumeCommand.call(mds.fileSystemByName(name));
       if (clone.ancestry().cloned()) {
         VolumeCommand.call(mds.flattenFileSystem(clone.id()));
@@ -98,15 +95,7 @@ final class FsCloneCommands {
         session.console().progress("flattening " + name + " ...");
         await(mds, clone.id());
       }
-      session
-          .console()
-          .result(
-              output.json(),
-              Map.of("name", name, "flattened", true),
-              () ->
-                  "file system "
-                      + name
-                      + (depends ? " is flattened" : " has no origin: nothing to copy"));
+      Flattening.printResult(session, output, "file system", name, depends);
       return 0;
     }
 
@@ -181,16 +170,14 @@ final class FsCloneCommands {
 
     @Override
     public Integer call() {
-      FileSystems mds = session.connections().cluster(cluster.cluster()).fileSystems();
+      FileSystems mds = session.servers(cluster).fileSystems();
       SharedFileSystem result =
           VolumeCommand.call(
               mds.upgradeFileSystem(VolumeCommand.call(mds.fileSystemByName(name)).id()));
-      session
-          .console()
-          .result(
-              output.json(),
-              FileSystemView.of(result),
-              () -> "file system " + name + " has format " + result.format());
+      session.print(
+          output,
+          FileSystemView.of(result),
+          () -> "file system " + name + " has format " + result.format());
       return 0;
     }
   }

@@ -133,7 +133,7 @@ public final class FsCommand {
               Optional.ofNullable(s3).map(Bucket::parse),
               mode.orElse(CacheMode.THROUGH),
               Optional.empty(),
-              pool.existing(() -> session.connections().cluster(cluster.cluster())),
+              pool.existing(() -> session.servers(cluster)),
               encryption);
       attempt = request -> fileSystems(cluster).createFileSystem(request, wanted);
     } else {
@@ -197,9 +197,7 @@ public final class FsCommand {
             .filter(one -> one.state() != State.RETAINED)
             .map(FileSystemView::of)
             .toList();
-    session
-        .console()
-        .result(output.json(), Map.of("file_systems", all), () -> FileSystemView.table(all));
+    session.print(output, Map.of("file_systems", all), () -> FileSystemView.table(all));
     return 0;
   }
 
@@ -212,11 +210,10 @@ public final class FsCommand {
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     SharedFileSystem found = named(cluster, name);
-    Details details =
-        new Details(session.connections().cluster(cluster.cluster()), session.console());
+    Details details = new Details(session.servers(cluster), session.console());
     FileSystemView view =
         FileSystemView.of(found, details.fileSystemNotices(Optional.of(found.name())));
-    session.console().result(output.json(), view, view::details);
+    session.print(output, view, view::details);
     return 0;
   }
 
@@ -272,16 +269,14 @@ public final class FsCommand {
             .flatMap(one -> one.bin().stream())
             .map(InBin::left)
             .findFirst();
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("name", name, "deleted", true, "left_s", left.orElse(Duration.ZERO).toSeconds()),
-            () ->
-                left.map(time ->
-                        "file system %s is deleted; it can be restored within %s with `kurve fs restore %s`"
-                            .formatted(name, TimeSpan.toHuman(time), name))
-                    .orElse("file system " + name + " " + DESTROYED));
+    session.print(
+        output,
+        Map.of("name", name, "deleted", true, "left_s", left.orElse(Duration.ZERO).toSeconds()),
+        () ->
+            left.map(time ->
+                    "file system %s is deleted; it can be restored within %s with `kurve fs restore %s`"
+                        .formatted(name, TimeSpan.toHuman(time), name))
+                .orElse("file system " + name + " " + DESTROYED));
     return 0;
   }
 
@@ -336,8 +331,7 @@ public final class FsCommand {
   }
 
   private SharedFileSystem readRecord(ClusterOptions cluster, String name) {
-    try (Connections.Client client =
-        session.connections().cluster(cluster.cluster()).client("fs-recover")) {
+    try (Connections.Client client = session.servers(cluster).client("fs-recover")) {
       BlockVolume volume = call(client.open(name));
       try {
         return Connections.await(RecordCopy.read(volume), LIMIT, "volume " + name);
@@ -400,12 +394,10 @@ public final class FsCommand {
           "restore the listed files from a snapshot or backup; if"
               + " metadata is damaged, copy the readable files to a new file system");
     }
-    session
-        .console()
-        .result(
-            output.json(),
-            new CheckView(name, report.getInodes(), report.getSlices()),
-            () -> "file system " + name + " is clean");
+    session.print(
+        output,
+        new CheckView(name, report.getInodes(), report.getSlices()),
+        () -> "file system " + name + " is clean");
     return 0;
   }
 
@@ -440,17 +432,15 @@ public final class FsCommand {
         ask(cluster, name, FileRequest.newBuilder().setEvict(evicted.request()), LIMIT)
             .getSessions()
             .getSessionsCount();
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("fenced", fenced),
-            () ->
-                "mounts fenced"
-                    + (evicted.host == null ? "" : " on " + evicted.host)
-                    + ": "
-                    + fenced
-                    + (fenced == 0 ? "; `kurve fs info " + name + "` lists the mounts" : ""));
+    session.print(
+        output,
+        Map.of("fenced", fenced),
+        () ->
+            "mounts fenced"
+                + (evicted.host == null ? "" : " on " + evicted.host)
+                + ": "
+                + fenced
+                + (fenced == 0 ? "; `kurve fs info " + name + "` lists the mounts" : ""));
     return 0;
   }
 
@@ -480,9 +470,7 @@ public final class FsCommand {
     var _ = call(fileSystems(cluster).locate(id));
     FileReply reply =
         Connections.await(
-            session.connections().cluster(cluster.cluster()).metaserver(id).call(request.build()),
-            limit,
-            "the metaserver");
+            session.servers(cluster).metaserver(id).call(request.build()), limit, "the metaserver");
     if (reply.getErrno() == Errno.ENOSYS.number()) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
@@ -523,22 +511,16 @@ public final class FsCommand {
   }
 
   private int show(OutputOption output, SharedFileSystem fileSystem, String outcome) {
-    session
-        .console()
-        .result(
-            output.json(),
-            FileSystemView.of(fileSystem),
-            () -> "file system " + fileSystem.name() + " " + outcome);
+    session.print(
+        output,
+        FileSystemView.of(fileSystem),
+        () -> "file system " + fileSystem.name() + " " + outcome);
     return 0;
   }
 
   private int done(OutputOption output, String name, String key, String outcome) {
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("name", name, key, true),
-            () -> "file system " + name + " " + outcome);
+    session.print(
+        output, Map.of("name", name, key, true), () -> "file system " + name + " " + outcome);
     return 0;
   }
 
@@ -547,7 +529,7 @@ public final class FsCommand {
   }
 
   private FileSystems fileSystems(ClusterOptions cluster) {
-    return session.connections().cluster(cluster.cluster()).fileSystems();
+    return session.servers(cluster).fileSystems();
   }
 
   private static <T extends @Nullable Object> T call(CompletionStage<T> stage) {

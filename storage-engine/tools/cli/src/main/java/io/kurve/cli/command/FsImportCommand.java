@@ -67,7 +67,7 @@ final class FsImportCommand implements Callable<Integer> {
     Importer.Choice choice =
         new Importer.Choice(
             name, Optional.ofNullable(uuid), Optional.ofNullable(id).map(BackupId::new));
-    String target = pool.existing(() -> session.connections().cluster(options.cluster.cluster()));
+    String target = pool.existing(() -> session.servers(options.cluster));
     BackupOutput output = new BackupOutput(session.console());
     try (BackupBucket bucket = options.bucket();
         FileSystemConnection connection = new FileSystemConnection(session, options.cluster)) {

@@ -46,11 +46,7 @@ final class FsMountCommands {
 
     Optional<MountService> namedHost() {
       return Optional.ofNullable(socket)
-          .map(path ->
-              session
-                  .connections()
-                  .cluster(cluster.cluster())
-                  .mounts(ClusterOptions.requireSocket(path)));
+          .map(path -> session.servers(cluster).mounts(ClusterOptions.requireSocket(path)));
     }
 
     PlaygroundMounts playground() {
@@ -103,12 +99,10 @@ final class FsMountCommands {
               ? Connections.await(
                   named.get().mount(name, real(path).toString(), readOnly), Unmounting.LIMIT, HOST)
               : playground().mount(name, real(path), host == null ? "host-1" : host, readOnly);
-      session
-          .console()
-          .result(
-              output.json(),
-              new MountView(name, mounted.path(), readOnly),
-              () -> name + " is mounted at " + mounted.path());
+      session.print(
+          output,
+          new MountView(name, mounted.path(), readOnly),
+          () -> name + " is mounted at " + mounted.path());
       return 0;
     }
   }
@@ -143,12 +137,8 @@ final class FsMountCommands {
       } else {
         playground().unmount(real, force);
       }
-      session
-          .console()
-          .result(
-              output.json(),
-              Map.of("path", real.toString(), "unmounted", true),
-              () -> real + " is unmounted");
+      session.print(
+          output, Map.of("path", real.toString(), "unmounted", true), () -> real + " is unmounted");
       return 0;
     }
   }
@@ -179,12 +169,10 @@ final class FsMountCommands {
         }
       } while (!warmed.done());
       long bytes = warmed.bytes();
-      session
-          .console()
-          .result(
-              output.json(),
-              Map.of("path", real.toString(), "bytes", bytes),
-              () -> "read " + new ByteSize(bytes).toHuman() + " of " + real + " into the cache");
+      session.print(
+          output,
+          Map.of("path", real.toString(), "bytes", bytes),
+          () -> "read " + new ByteSize(bytes).toHuman() + " of " + real + " into the cache");
       return 0;
     }
   }

@@ -81,15 +81,13 @@ final class FsPrefixesCommand implements Callable<Integer> {
               ? "run `kurve fs flatten` on each; restore or purge a deleted file system first, and delete the snapshots of a purged one"
               : "keep the prefix; Kurve empties it when its file system is purged");
     }
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("prefixes", uses),
-            () ->
-                wanted
-                    .map("nothing in this cluster needs a prefix with "::concat)
-                    .orElseGet(() -> table(uses)));
+    session.print(
+        output,
+        Map.of("prefixes", uses),
+        () ->
+            wanted
+                .map("nothing in this cluster needs a prefix with "::concat)
+                .orElseGet(() -> table(uses)));
     return 0;
   }
 

@@ -74,22 +74,20 @@ final class FsSalvageCommand implements Callable<Integer> {
             "name a folder inside the folder lost of a host's cache");
       }
     }
-    FileSystems mds = session.connections().cluster(cluster.cluster()).fileSystems();
+    FileSystems mds = session.servers(cluster).fileSystems();
     SealedLeftovers leftovers =
         new SealedLeftovers(key -> VolumeCommand.call(mds.unwrapKey(key)), target);
     List<FileView> files = new ArrayList<>();
     for (Path folder : folders) {
       leftovers.decrypt(folder).forEach(file -> files.add(FileView.of(file)));
     }
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("files", files),
-            () ->
-                files.isEmpty()
-                    ? "no data was waiting for its commit"
-                    : files.stream().map(FileView::line).collect(Collectors.joining("\n")));
+    session.print(
+        output,
+        Map.of("files", files),
+        () ->
+            files.isEmpty()
+                ? "no data was waiting for its commit"
+                : files.stream().map(FileView::line).collect(Collectors.joining("\n")));
     return 0;
   }
 }

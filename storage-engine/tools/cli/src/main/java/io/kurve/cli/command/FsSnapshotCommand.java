@@ -92,7 +92,7 @@ final class FsSnapshotCommand {
       @Mixin OutputOption output) {
     List<SnapshotName> names = arguments.stream().map(FsSnapshotCommand::parse).toList();
     String name = SnapshotCommand.commonName(names);
-    Connections.Cluster servers = servers(cluster);
+    Connections.Cluster servers = session.servers(cluster);
     List<Long> fileSystems =
         names.stream()
             .map(one -> call(servers.fileSystems().fileSystemByName(one.volume())).id())
@@ -117,25 +117,23 @@ final class FsSnapshotCommand {
                         fileSystems.size() + volumes.size() > 1,
                         Kind.USER)));
     warnings.forEach(session.console()::progress);
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of(
-                "snapshots",
-                    taken.fileSystems().stream()
-                        .map(one -> FileSystemSnapshotView.of(one, false))
-                        .toList(),
-                "volume_snapshots",
-                    taken.volumes().stream()
-                        .map(one -> SnapshotView.of(one, false, Optional.empty()))
-                        .toList()),
-            () ->
-                Stream.concat(
-                        taken.fileSystems().stream().map(FileSystemSnapshot::fullName),
-                        taken.volumes().stream().map(Snapshot::fullName))
-                    .map(one -> "snapshot " + one + " created")
-                    .collect(Collectors.joining("\n")));
+    session.print(
+        output,
+        Map.of(
+            "snapshots",
+                taken.fileSystems().stream()
+                    .map(one -> FileSystemSnapshotView.of(one, false))
+                    .toList(),
+            "volume_snapshots",
+                taken.volumes().stream()
+                    .map(one -> SnapshotView.of(one, false, Optional.empty()))
+                    .toList()),
+        () ->
+            Stream.concat(
+                    taken.fileSystems().stream().map(FileSystemSnapshot::fullName),
+                    taken.volumes().stream().map(Snapshot::fullName))
+                .map(one -> "snapshot " + one + " created")
+                .collect(Collectors.joining("\n")));
     return 0;
   }
 
@@ -147,7 +145,7 @@ final class FsSnapshotCommand {
       @Parameters(paramLabel = "NAME", arity = "0..1") @Nullable String name,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
-    FileSystems mds = servers(cluster).fileSystems();
+    FileSystems mds = session.servers(cluster).fileSystems();
     Set<Long> active =
         call(mds.listFileSystems()).stream()
             .filter(one -> one.state() == State.READY || one.state() == State.CREATING)
@@ -164,10 +162,7 @@ final class FsSnapshotCommand {
       // A mistyped name must not look like a file system without snapshots.
       SharedFileSystem _ = call(mds.fileSystemByName(name));
     }
-    session
-        .console()
-        .result(
-            output.json(), Map.of("snapshots", found), () -> FileSystemSnapshotView.table(found));
+    session.print(output, Map.of("snapshots", found), () -> FileSystemSnapshotView.table(found));
     return 0;
   }
 
@@ -183,7 +178,7 @@ final class FsSnapshotCommand {
       @Option(names = "--id", paramLabel = "N", description = ID_HELP) @Nullable Long id,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
-    FileSystems mds = servers(cluster).fileSystems();
+    FileSystems mds = session.servers(cluster).fileSystems();
     FileSystemSnapshot snapshot = find(mds, argument, id);
     if (snapshot.kind() != Kind.USER) {
       throw new KurveException(
@@ -192,13 +187,10 @@ final class FsSnapshotCommand {
           "no action is needed: the metaserver retires old recovery points");
     }
     call(mds.deleteFileSystemSnapshot(snapshot.id()));
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of(
-                "file_system", snapshot.fileSystemName(), "name", snapshot.name(), "deleted", true),
-            () -> "snapshot " + argument + " deleted");
+    session.print(
+        output,
+        Map.of("file_system", snapshot.fileSystemName(), "name", snapshot.name(), "deleted", true),
+        () -> "snapshot " + argument + " deleted");
     return 0;
   }
 
@@ -214,7 +206,7 @@ final class FsSnapshotCommand {
       @Parameters(paramLabel = "PIN") long pin,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
-    FileSystems mds = servers(cluster).fileSystems();
+    FileSystems mds = session.servers(cluster).fileSystems();
     SharedFileSystem fileSystem = call(mds.fileSystemByName(name));
     if (fileSystem.report().filter(report -> report.pins().ids().contains(pin)).isEmpty()) {
       throw new KurveException(
@@ -223,16 +215,10 @@ final class FsSnapshotCommand {
           "`kurve cluster status` lists the pins that no snapshot owns");
     }
     call(mds.releasePin(fileSystem.id(), pin));
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("name", name, "pin", pin, "released", true),
-            () -> "pin " + pin + " of file system " + name + " is being released");
+    session.print(
+        output,
+        Map.of("name", name, "pin", pin, "released", true),
+        () -> "pin " + pin + " of file system " + name + " is being released");
     return 0;
-  }
-
-  private Connections.Cluster servers(ClusterOptions options) {
-    return session.connections().cluster(options.cluster());
   }
 }

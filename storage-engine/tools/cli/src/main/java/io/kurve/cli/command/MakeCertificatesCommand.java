@@ -117,7 +117,7 @@ public final class MakeCertificatesCommand implements Callable<Integer> {
             result.issued().stream().map(CertificateRole::word).toList(),
             result.expiry().toString(),
             result.nextStep().map(Step::word));
-    session.console().result(output.json(), view, () -> text(view));
+    session.print(output, view, () -> text(view));
     return 0;
   }
 

@@ -130,11 +130,10 @@ public final class MasterKeyCommand {
       mixinStandardHelpOptions = true)
   int list(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
     List<KeyView> keys =
-        VolumeCommand.call(session.connections().cluster(cluster.cluster()).volumes().masterKeys())
-            .stream()
+        VolumeCommand.call(session.servers(cluster).volumes().masterKeys()).stream()
             .map(KeyView::of)
             .toList();
-    session.console().result(output.json(), Map.of("master_keys", keys), () -> table(keys));
+    session.print(output, Map.of("master_keys", keys), () -> table(keys));
     return 0;
   }
 
@@ -156,14 +155,12 @@ public final class MasterKeyCommand {
 
   private int written(MasterKeyFolder folder, MasterKeyName key, int version, OutputOption output) {
     WrittenView view = new WrittenView(key.value(), version, folder.file(key, version).toString());
-    session
-        .console()
-        .result(
-            output.json(),
-            view,
-            () ->
-                "version %d of master key %s is in %s\nkeep a copy outside the cluster: without it, the data is lost\nthen copy this file to every MDS, the standbys first"
-                    .formatted(version, key, view.file()));
+    session.print(
+        output,
+        view,
+        () ->
+            "version %d of master key %s is in %s\nkeep a copy outside the cluster: without it, the data is lost\nthen copy this file to every MDS, the standbys first"
+                .formatted(version, key, view.file()));
     return 0;
   }
 

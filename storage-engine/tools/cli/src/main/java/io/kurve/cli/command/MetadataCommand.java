@@ -179,14 +179,12 @@ public final class MetadataCommand {
         file == null && s3.url != null
             ? exportToBucket(store, s3.url, s3.key.read(), keep == null ? DEFAULT_KEEP : keep)
             : exportToFile(store, s3.requireOnly(file, keep != null));
-    session
-        .console()
-        .result(
-            output.json(),
-            copy,
-            () ->
-                "%s has the metadata of cluster %s at revision %d: %s"
-                    .formatted(copy.file(), copy.cluster(), copy.revision(), copy.contents()));
+    session.print(
+        output,
+        copy,
+        () ->
+            "%s has the metadata of cluster %s at revision %d: %s"
+                .formatted(copy.file(), copy.cluster(), copy.revision(), copy.contents()));
     return 0;
   }
 
@@ -237,14 +235,12 @@ public final class MetadataCommand {
             ? importFromBucket(
                 store, s3.url, s3.key.read(), Optional.ofNullable(id).map(BackupId::new))
             : importFromFile(store, s3.requireOnly(file, id != null));
-    session
-        .console()
-        .result(
-            output.json(),
-            copy,
-            () ->
-                "the metadata store has cluster %s again, as it was at %s: %s; start its MDS"
-                    .formatted(copy.cluster(), copy.made(), copy.contents()));
+    session.print(
+        output,
+        copy,
+        () ->
+            "the metadata store has cluster %s again, as it was at %s: %s; start its MDS"
+                .formatted(copy.cluster(), copy.made(), copy.contents()));
     return 0;
   }
 

@@ -217,9 +217,7 @@ public final class PlaygroundCommand implements Callable<Integer> {
     }
     Optional<Path> shared =
         MountPoints.isMounted(layout.shared()) ? Optional.of(layout.shared()) : Optional.empty();
-    session
-        .console()
-        .result(output.json(), up.status(), () -> whatToTry(layout.directory(), up, shared));
+    session.print(output, up.status(), () -> whatToTry(layout.directory(), up, shared));
     if (up.missing().isPresent()) {
       throw up.missing().get();
     }
@@ -314,7 +312,7 @@ public final class PlaygroundCommand implements Callable<Integer> {
       mixinStandardHelpOptions = true)
   int status(@Mixin Folder folder, @Mixin OutputOption output) {
     PlaygroundStatus status = existing(folder).status();
-    session.console().result(output.json(), status, () -> text(status));
+    session.print(output, status, () -> text(status));
     return 0;
   }
 
@@ -353,12 +351,10 @@ public final class PlaygroundCommand implements Callable<Integer> {
   int down(@Mixin Folder folder, @Mixin OutputOption output)
       throws IOException, InterruptedException {
     existing(folder).down();
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("down", true),
-            () -> "The playground is down; `kurve playground up` starts it again with its data.");
+    session.print(
+        output,
+        Map.of("down", true),
+        () -> "The playground is down; `kurve playground up` starts it again with its data.");
     return 0;
   }
 
@@ -381,12 +377,7 @@ public final class PlaygroundCommand implements Callable<Integer> {
           ErrorCode.INVALID_ARGUMENT, "nothing was destroyed", "answer yes, or pass --yes");
     }
     playground.destroy();
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("destroyed", true),
-            () -> "The playground and its data are gone.");
+    session.print(output, Map.of("destroyed", true), () -> "The playground and its data are gone.");
     return 0;
   }
 
@@ -437,9 +428,7 @@ public final class PlaygroundCommand implements Callable<Integer> {
                     Objects.requireNonNullElse(processes, List.of()),
                     options.reset,
                     options.changes()));
-    session
-        .console()
-        .result(output.json(), Map.of("processes", servers), () -> TelemetryOptions.text(servers));
+    session.print(output, Map.of("processes", servers), () -> TelemetryOptions.text(servers));
     return 0;
   }
 

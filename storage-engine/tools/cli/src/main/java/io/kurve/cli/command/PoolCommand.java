@@ -87,7 +87,7 @@ public final class PoolCommand {
   int list(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
     List<PoolView> pools =
         VolumeCommand.call(pools(cluster).listPools()).stream().map(PoolView::of).toList();
-    session.console().result(output.json(), Map.of("pools", pools), () -> table(pools));
+    session.print(output, Map.of("pools", pools), () -> table(pools));
     return 0;
   }
 
@@ -149,15 +149,13 @@ public final class PoolCommand {
       @Mixin OutputOption output) {
     Pool.checkName(name);
     Pool pool = VolumeCommand.call(pools(cluster).createPool(name, replicas, failureDomain));
-    session
-        .console()
-        .result(
-            output.json(),
-            PoolView.of(pool),
-            () ->
-                pool.disks() == 0
-                    ? "pool %1$s created; start its chunkservers with --pool %1$s".formatted(name)
-                    : "pool %s exists, with %s".formatted(name, Count.of(pool.disks(), "disk")));
+    session.print(
+        output,
+        PoolView.of(pool),
+        () ->
+            pool.disks() == 0
+                ? "pool %1$s created; start its chunkservers with --pool %1$s".formatted(name)
+                : "pool %s exists, with %s".formatted(name, Count.of(pool.disks(), "disk")));
     return 0;
   }
 
@@ -213,7 +211,7 @@ public final class PoolCommand {
           "no setting is given for pool " + name,
           "give --replicas, --failure-domain or --snapshot-reserve");
     }
-    session.console().result(output.json(), PoolView.of(pool), () -> String.join("\n", changes));
+    session.print(output, PoolView.of(pool), () -> String.join("\n", changes));
     return 0;
   }
 
@@ -244,18 +242,16 @@ public final class PoolCommand {
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     VolumeCommand.call(pools(cluster).removePool(name));
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("name", name, "removed", true),
-            () ->
-                "pool %s is removed; back up the metadata now, because earlier backups can no longer be recovered"
-                    .formatted(name));
+    session.print(
+        output,
+        Map.of("name", name, "removed", true),
+        () ->
+            "pool %s is removed; back up the metadata now, because earlier backups can no longer be recovered"
+                .formatted(name));
     return 0;
   }
 
   private Pools pools(ClusterOptions cluster) {
-    return session.connections().cluster(cluster.cluster()).pools();
+    return session.servers(cluster).pools();
   }
 }

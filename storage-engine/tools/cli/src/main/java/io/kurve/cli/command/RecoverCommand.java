@@ -60,7 +60,7 @@ public final class RecoverCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    Connections.Cluster servers = session.connections().cluster(cluster.cluster());
+    Connections.Cluster servers = session.servers(cluster);
     Set<ChunkserverId> disks =
         lost.isEmpty()
             ? Set.of()
@@ -69,15 +69,13 @@ public final class RecoverCommand implements Callable<Integer> {
                 .map(disk -> disk.replica().chunkserver())
                 .collect(Collectors.toSet());
     List<String> findings = await(servers.recovery(), disks);
-    session
-        .console()
-        .result(
-            output.json(),
-            new RecoveryView(true, findings),
-            () ->
-                findings.isEmpty()
-                    ? "the metadata store is complete: nothing was missing"
-                    : "the metadata store is complete again:\n  " + String.join("\n  ", findings));
+    session.print(
+        output,
+        new RecoveryView(true, findings),
+        () ->
+            findings.isEmpty()
+                ? "the metadata store is complete: nothing was missing"
+                : "the metadata store is complete again:\n  " + String.join("\n  ", findings));
     return 0;
   }
 

@@ -156,6 +156,6 @@ final class RecoveryPointCommand {
   }
 
   private FileSystems mds(ClusterOptions cluster) {
-    return session.connections().cluster(cluster.cluster()).fileSystems();
+    return session.servers(cluster).fileSystems();
   }
 }

@@ -90,16 +90,14 @@ public final class ScrubCommand {
       mixinStandardHelpOptions = true)
   int start(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
     StatusView view = view(VolumeCommand.call(scrubbing(cluster).startScrub()));
-    session
-        .console()
-        .result(
-            output.json(),
-            view,
-            () ->
-                "scrubbing %s at up to %s/s each; `kurve scrub status` shows the progress"
-                    .formatted(
-                        Count.of(view.disks().size(), "disk"),
-                        new ByteSize(view.bytesPerS()).toHuman()));
+    session.print(
+        output,
+        view,
+        () ->
+            "scrubbing %s at up to %s/s each; `kurve scrub status` shows the progress"
+                .formatted(
+                    Count.of(view.disks().size(), "disk"),
+                    new ByteSize(view.bytesPerS()).toHuman()));
     return 0;
   }
 
@@ -109,12 +107,12 @@ public final class ScrubCommand {
       mixinStandardHelpOptions = true)
   int status(@Mixin ClusterOptions cluster, @Mixin OutputOption output) {
     StatusView view = view(VolumeCommand.call(scrubbing(cluster).scrubStatus()));
-    session.console().result(output.json(), view, () -> text(view));
+    session.print(output, view, () -> text(view));
     return 0;
   }
 
   private Scrubbing scrubbing(ClusterOptions cluster) {
-    return session.connections().cluster(cluster.cluster()).scrubbing();
+    return session.servers(cluster).scrubbing();
   }
 
   private StatusView view(ScrubStatus status) {

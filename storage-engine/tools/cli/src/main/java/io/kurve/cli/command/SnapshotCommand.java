@@ -60,7 +60,7 @@ public final class SnapshotCommand {
       @Mixin OutputOption output) {
     List<SnapshotName> names = arguments.stream().map(SnapshotName::parse).toList();
     String name = commonName(names);
-    Connections.Cluster servers = servers(cluster);
+    Connections.Cluster servers = session.servers(cluster);
     SourceLookup lookup = new SourceLookup(servers);
     List<VolumeId> volumes = names.stream().map(one -> lookup.volume(one.volume())).toList();
     String requestId = UUID.randomUUID().toString();
@@ -68,17 +68,15 @@ public final class SnapshotCommand {
     List<Snapshot> taken =
         call(servers.snapshots().createSnapshots(requestId, volumes, name, volumes.size() > 1));
     warnings.forEach(session.console()::progress);
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of(
-                "snapshots",
-                taken.stream().map(one -> SnapshotView.of(one, false, Optional.empty())).toList()),
-            () ->
-                taken.stream()
-                    .map(one -> "snapshot " + one.fullName() + " created")
-                    .collect(Collectors.joining("\n")));
+    session.print(
+        output,
+        Map.of(
+            "snapshots",
+            taken.stream().map(one -> SnapshotView.of(one, false, Optional.empty())).toList()),
+        () ->
+            taken.stream()
+                .map(one -> "snapshot " + one.fullName() + " created")
+                .collect(Collectors.joining("\n")));
     return 0;
   }
 
@@ -107,7 +105,7 @@ public final class SnapshotCommand {
       @Parameters(paramLabel = "VOLUME", arity = "0..1") @Nullable String volume,
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
-    Connections.Cluster servers = servers(cluster);
+    Connections.Cluster servers = session.servers(cluster);
     // Selected by name, because a deleted volume can't be looked up.
     List<Snapshot> found =
         call(servers.snapshots().listSnapshots(Optional.empty())).stream()
@@ -118,9 +116,7 @@ public final class SnapshotCommand {
       VolumeId _ = new SourceLookup(servers).volume(volume);
     }
     List<SnapshotView> views = views(servers, found);
-    session
-        .console()
-        .result(output.json(), Map.of("snapshots", views), () -> SnapshotView.table(views));
+    session.print(output, Map.of("snapshots", views), () -> SnapshotView.table(views));
     return 0;
   }
 
@@ -131,10 +127,10 @@ public final class SnapshotCommand {
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     SnapshotName name = SnapshotName.parse(argument);
-    Connections.Cluster servers = servers(cluster);
+    Connections.Cluster servers = session.servers(cluster);
     Snapshot snapshot = new SourceLookup(servers).snapshot(name, id);
     SnapshotView view = views(servers, List.of(snapshot)).getFirst();
-    session.console().result(output.json(), view, view::info);
+    session.print(output, view, view::info);
     return 0;
   }
 
@@ -152,14 +148,12 @@ public final class SnapshotCommand {
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     SnapshotName name = SnapshotName.parse(argument);
-    Connections.Cluster servers = servers(cluster);
+    Connections.Cluster servers = session.servers(cluster);
     call(servers.snapshots().deleteSnapshot(new SourceLookup(servers).snapshot(name, id).id()));
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("volume", name.volume(), "name", name.name(), "deleted", true),
-            () -> "snapshot " + name + " deleted");
+    session.print(
+        output,
+        Map.of("volume", name.volume(), "name", name.name(), "deleted", true),
+        () -> "snapshot " + name + " deleted");
     return 0;
   }
 
@@ -178,15 +172,13 @@ public final class SnapshotCommand {
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output) {
     SnapshotName name = SnapshotName.parse(argument);
-    Connections.Cluster servers = servers(cluster);
+    Connections.Cluster servers = session.servers(cluster);
     Snapshot snapshot = new SourceLookup(servers).snapshot(name);
     Volume volume = call(servers.snapshots().rollback(UUID.randomUUID().toString(), snapshot.id()));
-    session
-        .console()
-        .result(
-            output.json(),
-            new Details(servers, session.console()).view(volume, List.of()),
-            () -> "volume " + volume.name() + " is rolled back to " + name);
+    session.print(
+        output,
+        new Details(servers, session.console()).view(volume, List.of()),
+        () -> "volume " + volume.name() + " is rolled back to " + name);
     return 0;
   }
 
@@ -209,11 +201,11 @@ public final class SnapshotCommand {
       @Mixin OutputOption output) {
     List<SnapshotName> names =
         Stream.concat(Stream.of(one), Stream.ofNullable(other)).map(SnapshotName::parse).toList();
-    Connections.Cluster servers = servers(cluster);
+    Connections.Cluster servers = session.servers(cluster);
     SourceLookup lookup = new SourceLookup(servers);
     SnapshotDiff diff =
         SnapshotDiff.of(servers.snapshots(), names.stream().map(lookup::snapshot).toList());
-    session.console().result(output.json(), diff, diff::table);
+    session.print(output, diff, diff::table);
     session.console().progress(diff.summary());
     return 0;
   }
@@ -236,9 +228,5 @@ public final class SnapshotCommand {
                 !active.contains(one.volume()),
                 Optional.ofNullable(usage.snapshotBytes().get(one.id()))))
         .toList();
-  }
-
-  private Connections.Cluster servers(ClusterOptions options) {
-    return session.connections().cluster(options.cluster());
   }
 }

@@ -138,13 +138,11 @@ public final class StoreCommand {
                         new ByteSize(disk.sizeBytes()).toHuman(),
                         new ByteSize(Geometry.MIN_DISK_BYTES).toHuman()));
       }
-      session
-          .console()
-          .result(
-              output.json(),
-              new FormatView(
-                  path.toString(), id.toString(), identity.store().toString(), disk.sizeBytes()),
-              () -> path + " is store " + identity.store() + " of cluster " + id);
+      session.print(
+          output,
+          new FormatView(
+              path.toString(), id.toString(), identity.store().toString(), disk.sizeBytes()),
+          () -> path + " is store " + identity.store() + " of cluster " + id);
     }
     return 0;
   }
@@ -178,7 +176,7 @@ public final class StoreCommand {
       throws IOException {
     try (Disk disk = open(path)) {
       StoreInspection inspection = StoreInspector.inspect(disk);
-      session.console().result(output.json(), view(inspection), () -> text(inspection));
+      session.print(output, view(inspection), () -> text(inspection));
       return 0;
     }
   }
@@ -199,20 +197,18 @@ public final class StoreCommand {
       throws IOException {
     try (Disk disk = open(path)) {
       DiskCheck check = DiskCheck.run(disk);
-      session
-          .console()
-          .result(
-              output.json(),
-              new CheckView(
-                  disk.name(),
-                  check.findings().isEmpty(),
-                  check.store().counts().blocksChecked(),
-                  check.store().counts().bytesChecked(),
-                  check.store().counts().damagedBlocks(),
-                  check.logRecords(),
-                  check.findings(),
-                  check.store().findingsLeftOut()),
-              () -> text(disk.name(), check));
+      session.print(
+          output,
+          new CheckView(
+              disk.name(),
+              check.findings().isEmpty(),
+              check.store().counts().blocksChecked(),
+              check.store().counts().bytesChecked(),
+              check.store().counts().damagedBlocks(),
+              check.logRecords(),
+              check.findings(),
+              check.store().findingsLeftOut()),
+          () -> text(disk.name(), check));
       return check.findings().isEmpty() ? 0 : ExitCode.FINDINGS.number();
     }
   }

@@ -67,32 +67,30 @@ public final class VolumeCommand {
       @Mixin OutputOption output) {
     String requestId = UUID.randomUUID().toString();
     Optional<NewClone> clone =
-        options.toClone(() -> new SourceLookup(servers(cluster)), session.console());
+        options.toClone(() -> new SourceLookup(session.servers(cluster)), session.console());
     Volume volume;
     if (clone.isPresent()) {
       List<String> warnings =
           clone.get().source() instanceof Snapshots.Source.OfVolume(var source)
-              ? sync.run(servers(cluster).snapshots(), requestId, List.of(source))
+              ? sync.run(session.servers(cluster).snapshots(), requestId, List.of(source))
               : List.of();
 
-      volume = call(servers(cluster).snapshots().cloneVolume(requestId, clone.get()));
+      volume = call(session.servers(cluster).snapshots().cloneVolume(requestId, clone.get()));
       warnings.forEach(session.console()::progress);
     } else {
-      NewVolume wanted = options.toRequest(session.console(), () -> servers(cluster));
+      NewVolume wanted = options.toRequest(session.console(), () -> session.servers(cluster));
       volume = call(volumes(cluster).create(requestId, wanted));
     }
     VolumeView view = details(cluster).view(volume, List.of());
-    session
-        .console()
-        .result(
-            output.json(),
-            view,
-            () ->
-                "volume %s of %s created%s"
-                    .formatted(
-                        volume.name(),
-                        human(volume.sizeBytes()),
-                        view.origin().map(origin -> " from " + origin).orElse("")));
+    session.print(
+        output,
+        view,
+        () ->
+            "volume %s of %s created%s"
+                .formatted(
+                    volume.name(),
+                    human(volume.sizeBytes()),
+                    view.origin().map(origin -> " from " + origin).orElse("")));
     return 0;
   }
 
@@ -128,7 +126,7 @@ public final class VolumeCommand {
             .filter(use -> use.volume().state() != Volume.State.DELETED)
             .toList();
     List<VolumeView> views = details(cluster).views(all);
-    session.console().result(output.json(), Map.of("volumes", views), () -> table(all, views));
+    session.print(output, Map.of("volumes", views), () -> table(all, views));
     return 0;
   }
 
@@ -171,7 +169,7 @@ public final class VolumeCommand {
       @Mixin OutputOption output) {
     VolumeUse use = call(volumes(cluster).info(name));
     VolumeView view = details(cluster).views(List.of(use)).getFirst();
-    session.console().result(output.json(), view, () -> view.info(use));
+    session.print(output, view, () -> view.info(use));
     return 0;
   }
 
@@ -212,12 +210,10 @@ public final class VolumeCommand {
       playground.ifPresent(_ -> cluster.playground(session).growDevices(name));
     }
     boolean grown = host.isPresent() || playground.isPresent();
-    session
-        .console()
-        .result(
-            output.json(),
-            details(cluster).view(volume, before.attachments()),
-            () -> resized(before, volume, grown));
+    session.print(
+        output,
+        details(cluster).view(volume, before.attachments()),
+        () -> resized(before, volume, grown));
     return 0;
   }
 
@@ -248,12 +244,10 @@ public final class VolumeCommand {
     RateLimits.Update update = options.toUpdate(name);
     VolumeUse before = call(volumes(cluster).info(name));
     Volume volume = call(volumes(cluster).limit(before.volume().id(), update));
-    session
-        .console()
-        .result(
-            output.json(),
-            details(cluster).view(volume, before.attachments()),
-            () -> "limits of volume " + name + ": " + volume.limits().toHuman());
+    session.print(
+        output,
+        details(cluster).view(volume, before.attachments()),
+        () -> "limits of volume " + name + ": " + volume.limits().toHuman());
     return 0;
   }
 
@@ -271,16 +265,9 @@ public final class VolumeCommand {
       @Mixin OutputOption output)
       throws InterruptedException {
     Volume volume = call(volumes(cluster).info(name)).volume();
-    boolean hadOrigin = new Flattening(servers(cluster).snapshots(), session.console()).run(volume);
-    session
-        .console()
-        .result(
-            output.json(),
-            Map.of("name", name, "flattened", true),
-            () ->
-                "volume "
-                    + name
-                    + (hadOrigin ? " is flattened" : " has no origin: nothing to copy"));
+    boolean hadOrigin =
+        new Flattening(session.servers(cluster).snapshots(), session.console()).run(volume);
+    Flattening.printResult(session, output, "volume", name, hadOrigin);
     return 0;
   }
 
@@ -385,12 +372,10 @@ public final class VolumeCommand {
         socket != null
             ? attachBy(socket, name, takeOver, cluster)
             : cluster.playground(session).attach(name, host == null ? "host-1" : host, takeOver);
-    session
-        .console()
-        .result(
-            output.json(),
-            Attached.of(device),
-            () -> name + " is " + device.device() + ", link " + device.link());
+    session.print(
+        output,
+        Attached.of(device),
+        () -> name + " is " + device.device() + ", link " + device.link());
     return 0;
   }
 
@@ -429,9 +414,7 @@ public final class VolumeCommand {
     } else {
       cluster.playground(session).detach(name, force);
     }
-    session
-        .console()
-        .result(output.json(), Map.of("name", name, "detached", true), () -> name + " is detached");
+    session.print(output, Map.of("name", name, "detached", true), () -> name + " is detached");
     return 0;
   }
 
@@ -446,7 +429,7 @@ public final class VolumeCommand {
   }
 
   private VolumeHostService volumeHost(ClusterOptions options, Path socket) {
-    return servers(options).volumeHost(ClusterOptions.requireSocket(socket));
+    return session.servers(options).volumeHost(ClusterOptions.requireSocket(socket));
   }
 
   private RecycleBin bin(ClusterOptions options) {
@@ -454,15 +437,11 @@ public final class VolumeCommand {
   }
 
   private Details details(ClusterOptions options) {
-    return new Details(servers(options), session.console());
-  }
-
-  private Connections.Cluster servers(ClusterOptions options) {
-    return session.connections().cluster(options.cluster());
+    return new Details(session.servers(options), session.console());
   }
 
   private VolumeAdmin volumes(ClusterOptions options) {
-    return servers(options).volumes();
+    return session.servers(options).volumes();
   }
 
   private static boolean isPlayground(ClusterOptions options) {

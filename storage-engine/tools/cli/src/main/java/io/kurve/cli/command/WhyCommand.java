@@ -49,12 +49,10 @@ public final class WhyCommand implements Callable<Integer> {
         subject == null
             ? Why.everything(System.in, kurveNamespace, Instant.now())
             : Why.about(subject, namespace, System.in, kurveNamespace, Instant.now());
-    session
-        .console()
-        .result(
-            output.json(),
-            new Explanation(found.steps(), Reasons.shown(found.problems(), session.console())),
-            found::text);
+    session.print(
+        output,
+        new Explanation(found.steps(), Reasons.shown(found.problems(), session.console())),
+        found::text);
     return 0;
   }
 }
