@@ -35,6 +35,18 @@ public final class Driver {
         : Optional.empty();
   }
 
+  /**
+   * @throws CsiException NOT_FOUND when no plug-in of ours has given that id
+   */
+  public static String requireHost(String nodeId) {
+    return hostOf(nodeId)
+        .orElseThrow(() ->
+            new CsiException(
+                Status.Code.NOT_FOUND,
+                "no Kurve node plug-in has the id " + nodeId,
+                "`kubectl get csinodes -o yaml` shows the node ids"));
+  }
+
   public static boolean reaches(Topology nodes) {
     return nodes.getLabelsMap().entrySet().containsAll(REACH.getLabelsMap().entrySet());
   }

@@ -8,12 +8,12 @@ import io.kurve.core.metadata.SharedFileSystem;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/** For reads of objects that may not exist. */
+/** For calls on objects that may not exist. */
 public final class Lookups {
 
   private Lookups() {}
 
-  /** Empty if the MDS answers NOT_FOUND. */
+  /** Empty if the server answers NOT_FOUND. */
   public static <T> Optional<T> find(CompletionStage<T> read) {
     try {
       return Optional.of(Stages.await(read));
@@ -34,6 +34,17 @@ public final class Lookups {
         return Optional.empty();
       }
       throw e;
+    }
+  }
+
+  /** Ignores NOT_FOUND, for a step that has nothing to do if its object does not exist. */
+  public static void unlessGone(Runnable step) {
+    try {
+      step.run();
+    } catch (KurveException e) {
+      if (e.code() != ErrorCode.NOT_FOUND) {
+        throw e;
+      }
     }
   }
 

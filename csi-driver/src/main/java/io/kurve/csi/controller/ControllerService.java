@@ -18,6 +18,7 @@ import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Driver;
 import io.kurve.csi.call.InFlight;
+import io.kurve.csi.call.Lookups;
 import io.kurve.csi.call.Parameters;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.v1.CapacityRange;
@@ -153,8 +154,7 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
           Use use = Use.of(request.getCapability());
           VolumeHandle handle = Driver.handle(request.getHandle());
           Parameters.of(request.getVolumeContextMap()).allow(use);
-          String host =
-              Driver.hostOf(request.getNode()).orElseThrow(() -> noNode(request.getNode()));
+          String host = Driver.requireHost(request.getNode());
           Access access = new Access(request.getReadOnly() || use.readsOnly(), use.manyNodes());
           // By node: a volume that is shared is published to many at once.
           return inFlight.alone(handle + " on " + host, () -> publish(handle, host, access));
@@ -370,15 +370,9 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
     Cluster cluster = clusters.of(handle.get());
     inFlight.runAlone(
         text + where,
-        () -> {
-          try {
-            step.accept(cluster, read(cluster.provisioning(), handle.get()));
-          } catch (KurveException e) {
-            if (e.code() != ErrorCode.NOT_FOUND) {
-              throw e;
-            }
-          }
-        });
+        () ->
+            Lookups.unlessGone(
+                () -> step.accept(cluster, read(cluster.provisioning(), handle.get()))));
   }
 
   /**
@@ -394,12 +388,5 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
       }
       throw e;
     }
-  }
-
-  static CsiException noNode(String id) {
-    return new CsiException(
-        Status.Code.NOT_FOUND,
-        "no Kurve node plug-in has the id " + id,
-        "`kubectl get csinodes -o yaml` shows the node ids");
   }
 }

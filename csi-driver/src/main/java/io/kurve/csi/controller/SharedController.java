@@ -16,6 +16,7 @@ import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
 import io.kurve.csi.call.Driver;
 import io.kurve.csi.call.InFlight;
+import io.kurve.csi.call.Lookups;
 import io.kurve.csi.call.SharedAttachment;
 import io.kurve.csi.call.SharedParameters;
 import io.kurve.csi.call.Use;
@@ -89,7 +90,7 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
         () -> {
           FileSystemHandle handle = handle(request.getHandle());
           Cluster.Shared cluster = clusters.of(handle).shared();
-          unlessGone(() -> {
+          Lookups.unlessGone(() -> {
             long id = handle.resolve(cluster.mds()).id();
             Stages.await(cluster.mds().deleteFileSystem(id, Optional.empty(), false));
             LOG.info("file system {} is deleted", handle);
@@ -107,9 +108,7 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
           CsiException.require(!request.getNode().isEmpty(), "node id");
           Use use = Use.ofShared(request.getCapability(), Status.Code.INVALID_ARGUMENT);
           FileSystemHandle handle = handle(request.getHandle());
-          String host =
-              Driver.hostOf(request.getNode())
-                  .orElseThrow(() -> ControllerService.noNode(request.getNode()));
+          String host = Driver.requireHost(request.getNode());
           SharedAttachment attachment =
               SharedAttachment.of(use, request.getReadOnly(), request.getVolumeContextMap());
           Cluster.Shared cluster = clusters.of(handle).shared();
@@ -153,7 +152,7 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
           Cluster.Shared cluster = clusters.of(handle).shared();
           inFlight.runAlone(
               handle + " on " + host.orElse("all nodes"),
-              () -> unlessGone(() -> unpublish(cluster, handle, host)));
+              () -> Lookups.unlessGone(() -> unpublish(cluster, handle, host)));
           return ControllerUnpublishVolumeResponse.getDefaultInstance();
         });
   }
@@ -342,16 +341,5 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
     SharedFileSystem found = cluster.ready(handle);
     Calls.requireAwaited(handle.toString());
     return found;
-  }
-
-  /** For calls whose wish is fulfilled when there is no such file system. */
-  private static void unlessGone(Runnable step) {
-    try {
-      step.run();
-    } catch (KurveException e) {
-      if (e.code() != ErrorCode.NOT_FOUND) {
-        throw e;
-      }
-    }
   }
 }

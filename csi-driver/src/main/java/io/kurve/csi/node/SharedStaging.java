@@ -14,6 +14,7 @@ import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
+import io.kurve.csi.call.Lookups;
 import io.kurve.linux.posix.MountTable;
 import io.kurve.linux.posix.MountTable.Mount;
 import java.io.IOException;
@@ -146,13 +147,7 @@ record SharedStaging(String host, Clusters clusters, Path state, Path kubelet) {
   }
 
   private static void unmount(MountService mounts, Path place, boolean force) {
-    try {
-      Stages.await(mounts.unmount(place.toString(), force));
-    } catch (KurveException e) {
-      if (e.code() != ErrorCode.NOT_FOUND) {
-        throw e;
-      }
-    }
+    Lookups.unlessGone(() -> Stages.await(mounts.unmount(place.toString(), force)));
   }
 
   /** The kernel's mount, dead or alive. */

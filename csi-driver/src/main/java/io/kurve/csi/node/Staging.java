@@ -1,7 +1,6 @@
 package io.kurve.csi.node;
 
 import io.grpc.Status;
-import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.failure.Stages;
 import io.kurve.core.id.VolumeId;
@@ -14,6 +13,7 @@ import io.kurve.core.metadata.VolumeHostService.DeviceState;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.Clusters;
 import io.kurve.csi.call.CsiException;
+import io.kurve.csi.call.Lookups;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.node.StagedNotes.Note;
 import io.kurve.csi.tool.MountOptions;
@@ -27,7 +27,6 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -350,7 +349,7 @@ final class Staging {
       Optional<AttachedDevice> device = device(cluster, note.get().volumeName());
       if (device.isEmpty()) {
         // An attach of a plug-in that died may be under way: this waits for it.
-        unlessAbsent(
+        Lookups.find(
             cluster.host().get().detach(note.get().volumeName(), false).thenApply(_ -> true));
       } else if (device.get().volume().equals(note.get().volume())) {
         detach(cluster, device.get(), device.get().state() == DeviceState.FAILED);
@@ -461,18 +460,7 @@ final class Staging {
   }
 
   private static Optional<AttachedDevice> device(Cluster cluster, String volumeName) {
-    return unlessAbsent(cluster.host().get().info(volumeName));
-  }
-
-  private static <T> Optional<T> unlessAbsent(CompletionStage<T> call) {
-    try {
-      return Optional.of(Stages.await(call));
-    } catch (KurveException e) {
-      if (e.code() == ErrorCode.NOT_FOUND) {
-        return Optional.empty();
-      }
-      throw e;
-    }
+    return Lookups.find(cluster.host().get().info(volumeName));
   }
 
   private HeldDevice hold(AttachedDevice device) throws IOException {
