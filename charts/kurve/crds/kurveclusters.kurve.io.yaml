@@ -291,9 +291,9 @@ spec:
                       rule: "!quantity(self).isLessThan(quantity('64Mi'))"
                   formatVersion:
                     description: "Raises all shared file systems to this format once\
-                      \ all pods match the spec, which can't be undone. Format 2 has\
-                      \ snapshots and backups, and needs spec.formatVersion 3. If\
-                      \ unset, existing file systems keep their format."
+                      \ all pods match the spec, which can't be undone. File system\
+                      \ format 2 has snapshots and backups, and needs spec.formatVersion\
+                      \ 3. If unset, existing file systems keep their format."
                     maximum: 2.0
                     minimum: 1.0
                     type: "integer"
@@ -382,8 +382,8 @@ spec:
                     type: "object"
                 type: "object"
               masterKeys:
-                description: "The keys for encrypted volumes. They need format 3 and\
-                  \ the TLS mode Required. A change restarts the MDS."
+                description: "The keys for encrypted volumes. They need cluster format\
+                  \ 3 and the TLS mode Required. A change restarts the MDS."
                 items:
                   properties:
                     name:
@@ -618,8 +618,9 @@ spec:
                     type: "integer"
                   snapshotReservePercent:
                     description: "How much of a volume's mapped size is kept free\
-                      \ for writes after its snapshots. It needs format 3. If unset,\
-                      \ the pool keeps its value, which is 20 for a new pool."
+                      \ for writes after its snapshots. It needs cluster format 3.\
+                      \ If unset, the pool keeps its value, which is 20 for a new\
+                      \ pool."
                     maximum: 100.0
                     minimum: 0.0
                     type: "integer"
@@ -630,8 +631,8 @@ spec:
                   rule: "self.replicas >= oldSelf.replicas && self.copysets == oldSelf.copysets\
                     \ && self.deviceClass == oldSelf.deviceClass"
               pools:
-                description: "More pools, each with disks of its own. They need format\
-                  \ 2."
+                description: "More pools, each with disks of its own. They need cluster\
+                  \ format 2."
                 items:
                   properties:
                     deviceClass:
@@ -711,8 +712,9 @@ spec:
                       type: "integer"
                     snapshotReservePercent:
                       description: "How much of a volume's mapped size is kept free\
-                        \ for writes after its snapshots. It needs format 3. If unset,\
-                        \ the pool keeps its value, which is 20 for a new pool."
+                        \ for writes after its snapshots. It needs cluster format\
+                        \ 3. If unset, the pool keeps its value, which is 20 for a\
+                        \ new pool."
                       maximum: 100.0
                       minimum: 0.0
                       type: "integer"
@@ -790,8 +792,8 @@ spec:
                 - message: "set either url or urlSecret"
                   rule: "has(self.url) != has(self.urlSecret)"
               rebuild:
-                description: "Limits on rebuilding and rebalancing. They need format\
-                  \ 2."
+                description: "Limits on rebuilding and rebalancing. They need cluster\
+                  \ format 2."
                 properties:
                   moves:
                     description: "The most replicas that move at once in the cluster."
@@ -1298,8 +1300,8 @@ spec:
                     type: "object"
                 type: "object"
               scrub:
-                description: "The schedule of the scrub. Changing it needs format\
-                  \ 2."
+                description: "The schedule of the scrub. Changing it needs cluster\
+                  \ format 2."
                 properties:
                   interval:
                     description: "The time between the starts of two passes over a\
@@ -1427,7 +1429,8 @@ spec:
                 type: "object"
               zones:
                 description: "Places replicas of the same data in different racks\
-                  \ or zones. It needs format 2, and can be set on a running cluster."
+                  \ or zones. It needs cluster format 2, and can be set on a running\
+                  \ cluster."
                 properties:
                   label:
                     default: "topology.kubernetes.io/zone"
@@ -1578,8 +1581,8 @@ spec:
                 x-kubernetes-list-map-keys:
                 - "type"
               formatVersion:
-                description: "The format of the stored data. It is absent for format\
-                  \ 1."
+                description: "The format of the stored data. It is absent for cluster\
+                  \ format 1."
                 type: "integer"
               foundClusters:
                 description: "The ids of earlier clusters whose data keeps this cluster\
@@ -1610,7 +1613,8 @@ spec:
                 - "Updating"
                 type: "string"
               pools:
-                description: "The capacity of each pool. It is absent for format 1."
+                description: "The capacity of each pool. It is absent for cluster\
+                  \ format 1."
                 items:
                   properties:
                     capacity:

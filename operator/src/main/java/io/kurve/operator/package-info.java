@@ -1,6 +1,6 @@
 /**
- * The operator: makes clusters of {@code KurveCluster}s and keeps them. The only room that talks to
- * Kubernetes. Storage does not need it: while it is away only changes wait.
+ * The operator: makes clusters of {@code KurveCluster}s and keeps them. The only module that talks
+ * to Kubernetes. Storage does not need it: while it is away only changes wait.
  *
  * <p>A package uses only the packages in the lines below its own:
  *

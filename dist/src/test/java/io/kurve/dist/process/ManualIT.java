@@ -24,7 +24,7 @@ final class ManualIT {
       Deadline.await(
           "the disk is down, and its copysets have new leaders",
           () ->
-              playground.disk("disk-2").get("state").asText().equals("down")
+              playground.disk("chunkserver-2").get("state").asText().equals("offline")
                   && playground.health().equals("degraded"));
       assertCurrent("start/playground", "degraded");
       playground.upAgain();

@@ -92,7 +92,7 @@ public record ClusterSpec(
             message =
                 "the pool can't be changed after the cluster is created, except for more replicas and snapshotReservePercent")
         Pool pool,
-    @JsonPropertyDescription("More pools, each with disks of its own. They need format 2.")
+    @JsonPropertyDescription("More pools, each with disks of its own. They need cluster format 2.")
         @Size(max = Pools.MOST_POOLS - 1)
         @ValidationRule(
             value = "self.all(one, self.exists_one(other, other.name == one.name))",
@@ -104,11 +104,11 @@ public record ClusterSpec(
                 "a pool's replicas and deviceClass can't be changed, except that the replicas can rise")
         @Nullable List<PoolSpec> pools,
     @JsonPropertyDescription(
-            "Places replicas of the same data in different racks or zones. It needs format 2, and can be set on a running cluster.")
+            "Places replicas of the same data in different racks or zones. It needs cluster format 2, and can be set on a running cluster.")
         @Nullable ZonesSpec zones,
-    @JsonPropertyDescription("Limits on rebuilding and rebalancing. They need format 2.")
+    @JsonPropertyDescription("Limits on rebuilding and rebalancing. They need cluster format 2.")
         @Nullable RebuildSpec rebuild,
-    @JsonPropertyDescription("The schedule of the scrub. Changing it needs format 2.")
+    @JsonPropertyDescription("The schedule of the scrub. Changing it needs cluster format 2.")
         @Nullable ScrubSpec scrub,
     @JsonPropertyDescription(
             "Moves pods off a node that has lost power or network. It is on by default.")
@@ -134,7 +134,7 @@ public record ClusterSpec(
             message = "each object store needs a name of its own")
         @Nullable List<ObjectStoreSpec> objectStores,
     @JsonPropertyDescription(
-            "The keys for encrypted volumes. They need format 3 and the TLS mode Required. A change restarts the MDS.")
+            "The keys for encrypted volumes. They need cluster format 3 and the TLS mode Required. A change restarts the MDS.")
         @Size(max = 32)
         @ValidationRule(
             value = "self.all(one, self.exists_one(other, other.name == one.name))",

@@ -18,14 +18,14 @@ public record ClusterState(
     @JsonPropertyDescription(
             "The ids of earlier clusters whose data keeps this cluster from starting.")
         @Nullable List<String> foundClusters,
-    @JsonPropertyDescription("The format of the stored data. It is absent for format 1.")
+    @JsonPropertyDescription("The format of the stored data. It is absent for cluster format 1.")
         @Nullable Integer formatVersion,
     @JsonPropertyDescription("The usable capacity of all pools, after replication.")
         @Nullable String capacity,
     @Nullable String used,
     @JsonPropertyDescription("The size of the largest volume that can be created in any pool.")
         @Nullable String free,
-    @JsonPropertyDescription("The capacity of each pool. It is absent for format 1.")
+    @JsonPropertyDescription("The capacity of each pool. It is absent for cluster format 1.")
         @Nullable List<PoolState> pools,
     @JsonPropertyDescription(
             "The fields of rebuild and scrub that the spec sets. When one leaves the spec, its default returns.")

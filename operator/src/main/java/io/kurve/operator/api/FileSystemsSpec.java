@@ -37,7 +37,7 @@ public record FileSystemsSpec(
         @Max(90)
         @Nullable Integer cacheFreePercent,
     @JsonPropertyDescription(
-            "Raises all shared file systems to this format once all pods match the spec, which can't be undone. Format 2 has snapshots and backups, and needs spec.formatVersion 3. If unset, existing file systems keep their format.")
+            "Raises all shared file systems to this format once all pods match the spec, which can't be undone. File system format 2 has snapshots and backups, and needs spec.formatVersion 3. If unset, existing file systems keep their format.")
         @Min(SharedFileSystem.FIRST_FORMAT)
         @Max(SharedFileSystem.NEWEST_FORMAT)
         @ValidationRule(value = "self >= oldSelf", message = "the format can't be lowered")

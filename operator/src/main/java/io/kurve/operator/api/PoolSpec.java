@@ -47,5 +47,5 @@ public record PoolSpec(
         @Nullable Integer snapshotReservePercent) {
 
   static final String SNAPSHOT_RESERVE =
-      "How much of a volume's mapped size is kept free for writes after its snapshots. It needs format 3. If unset, the pool keeps its value, which is 20 for a new pool.";
+      "How much of a volume's mapped size is kept free for writes after its snapshots. It needs cluster format 3. If unset, the pool keeps its value, which is 20 for a new pool.";
 }

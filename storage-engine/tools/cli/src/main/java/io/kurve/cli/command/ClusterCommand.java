@@ -178,7 +178,7 @@ public final class ClusterCommand {
       name = "upgrade",
       description = {
         "Raises the cluster's format to the newest that this release knows. Snapshots and clones"
-            + " need format 2, and take less space in format 3. From format 4, the disks keep copies of the metadata. I/O continues, and no data moves.",
+            + " need cluster format 2, and take less space in cluster format 3. From cluster format 4, the disks keep copies of the metadata. I/O continues, and no data moves.",
         "This can't be undone: afterwards, releases that don't know the format can't run an MDS or"
             + " a chunkserver in this cluster. Refuses until every disk has reported that it"
             + " supports the format."

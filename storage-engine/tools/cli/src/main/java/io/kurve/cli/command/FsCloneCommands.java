@@ -151,7 +151,7 @@ final class FsCloneCommands {
   @Command(
       name = "upgrade",
       description = {
-        "Raises a file system to the newest format, mounted or not. Snapshots and clones need format 2.",
+        "Raises a file system to the newest format, mounted or not. Snapshots and clones need file system format 2.",
         "This can't be undone: metaservers of earlier releases can't serve the file system afterwards."
       },
       mixinStandardHelpOptions = true)

@@ -26,7 +26,7 @@ record ProvisioningCauses(Inventory inventory, Resource claim, Resource storageC
                   "CLAIM_PENDING",
                   object,
                   "the CSI driver has neither created the volume nor refused it yet",
-                  "wait, and fix any other problem that is listed; the driver tries at least every five minutes"));
+                  "wait, and fix any other problem that is listed; the driver keeps trying"));
     }
     return new ParameterCauses(inventory, storageClass)
         .find()
