@@ -88,7 +88,7 @@ get_postgres() {
 # postgres_files FOLDER
 postgres_files() {
   local program home=/usr/lib/postgresql/15
-  cp --archive --parents $home/lib/*.so /usr/share/{postgresql/15,zoneinfo} "$1"
+  cp --recursive --no-dereference --parents $home/lib/*.so /usr/share/{postgresql/15,zoneinfo} "$1"
   for program in "$home"/bin/{initdb,postgres,psql,pg_isready,pg_amcheck} /usr/bin/locale; do
     cp --parents "$program" "$1"
     ln -s "$program" "$1/bin/"
