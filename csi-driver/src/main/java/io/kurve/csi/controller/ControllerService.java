@@ -41,11 +41,9 @@ import io.kurve.csi.v1.DeleteVolumeRequest;
 import io.kurve.csi.v1.DeleteVolumeResponse;
 import io.kurve.csi.v1.GetCapacityRequest;
 import io.kurve.csi.v1.GetCapacityResponse;
-import io.kurve.csi.v1.Int64Value;
 import io.kurve.csi.v1.ListVolumesResponse;
 import io.kurve.csi.v1.ValidateVolumeCapabilitiesRequest;
 import io.kurve.csi.v1.ValidateVolumeCapabilitiesResponse;
-import io.kurve.csi.v1.VolumeCapability;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -213,36 +211,23 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
         () -> {
           CsiException.require(request.getCapabilitiesCount() > 0, "volume capability");
           VolumeHandle handle = Driver.handle(request.getHandle());
-          return verdict(read(clusters.of(handle).provisioning(), handle).volume(), request);
+          Volume volume = read(clusters.of(handle).provisioning(), handle).volume();
+          return ControllerReplies.verdict(
+              request,
+              capability -> objection(volume, Use.of(capability), request.getVolumeContextMap()));
         });
   }
 
-  private static ValidateVolumeCapabilitiesResponse verdict(
-      Volume volume, ValidateVolumeCapabilitiesRequest request) {
-    ValidateVolumeCapabilitiesResponse.Builder verdict =
-        ValidateVolumeCapabilitiesResponse.newBuilder();
-    try {
-      for (VolumeCapability capability : request.getCapabilitiesList()) {
-        Use use = Use.of(capability);
-        Parameters.of(request.getVolumeContextMap()).allow(use);
-        if (use.manyNodes() && !volume.shared()) {
-          return verdict
-              .setText("volume " + volume.name() + " was not created as a shared volume")
-              .build();
-        }
-        String has = volume.formatted().map(Volume.Formatted::fileSystem).orElse(use.fileSystem());
-        if (!use.fileSystem().isEmpty() && !use.fileSystem().equals(has)) {
-          return verdict.setText("volume " + volume.name() + " has " + has).build();
-        }
-      }
-    } catch (CsiException notServed) {
-      return verdict.setText(String.valueOf(notServed.getMessage())).build();
+  private static Optional<String> objection(Volume volume, Use use, Map<String, String> context) {
+    Parameters.of(context).allow(use);
+    if (use.manyNodes() && !volume.shared()) {
+      return Optional.of("volume " + volume.name() + " was not created as a shared volume");
     }
-    verdict
-        .getConfirmedBuilder()
-        .putAllVolumeContext(request.getVolumeContextMap())
-        .addAllCapabilities(request.getCapabilitiesList());
-    return verdict.build();
+    return volume
+        .formatted()
+        .map(Volume.Formatted::fileSystem)
+        .filter(has -> !use.fileSystem().isEmpty() && !use.fileSystem().equals(has))
+        .map(has -> "volume " + volume.name() + " has " + has);
   }
 
   static List<ListVolumesResponse.Entry> entries(Cluster cluster) {
@@ -259,17 +244,8 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
         () -> {
           VolumeHandle handle = Driver.handle(request.getHandle());
           Cluster cluster = clusters.of(handle);
-          return response(entry(cluster, read(cluster.provisioning(), handle)));
+          return ControllerReplies.volume(entry(cluster, read(cluster.provisioning(), handle)));
         });
-  }
-
-  static ControllerGetVolumeResponse response(ListVolumesResponse.Entry entry) {
-    return ControllerGetVolumeResponse.newBuilder()
-        .setVolume(entry.getVolume())
-        .setState(
-            ControllerGetVolumeResponse.VolumeStatus.newBuilder()
-                .addAllPublishedNodes(entry.getState().getPublishedNodesList()))
-        .build();
   }
 
   private static ListVolumesResponse.Entry entry(Cluster cluster, Provisioned volume) {
@@ -291,10 +267,7 @@ public final class ControllerService extends ControllerGrpc.ControllerImplBase {
           Cluster cluster = clusters.named(parameters.cluster());
           boolean reached = !request.hasFrom() || Driver.reaches(request.getFrom());
           long free = reached ? cluster.freeBytes(parameters.pool()) : 0;
-          return GetCapacityResponse.newBuilder()
-              .setFreeBytes(free)
-              .setLargestVolumeBytes(Int64Value.newBuilder().setValue(free))
-              .build();
+          return ControllerReplies.capacity(free, free);
         });
   }
 

@@ -38,12 +38,10 @@ import io.kurve.csi.v1.DeleteVolumeRequest;
 import io.kurve.csi.v1.DeleteVolumeResponse;
 import io.kurve.csi.v1.GetCapacityRequest;
 import io.kurve.csi.v1.GetCapacityResponse;
-import io.kurve.csi.v1.Int64Value;
 import io.kurve.csi.v1.ListVolumesResponse;
 import io.kurve.csi.v1.ValidateVolumeCapabilitiesRequest;
 import io.kurve.csi.v1.ValidateVolumeCapabilitiesResponse;
 import io.kurve.csi.v1.Volume;
-import io.kurve.csi.v1.VolumeCapability;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -189,20 +187,12 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
           CsiException.require(request.getCapabilitiesCount() > 0, "volume capability");
           FileSystemHandle handle = handle(request.getHandle());
           var _ = read(clusters.of(handle).shared(), handle);
-          ValidateVolumeCapabilitiesResponse.Builder verdict =
-              ValidateVolumeCapabilitiesResponse.newBuilder();
-          try {
-            for (VolumeCapability capability : request.getCapabilitiesList()) {
-              var _ = Use.ofShared(capability, Status.Code.INVALID_ARGUMENT);
-            }
-          } catch (CsiException notServed) {
-            return verdict.setText(String.valueOf(notServed.getMessage())).build();
-          }
-          verdict
-              .getConfirmedBuilder()
-              .putAllVolumeContext(request.getVolumeContextMap())
-              .addAllCapabilities(request.getCapabilitiesList());
-          return verdict.build();
+          return ControllerReplies.verdict(
+              request,
+              capability -> {
+                var _ = Use.ofShared(capability, Status.Code.INVALID_ARGUMENT);
+                return Optional.empty();
+              });
         });
   }
 
@@ -214,7 +204,7 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
         () -> {
           FileSystemHandle handle = handle(request.getHandle());
           Cluster cluster = clusters.of(handle);
-          return ControllerService.response(
+          return ControllerReplies.volume(
               Stages.await(entry(cluster, read(cluster.shared(), handle))));
         });
   }
@@ -285,10 +275,7 @@ final class SharedController extends ControllerGrpc.ControllerImplBase {
                   : SharedFileSystem.quotaFor(forData);
           long largest =
               inBucket ? free : Math.min(free, SharedFileSystem.MAX_QUOTA_WITHOUT_BUCKET_BYTES);
-          return GetCapacityResponse.newBuilder()
-              .setFreeBytes(free)
-              .setLargestVolumeBytes(Int64Value.newBuilder().setValue(largest))
-              .build();
+          return ControllerReplies.capacity(free, largest);
         });
   }
 

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** What can be done with backups without a cluster. Only {@link #verify} needs the key. */
-public final class Backups {
+public final class Backups implements StoredBackups {
   private static final int MAX_SWEEPS = 3;
   private static final Set<Backup.State> PRUNABLE =
       Set.of(Backup.State.COMPLETE, Backup.State.DAMAGED);
@@ -53,6 +53,7 @@ public final class Backups {
   }
 
   /** The backups that have all of the labels, oldest first. */
+  @Override
   public List<Backup> list(Optional<String> volume, Map<String, String> labels) {
     return described(volume).stream()
         .map(Catalog.Described::backup)
@@ -65,6 +66,7 @@ public final class Backups {
    *
    * @throws KurveException BAD_STORE if the volume has such a backup after the chosen one
    */
+  @Override
   public void requireNoUnknownAfter(String volume, BackupId chosen) {
     List<Catalog.Entry> later =
         catalog.entries(volume).stream()
@@ -91,6 +93,7 @@ public final class Backups {
   }
 
   /** Reads everything that a restore would read, and sets or clears the state DAMAGED. */
+  @Override
   public Backup verify(Selection selection, Optional<EncryptionKey> key, Progress progress) {
     String holder = repository.newId(Stream.empty()).value();
     try (Download download = new Download(repository, selection, key, holder, progress)) {
@@ -103,6 +106,7 @@ public final class Backups {
    *
    * @param abandonAfter the age at which any incomplete backup is deleted too
    */
+  @Override
   public Deletion delete(Selection selection, Duration abandonAfter) {
     List<Catalog.Entry> entries = catalog.entries(selection.name().volume());
     if (entries.stream().noneMatch(selection::matches)) {
@@ -127,6 +131,7 @@ public final class Backups {
    * volume of each cluster, and deletes the others unless they are being read. A damaged backup
    * does not count, and stays until enough newer ones are complete.
    */
+  @Override
   public Deletion prune(
       Optional<String> volume, Map<String, String> labels, int keep, Duration abandonAfter) {
     if (keep < 1 || labels.isEmpty()) {

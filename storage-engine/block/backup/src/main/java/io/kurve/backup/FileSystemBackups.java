@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * volume or the slices, then of the metadata volume. The second names the first, and stands for
  * both.
  */
-public final class FileSystemBackups {
+public final class FileSystemBackups implements StoredBackups {
   /** A new file system, and the backup or recovery point that it was made of. */
   public record Restored(Backup backup, SharedFileSystem fileSystem) {}
 
@@ -183,17 +183,17 @@ public final class FileSystemBackups {
         EncryptedFileSystems.masterKeyFor(backup, destination.masterKey()));
   }
 
-  /** See {@link Backups#list}. */
+  @Override
   public List<Backup> list(Optional<String> fileSystem, Map<String, String> labels) {
     return shown(backups.list(fileSystem, labels));
   }
 
-  /** See {@link Backups#requireNoUnknownAfter}. */
+  @Override
   public void requireNoUnknownAfter(String fileSystem, BackupId chosen) {
     backups.requireNoUnknownAfter(fileSystem, chosen);
   }
 
-  /** See {@link Backups#verify}. */
+  @Override
   public Backup verify(Selection selection, Optional<EncryptionKey> key, Progress progress) {
     String holder = metadata.newId(Stream.empty()).value();
     try (Download download = new Download(metadata, usable(selection), key, holder, progress);
@@ -202,7 +202,7 @@ public final class FileSystemBackups {
     }
   }
 
-  /** See {@link Backups#delete}. */
+  @Override
   public Backups.Deletion delete(Selection selection, Duration abandonAfter) {
     // A run that was interrupted in its data has no metadata that would name it.
     Catalog catalog = new Catalog(data);
@@ -222,7 +222,7 @@ public final class FileSystemBackups {
     return collectData(deletion, abandonAfter);
   }
 
-  /** See {@link Backups#prune}. */
+  @Override
   public Backups.Deletion prune(
       Optional<String> fileSystem, Map<String, String> labels, int keep, Duration abandonAfter) {
     return collectData(backups.prune(fileSystem, labels, keep, abandonAfter), abandonAfter);

@@ -39,30 +39,15 @@ import picocli.CommandLine.Parameters;
 public final class BackupCommand {
   private final Session session;
   private final BackupOutput output;
+  private final StoredBackupActions stored;
 
   public BackupCommand(Session session) {
     this.session = session;
     this.output = new BackupOutput(session.console());
+    this.stored = new StoredBackupActions(output, Backups::new);
   }
 
   record RestoreView(BackupView backup, String volume, long volumeId) {}
-
-  /** What every backup command takes. */
-  static final class CommonOptions {
-    @Option(
-        names = "--s3",
-        required = true,
-        paramLabel = "URL",
-        description = BackupBucket.URL_HELP)
-    String url = "";
-
-    @Mixin ClusterOptions cluster = new ClusterOptions();
-    @Mixin OutputOption output = new OutputOption();
-
-    BackupBucket bucket() throws IOException {
-      return BackupBucket.open(url, cluster);
-    }
-  }
 
   /** Which backup. */
   static final class SelectionOptions {
@@ -136,7 +121,7 @@ public final class BackupCommand {
       @Option(names = "--full", description = "share no objects with earlier backups") boolean full,
       @Mixin LabelOptions labels,
       @Mixin EncryptionOption key,
-      @Mixin CommonOptions options)
+      @Mixin BackupOptions options)
       throws IOException {
     BackupCreator.Request request =
         new BackupCreator.Request(
@@ -163,7 +148,7 @@ public final class BackupCommand {
       @Mixin PoolOption pool,
       @Mixin RestoreEncryptionOptions encryption,
       @Mixin EncryptionOption key,
-      @Mixin CommonOptions options)
+      @Mixin BackupOptions options)
       throws IOException {
     Selection selection = backup.selection();
     VolumeRules.name("volume", name);
@@ -196,17 +181,14 @@ public final class BackupCommand {
           @Nullable String volume,
       @Mixin LabelOptions labels,
       @Mixin BackupTimeOptions time,
-      @Mixin CommonOptions options)
+      @Mixin BackupOptions options)
       throws IOException {
-    try (BackupBucket bucket = options.bucket()) {
-      Backups stored = new Backups(bucket.repository());
-      return output.listed(
-          options.output,
-          stored.list(checkedName("volume", volume), labels.labels()),
-          time,
-          stored::requireNoUnknownAfter,
-          "for backups of file systems, run `kurve fs backup list`");
-    }
+    return stored.list(
+        options,
+        checkedName("volume", volume),
+        labels.labels(),
+        time,
+        "for backups of file systems, run `kurve fs backup list`");
   }
 
   @Command(
@@ -217,15 +199,9 @@ public final class BackupCommand {
       },
       mixinStandardHelpOptions = true)
   int verify(
-      @Mixin SelectionOptions backup, @Mixin EncryptionOption key, @Mixin CommonOptions options)
+      @Mixin SelectionOptions backup, @Mixin EncryptionOption key, @Mixin BackupOptions options)
       throws IOException {
-    Selection selection = backup.selection();
-    try (BackupBucket bucket = options.bucket()) {
-      return output.verified(
-          options.output,
-          new Backups(bucket.repository())
-              .verify(selection, key.read(), output.progress("verifying " + selection.name())));
-    }
+    return stored.verify(options, backup.selection(), key);
   }
 
   @Command(
@@ -234,15 +210,9 @@ public final class BackupCommand {
           "Deletes a backup, and the objects that no other backup needs. The other backups stay restorable.",
       mixinStandardHelpOptions = true)
   int delete(
-      @Mixin SelectionOptions backup, @Mixin AbandonOption abandon, @Mixin CommonOptions options)
+      @Mixin SelectionOptions backup, @Mixin AbandonOption abandon, @Mixin BackupOptions options)
       throws IOException {
-    try (BackupBucket bucket = options.bucket()) {
-      return output.deleted(
-          options.output,
-          bucket,
-          new Backups(bucket.repository()).delete(backup.selection(), abandon.age),
-          "backup " + backup.name + " is deleted");
-    }
+    return stored.delete(options, backup.selection(), abandon.age);
   }
 
   @Command(
@@ -263,16 +233,9 @@ public final class BackupCommand {
           int keep,
       @Mixin LabelOptions labels,
       @Mixin AbandonOption abandon,
-      @Mixin CommonOptions options)
+      @Mixin BackupOptions options)
       throws IOException {
-    try (BackupBucket bucket = options.bucket()) {
-      return output.deleted(
-          options.output,
-          bucket,
-          new Backups(bucket.repository())
-              .prune(checkedName("volume", volume), labels.labels(), keep, abandon.age),
-          "no backup needs to be deleted");
-    }
+    return stored.prune(options, checkedName("volume", volume), labels.labels(), keep, abandon.age);
   }
 
   /**
@@ -292,7 +255,7 @@ public final class BackupCommand {
     return Optional.ofNullable(name);
   }
 
-  private Connections.BackupClient connect(CommonOptions options) {
+  private Connections.BackupClient connect(BackupOptions options) {
     return session.servers(options.cluster).backupClient();
   }
 }

@@ -32,10 +32,12 @@ import picocli.CommandLine.Parameters;
 final class FsBackupCommand {
   private final Session session;
   private final BackupOutput output;
+  private final StoredBackupActions stored;
 
   FsBackupCommand(Session session) {
     this.session = session;
     this.output = new BackupOutput(session.console());
+    this.stored = new StoredBackupActions(output, FileSystemBackups::new);
   }
 
   record RestoreView(BackupView backup, String fileSystem, long fileSystemId) {}
@@ -69,7 +71,7 @@ final class FsBackupCommand {
       @Option(names = "--full", description = "share no objects with earlier backups") boolean full,
       @Mixin BackupCommand.LabelOptions labels,
       @Mixin EncryptionOption key,
-      @Mixin BackupCommand.CommonOptions options)
+      @Mixin BackupOptions options)
       throws IOException {
     BackupName name = backupName(snapshot);
     BackupCreator.Request request =
@@ -117,7 +119,7 @@ final class FsBackupCommand {
           @Nullable String masterKey,
       @Mixin PoolOption pool,
       @Mixin EncryptionOption key,
-      @Mixin BackupCommand.CommonOptions options)
+      @Mixin BackupOptions options)
       throws IOException {
     Selection selection = backup.selection();
     VolumeRules.name("file system", name);
@@ -156,17 +158,14 @@ final class FsBackupCommand {
           @Nullable String name,
       @Mixin BackupCommand.LabelOptions labels,
       @Mixin BackupTimeOptions time,
-      @Mixin BackupCommand.CommonOptions options)
+      @Mixin BackupOptions options)
       throws IOException {
-    try (BackupBucket bucket = options.bucket()) {
-      FileSystemBackups stored = new FileSystemBackups(bucket.repository());
-      return output.listed(
-          options.output,
-          stored.list(fileSystemName(name), labels.labels()),
-          time,
-          stored::requireNoUnknownAfter,
-          "for backups of volumes, run `kurve backup list`; for recovery points, `kurve fs recovery-point list`");
-    }
+    return stored.list(
+        options,
+        fileSystemName(name),
+        labels.labels(),
+        time,
+        "for backups of volumes, run `kurve backup list`; for recovery points, `kurve fs recovery-point list`");
   }
 
   @Command(
@@ -177,17 +176,9 @@ final class FsBackupCommand {
       },
       mixinStandardHelpOptions = true)
   int verify(
-      @Mixin SelectionOptions backup,
-      @Mixin EncryptionOption key,
-      @Mixin BackupCommand.CommonOptions options)
+      @Mixin SelectionOptions backup, @Mixin EncryptionOption key, @Mixin BackupOptions options)
       throws IOException {
-    Selection selection = backup.selection();
-    try (BackupBucket bucket = options.bucket()) {
-      return output.verified(
-          options.output,
-          new FileSystemBackups(bucket.repository())
-              .verify(selection, key.read(), output.progress("verifying " + selection.name())));
-    }
+    return stored.verify(options, backup.selection(), key);
   }
 
   @Command(
@@ -198,15 +189,9 @@ final class FsBackupCommand {
   int delete(
       @Mixin SelectionOptions backup,
       @Mixin BackupCommand.AbandonOption abandon,
-      @Mixin BackupCommand.CommonOptions options)
+      @Mixin BackupOptions options)
       throws IOException {
-    try (BackupBucket bucket = options.bucket()) {
-      return output.deleted(
-          options.output,
-          bucket,
-          new FileSystemBackups(bucket.repository()).delete(backup.selection(), abandon.age),
-          "backup " + backup.name + " is deleted");
-    }
+    return stored.delete(options, backup.selection(), abandon.age);
   }
 
   @Command(
@@ -227,16 +212,9 @@ final class FsBackupCommand {
           int keep,
       @Mixin BackupCommand.LabelOptions labels,
       @Mixin BackupCommand.AbandonOption abandon,
-      @Mixin BackupCommand.CommonOptions options)
+      @Mixin BackupOptions options)
       throws IOException {
-    try (BackupBucket bucket = options.bucket()) {
-      return output.deleted(
-          options.output,
-          bucket,
-          new FileSystemBackups(bucket.repository())
-              .prune(fileSystemName(name), labels.labels(), keep, abandon.age),
-          "no backup needs to be deleted");
-    }
+    return stored.prune(options, fileSystemName(name), labels.labels(), keep, abandon.age);
   }
 
   static BackupName backupName(String text) {

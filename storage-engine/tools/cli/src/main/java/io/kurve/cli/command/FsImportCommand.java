@@ -53,7 +53,7 @@ final class FsImportCommand implements Callable<Integer> {
 
   @Mixin PoolOption pool = new PoolOption();
   @Mixin EncryptionOption key = new EncryptionOption();
-  @Mixin BackupCommand.CommonOptions options = new BackupCommand.CommonOptions();
+  @Mixin BackupOptions options = new BackupOptions();
 
   FsImportCommand(Session session) {
     this.session = session;
