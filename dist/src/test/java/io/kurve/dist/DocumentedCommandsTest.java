@@ -189,6 +189,25 @@ final class DocumentedCommandsTest {
     }
   }
 
+  @Test
+  void eachNamedBlockIsRunByATest() throws IOException {
+    List<String> lines = new ArrayList<>(processTests().lines().toList());
+    try (Stream<Path> scenarios = Files.list(Page.ROOT.resolve("e2e/scenarios"))) {
+      for (Path scenario : scenarios.toList()) {
+        lines.addAll(Files.readAllLines(scenario));
+      }
+    }
+    for (Page page : manual()) {
+      String name = Page.ROOT.resolve("docs").relativize(page.file()).toString().replace(".md", "");
+      // The scenario "manual" finds the blocks named "check" by itself.
+      Set<String> run = new TreeSet<>(Set.of("check"));
+      lines.stream()
+          .filter(line -> line.contains(name))
+          .forEach(line -> run.addAll(List.of(line.split("[ \"]", -1))));
+      assertThat(page.blockNames()).as(name).doesNotHaveDuplicates().isSubsetOf(run);
+    }
+  }
+
   private static String processTests() throws IOException {
     StringBuilder all = new StringBuilder();
     try (Stream<Path> files = Files.list(PROCESS_TESTS)) {

@@ -18,6 +18,7 @@ record Page(Path file, String text) {
   /** A code block in a list item is indented. */
   private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^( *)```[^\\n]*\\n(.*?)^ *```");
 
+  private static final Pattern BLOCK_NAME = Pattern.compile("(?m)^ *```\\w+ (\\S+)$");
   private static final Pattern CODE_SPAN = Pattern.compile("`[^`]*`");
   private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
   private static final Pattern URL = Pattern.compile("[a-z]+:.*");
@@ -52,6 +53,11 @@ record Page(Path file, String text) {
   /** Whether the page only leads from a path that released messages print to the current page. */
   boolean hasMoved() {
     return text.startsWith("# This page has moved\n");
+  }
+
+  /** The names of the blocks that {@code build/example} can run. */
+  List<String> blockNames() {
+    return BLOCK_NAME.matcher(text).results().map(found -> found.group(1)).toList();
   }
 
   /** The text outside code blocks. */

@@ -2,8 +2,13 @@ package io.kurve.dist.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.testkit.object.S3TestServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -12,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 final class ManualIT {
   @TempDir private Path folder;
+  private final Map<String, String> variables = new HashMap<>();
 
   @Test
   void thePagesShowWhatThePlaygroundPrints() throws Exception {
@@ -30,17 +36,28 @@ final class ManualIT {
       playground.upAgain();
       playground.awaitWhole();
       assertCurrent("start/playground", "healthy");
+      assertCurrent("start/package", "version");
+      assertCurrent("start/standalone", "result");
 
       assertCurrent("use/snapshots", "playground-snapshot");
       assertCurrent("use/file-system-snapshots", "playground-snapshot playground-list");
+      try (S3TestServer s3 = S3TestServer.start(folder.resolve("s3"))) {
+        variables.putAll(S3TestServer.KEYS);
+        variables.put("URL", s3.createBucket("backups"));
+        assertCurrent("use/backups", "key create result");
+        assertCurrent("use/file-system-backups", "create restore result");
+      }
     }
   }
 
   private void assertCurrent(String page, String blocks) throws Exception {
-    String script =
-        "cd \"$1\"; PATH=$1:$PATH \"$2/build/example\" \"$2/docs/%s.md\" %s"
-            .formatted(page, blocks);
-    Shell.Result result = Shell.await(Shell.script(script, folder, Shell.ROOT));
+    List<String> command =
+        new ArrayList<>(
+            List.of("env", "--chdir=" + folder, "PATH=" + folder + ":" + System.getenv("PATH")));
+    variables.forEach((name, value) -> command.add(name + "=" + value));
+    command.addAll(List.of(Shell.ROOT + "/build/example", Shell.ROOT + "/docs/" + page + ".md"));
+    command.addAll(List.of(blocks.split(" ", -1)));
+    Shell.Result result = Shell.run(command.toArray(String[]::new));
     assertThat(result.exit()).as(result.err()).isZero();
   }
 }
