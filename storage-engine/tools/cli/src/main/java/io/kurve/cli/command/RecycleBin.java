@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /** What {@code kurve volume} does with deleted volumes. Several of them may have had one name. */
 final class RecycleBin {
-  private static final String RECLAIMED = "; its space is reclaimed in the background";
+  private static final String RECLAIMED =
+      "; its space is reclaimed in the background, once no clone needs it";
 
   private final VolumeAdmin volumes;
   private final Details details;

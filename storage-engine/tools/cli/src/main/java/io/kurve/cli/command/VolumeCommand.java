@@ -325,7 +325,7 @@ public final class VolumeCommand {
       name = "purge",
       description = {
         "Permanently destroys a deleted volume before its retention time expires.",
-        "Its space is reclaimed in the background."
+        "Its space is reclaimed in the background, once no snapshot or clone needs it."
       },
       mixinStandardHelpOptions = true)
   int purge(

@@ -4,6 +4,7 @@ import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.Pool;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -302,7 +303,12 @@ final class ClaimTrace {
       problems.forEach(findings::add);
       return;
     }
-    findings.add(cluster.get(), problems);
+    // A waiting pod is often the effect of one of the cluster's problems, and causes come first.
+    Map<Boolean, List<Reason>> waits =
+        problems.stream()
+            .collect(Collectors.partitioningBy(one -> one.code().equals("POD_WAITING")));
+    findings.add(cluster.get(), waits.getOrDefault(false, List.of()));
     findings.addCluster(cluster.get(), scope);
+    findings.add(cluster.get(), waits.getOrDefault(true, List.of()));
   }
 }

@@ -70,7 +70,7 @@ final class ClusterCauses {
     }
     disks.disks().forEach(this::disk);
     pods();
-    reported.stream().filter(this::isInScope).forEach(problems::add);
+    reported.stream().filter(this::isInScope).map(this::withKeySecrets).forEach(problems::add);
     inventory
         .operatorStoppedAt()
         .ifPresent(time ->
@@ -105,6 +105,18 @@ final class ClusterCauses {
       case "Healthy" -> false;
       default -> !NOT_REPEATED.contains(condition.text("/reason"));
     };
+  }
+
+  /** The MDS knows only the key's path in its pod. */
+  private Reason withKeySecrets(Reason reason) {
+    return reason.code().equals("KEY_UNAVAILABLE")
+        ? new Cause(
+                reason.text(),
+                reason.cure()
+                    + "; key files, unlike keys in Vault, come from the Secrets in spec.masterKeys: see the condition MasterKeysReady in `kubectl describe kurvecluster/%s`, and docs/troubleshoot/security.md"
+                        .formatted(cluster.name()))
+            .as(reason.code(), reason.object())
+        : reason;
   }
 
   private void metadata() {

@@ -89,7 +89,7 @@ record DiskCauses(Inventory inventory, Resource cluster) {
           .orElse(
               new Cause(
                   reason.text() + ", although pod " + pod.name() + " runs",
-                  "if this lasts, check the network of %s, see %s, and restart the chunkserver with %s"
+                  "ask again in a minute, because Kubernetes needs that long to notice a dead node; if this lasts, check the network of %s, see %s, and restart the chunkserver with %s"
                       .formatted(pod.node(), PodCauses.logs(pod, ""), PodCauses.restart(pod))))
           .as(reason.code(), reason.object());
     }

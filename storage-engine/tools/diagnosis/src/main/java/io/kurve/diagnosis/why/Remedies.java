@@ -41,7 +41,7 @@ final class Remedies {
           case "NotFound" ->
               "check that the volume or its source exists; `kurve volume list --deleted` shows the recycle bin; ";
           case "FailedPrecondition" ->
-              "check the conditions of the KurveCluster, and that no other node uses the volume; ";
+              "fix any other problem that is listed; otherwise check the conditions of the KurveCluster, and that no other node uses the volume; ";
           case "Unavailable", "DeadlineExceeded", "Aborted" ->
               "wait, and fix any other problem that is listed; Kubernetes tries again; ";
           case "Internal", "PermissionDenied" ->
@@ -83,7 +83,7 @@ final class Remedies {
           case "ObjectStoreRemoved" ->
               "put the store back into spec.objectStores for as long as a file system uses it";
           case "MasterKeyUnusable" ->
-              "keep each key that volumes use in spec.masterKeys, and restore its Secret from your copy (docs/use/encryption.md)";
+              "keep each key that volumes use in spec.masterKeys, and restore its Secret from your copy (docs/troubleshoot/security.md)";
           case "RollWaits", "ClusterNotReady", "Stopping", "Wiping" ->
               "wait, and fix any other problem that is listed";
           case "VolumesBound" ->

@@ -63,7 +63,7 @@ class WhyClaimTest extends KubernetesFixture {
         CLAIM, "{spec: {accessModes: [ReadOnlyMany]}, status: {conditions: [{type: Resizing}]}}");
     warn("Pod/next", "FailedAttachVolume", "01:00", text);
     warn(CLAIM, "VolumeResizeFailed", "01:00", text);
-    assertOnlyQuoted("POD_WAITING", "RESIZE_FAILED");
+    assertOnlyQuoted("RESIZE_FAILED", "POD_WAITING");
 
     change("VolumeAttachment/csi-1", "{status: {attachError: {message: " + json + "}}}");
     change(
@@ -80,6 +80,20 @@ class WhyClaimTest extends KubernetesFixture {
 
     change("Pod/app", "{spec: {volumes: [{persistentVolumeClaim: {claimName: " + json + "}}]}}");
     assertOnlyQuoted("CLAIM_MISSING");
+  }
+
+  @Test
+  void aMissingMasterKeyComesBeforeThePodThatWaitsForIt() throws IOException {
+    userPod("next", "node2", "Pending");
+    change(CLAIM, "{spec: {accessModes: [ReadOnlyMany]}}");
+    warn("Pod/next", "FailedMount", "01:00", "rpc error: code = FailedPrecondition desc = no key");
+    mdsReports("KEY_UNAVAILABLE", "master key default", "the key is missing", "restore the key");
+
+    Explanation explanation = why("pod/next");
+
+    assertThat(codes(explanation)).containsExactly("KEY_UNAVAILABLE", "POD_WAITING");
+    assertThat(explanation.problems().getFirst().cure()).contains("Secrets in spec.masterKeys");
+    assertThat(explanation.problems().getLast().cure()).startsWith("fix any other problem");
   }
 
   private void assertOnlyQuoted(String... codes) throws IOException {
