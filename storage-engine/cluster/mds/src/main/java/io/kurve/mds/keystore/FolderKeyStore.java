@@ -149,7 +149,7 @@ public final class FolderKeyStore implements MasterKeyStore {
     if (entry.versions().isEmpty()) {
       throw unavailable(
           "master key %s is missing in %s".formatted(name, keys.path()),
-          "compare the name with `kurve master-key list`, or restore the key from your copy");
+          "check the spelling of the name, or restore the key into that folder from your copy");
     }
     return new FileWrapper(keys, name, entry.versions());
   }
