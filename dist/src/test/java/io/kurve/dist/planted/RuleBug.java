@@ -23,6 +23,11 @@ record RuleBug(String name, WrongLine line, Witness witness, String finding) {
         name, new WrongLine(module, type, right, wrong), new Witness(module, tests, test), finding);
   }
 
+  /** For a bug that only another module's test can notice. */
+  RuleBug testedIn(String module) {
+    return new RuleBug(name, line, new Witness(module, witness.type(), witness.method()), finding);
+  }
+
   static Stream<RuleBug> all() {
     return Stream.of(
             ReplicationBugs.ALL,

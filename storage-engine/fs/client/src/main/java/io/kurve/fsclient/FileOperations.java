@@ -41,6 +41,8 @@ public interface FileOperations {
    */
   record Opened(long handle, Attributes attributes, boolean keepPages, boolean direct) {}
 
+  KernelCache kernelCache();
+
   Attributes lookup(long parent, ByteString name);
 
   /** Never waits for a server. If it is empty, call {@link #lookup}. */
@@ -128,6 +130,9 @@ public interface FileOperations {
   Opened create(long request, Make make, int flags);
 
   Opened open(long request, long inode, int flags);
+
+  /** Never waits for a server. If it is empty, call {@link #open}. */
+  Optional<Opened> openAtOnce(long request, long inode, int flags);
 
   /** Fills the buffer up to its limit or the end of the file, and moves its position. */
   void read(long inode, long offset, ByteBuffer into);

@@ -1,5 +1,7 @@
 package io.kurve.fsprotocol;
 
+import java.time.Duration;
+
 /** The sizes and limits of a file system. Stored data depends on them. */
 public final class FileLimits {
   public static final long ROOT_INODE = 1;
@@ -29,6 +31,9 @@ public final class FileLimits {
   public static final int INLINE_BYTES = 32 << 10;
 
   public static final int SLOTS = 64;
+
+  /** A watch renews a mount's leases for this time from its sending. */
+  public static final Duration LEASE_TIME = Duration.ofMillis(3900);
 
   private FileLimits() {}
 }

@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * mounts/MOUNT/log.0, log.1          the write log
+ * mounts/MOUNT/leases                empty; present once the kernel may have cached names
  * mounts/MOUNT/write/N               a pending slice
  * lost/MOUNT-inode-I/N, extents.txt  slices that could not be committed, and where they belong
  * lost/MOUNT-inode-I/wrapped-key     if the file system is encrypted
@@ -48,6 +49,10 @@ public record MountFolder(Path cache, String mountId) {
 
   public Path path() {
     return mounts(cache).resolve(mountId);
+  }
+
+  public Path leaseMarker() {
+    return path().resolve("leases");
   }
 
   public Path slices() {

@@ -11,6 +11,7 @@ import io.kurve.fsclient.MountSettings;
 import io.kurve.fsclient.MountStatus;
 import io.kurve.fsclient.cache.Folders;
 import io.kurve.fsclient.cache.LoggedSlice;
+import io.kurve.fsclient.lease.LeaseWatch;
 import io.kurve.fsclient.read.Reads;
 import io.kurve.fsclient.session.AccessTimes;
 import io.kurve.fsclient.session.Handles;
@@ -22,6 +23,7 @@ import io.kurve.fsclient.write.SliceIds;
 import io.kurve.fsclient.write.Uploads;
 import io.kurve.fsclient.write.Writes;
 import io.kurve.fsprotocol.FileMetadata;
+import io.kurve.fsprotocol.LeaseBudget;
 import io.kurve.fsprotocol.MountKeys;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Renew;
@@ -41,6 +43,7 @@ final class CachedMount implements Mount {
   private static final Duration TICK = Duration.ofSeconds(1);
   private static final Duration SEAL_AGE = Duration.ofSeconds(5);
   private static final Duration RENEWAL = Duration.ofSeconds(3);
+  private static final Duration BETWEEN_TERMS = Duration.ofMillis(250);
   private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(2);
 
   private final MountContext mount;
@@ -87,7 +90,7 @@ final class CachedMount implements Mount {
     files = new MountedFiles(mount, inodes, handles, reads, writes, uploads, accessTimes, meter);
   }
 
-  CachedMount start() throws IOException {
+  CachedMount start(LeaseBudget leaseBudget) throws IOException {
     mount.cache().addMounts(1);
     try {
       writes.recover();
@@ -95,6 +98,15 @@ final class CachedMount implements Mount {
       suspend();
       throw e;
     }
+    Session session = mount.session();
+    LeaseWatch watch =
+        new LeaseWatch(session.leases(), lifetime, session::call, mount.folder().leaseMarker());
+    lifetime.spawn(
+        "lease watch",
+        () -> {
+          lifetime.await(session.leasesOffered());
+          repeat(BETWEEN_TERMS, () -> watch.runTerm(leaseBudget));
+        });
     lifetime.spawn("renewal", () -> repeat(RENEWAL, this::renew));
     lifetime.spawn("access times", () -> repeat(TICK, accessTimes::send));
     lifetime.spawn("cache upkeep", () -> repeat(TICK, this::tick));

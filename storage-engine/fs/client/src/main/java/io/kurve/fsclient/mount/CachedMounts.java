@@ -27,12 +27,14 @@ import io.kurve.fsclient.cache.ReadAheadMemory;
 import io.kurve.fsclient.cache.SliceFiles;
 import io.kurve.fsclient.cache.UploadMemory;
 import io.kurve.fsclient.cache.WriteLog;
+import io.kurve.fsclient.lease.LeaseWatch;
 import io.kurve.fsclient.session.MountContext;
 import io.kurve.fsclient.session.Session;
 import io.kurve.fsclient.v1.LogEntry;
 import io.kurve.fsclient.v1.Started;
 import io.kurve.fsclient.write.Salvage;
 import io.kurve.fsprotocol.FileMetadata;
+import io.kurve.fsprotocol.LeaseBudget;
 import io.kurve.fsprotocol.MountKeys;
 import io.kurve.fsprotocol.SealedSlices;
 import io.kurve.fsprotocol.SliceStore;
@@ -74,6 +76,8 @@ public final class CachedMounts implements Mounts {
   private final Tracer tracer;
   private final DiskCache cache;
   private final HostHealth health;
+  private final LeaseBudget leaseBudget =
+      LeaseWatch.budgetForHeap(Runtime.getRuntime().maxMemory());
   private final AtomicLong uploadingBytes = new AtomicLong();
   private final Set<String> inUse = ConcurrentHashMap.newKeySet();
 
@@ -372,7 +376,7 @@ public final class CachedMounts implements Mounts {
 
   private Mount serve(MountContext mount, FileMetadata metadata) throws IOException {
     Runnable whenLeft = () -> inUse.remove(mount.folder().mountId());
-    return new CachedMount(mount, metadata, timers, clock, whenLeft).start();
+    return new CachedMount(mount, metadata, timers, clock, whenLeft).start(leaseBudget);
   }
 
   private MountFolder claim(String mountId) {

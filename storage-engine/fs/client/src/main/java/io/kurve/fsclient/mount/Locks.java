@@ -83,6 +83,7 @@ final class Locks {
     inodes.complete(ErrnoException.check(reply).getAttributes());
     // The previous holder may have changed any file (F22).
     inodes.forgetAllAttributes();
+    session.leases().awaitEndedTerm();
     return true;
   }
 

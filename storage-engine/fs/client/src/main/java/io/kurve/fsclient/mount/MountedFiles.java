@@ -7,14 +7,15 @@ import io.kurve.fsclient.CacheMode;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.FileSystemMetrics;
+import io.kurve.fsclient.KernelCache;
 import io.kurve.fsclient.Posix;
+import io.kurve.fsclient.lease.LeaseCache;
 import io.kurve.fsclient.read.Reads;
 import io.kurve.fsclient.read.Seeks;
 import io.kurve.fsclient.session.AccessTimes;
 import io.kurve.fsclient.session.FileState;
 import io.kurve.fsclient.session.Handles;
 import io.kurve.fsclient.session.Inodes;
-import io.kurve.fsclient.session.LeasedNames;
 import io.kurve.fsclient.session.MountContext;
 import io.kurve.fsclient.v1.Handle;
 import io.kurve.fsclient.write.Uploads;
@@ -64,7 +65,7 @@ final class MountedFiles implements FileOperations {
   private final Writes writes;
   private final Uploads uploads;
   private final Locks locks;
-  private final LeasedNames names;
+  private final LeaseCache leases;
   private final XattrReads xattrs;
   private final AccessTimes accessTimes;
   private final FileSystemMetrics.OfMount meter;
@@ -87,27 +88,41 @@ final class MountedFiles implements FileOperations {
     this.uploads = uploads;
     this.accessTimes = accessTimes;
     this.locks = new Locks(mount, inodes, uploads);
-    this.names = new LeasedNames(mount, inodes);
+    this.leases = mount.session().leases().cache();
     this.xattrs = new XattrReads(inodes);
   }
 
   @Override
   public Attributes lookup(long parent, ByteString name) {
-    return call("lookup", () -> attributesOf(ofDirectory(names.lookup(parent, name))));
+    return call("lookup", () -> attributesOf(ofDirectory(find(parent, name))));
   }
 
   @Override
   public Optional<Attributes> lookupAtOnce(long parent, ByteString name) {
-    if (names.isKnownAbsent(parent, name)) {
-      return call(
-          "lookup",
-          () -> {
-            throw new ErrnoException(Errno.ENOENT);
-          });
-    }
-    return names
+    return findLeased(parent, name).map(found -> call("lookup", () -> attributesOf(found)));
+  }
+
+  /** The reply may have an errno. */
+  private FileReply find(long parent, ByteString name) {
+    Lookup.Builder lookup = Lookup.newBuilder().setParent(parent).setName(name);
+    return findLeased(parent, name)
+        .orElseGet(() -> inodes.learnFrom(() -> mount.session().call(request().setLookup(lookup))));
+  }
+
+  private Optional<FileReply> findLeased(long parent, ByteString name) {
+    FileReply.Builder reply = FileReply.newBuilder();
+    return leases
         .find(parent, name)
-        .map(found -> call("lookup", () -> accessTimes.complete(inodes.complete(found))));
+        .flatMap(inode ->
+            inode == 0
+                ? Optional.of(reply.setErrno(Errno.ENOENT.number()))
+                : leases.attributes(inode).map(reply::setAttributes))
+        .map(FileReply.Builder::build);
+  }
+
+  @Override
+  public KernelCache kernelCache() {
+    return new LeasedKernelCache(mount.session().leases(), inodes, accessTimes);
   }
 
   @Override
@@ -116,7 +131,6 @@ final class MountedFiles implements FileOperations {
     return call("lookup", () -> attributesOf(inodes.ask(request().setOpen(file))));
   }
 
-  /** Takes no lease, which this mount's own move of the directory would not end. */
   @Override
   public Attributes lookupParent(long directory) {
     Lookup.Builder parent =
@@ -189,10 +203,14 @@ final class MountedFiles implements FileOperations {
 
   @Override
   public DirectoryPage readDirectory(ReadDirectory page) {
-    DirectoryPage listed =
-        call("readdir", () -> ErrnoException.check(ofDirectory(names.list(page))).getDirectory());
+    DirectoryPage listed = call("readdir", () -> leases.list(page).orElseGet(() -> fetch(page)));
     reads.noteListing(listed);
     return listed;
+  }
+
+  private DirectoryPage fetch(ReadDirectory page) {
+    FileReply reply = mount.session().call(request().setReadDirectory(page));
+    return ErrnoException.check(ofDirectory(reply)).getDirectory();
   }
 
   @Override
@@ -314,6 +332,13 @@ final class MountedFiles implements FileOperations {
   @Override
   public Opened open(long request, long inode, int flags) {
     return onFile("open", inode, file -> handles.open(request, file, flags));
+  }
+
+  @Override
+  public Optional<Opened> openAtOnce(long request, long inode, int flags) {
+    return inodes
+        .leased(inode)
+        .flatMap(_ -> onFile("open", inode, file -> handles.openAtOnce(request, file, flags)));
   }
 
   @Override
@@ -479,7 +504,7 @@ final class MountedFiles implements FileOperations {
   /** The name may be gone because this is a resent rename; the rename itself tells. */
   private void drain(long parent, ByteString name) {
     if (!uploads.isIdle()) {
-      FileReply found = names.lookup(parent, name);
+      FileReply found = find(parent, name);
       if (found.getErrno() == 0) {
         drain(found.getAttributes().getInode());
       }
@@ -512,7 +537,7 @@ final class MountedFiles implements FileOperations {
 
   private FileReply changeNames(long request, FileRequest.Builder change) {
     return inodes.learnFrom(() -> {
-      FileReply reply = names.change(change, () -> mount.session().change(request, change));
+      FileReply reply = handles.holdingPosition(() -> mount.session().change(request, change));
       if (reply.getErrno() == 0 && reply.getChangedCount() == 0) {
         inodes.forgetAllAttributes();
       }

@@ -25,7 +25,6 @@ final class AttributeCache {
   private final SequencedMap<Long, Cached> entries = new LinkedHashMap<>();
   private long stamp;
   private long forgottenUpTo;
-  private long generation;
 
   AttributeCache(Lifetime lifetime) {
     this.lifetime = lifetime;
@@ -55,13 +54,8 @@ final class AttributeCache {
     store(inode, Optional.empty(), 0);
   }
 
-  /** Rises whenever all entries are forgotten. */
-  synchronized long generation() {
-    return generation;
-  }
-
   synchronized void forgetAll() {
-    generation++;
+
     entries.clear();
     forgottenUpTo = ++stamp;
   }

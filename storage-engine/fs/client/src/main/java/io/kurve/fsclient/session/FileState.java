@@ -95,6 +95,10 @@ public final class FileState {
     return !pending.isEmpty() && pending.getLast().logged.isAppend();
   }
 
+  public boolean isBeingWritten() {
+    return cacheUse.hasWriters() || !pending.isEmpty();
+  }
+
   public boolean awaitsRest() {
     return !pending.isEmpty() && pending.getLast().awaitsRest;
   }

@@ -26,8 +26,8 @@ public final class Handles {
   private final Ledger ledger;
   private final Inodes inodes;
   private final InstantSource clock;
-  // Guarded by the ledger. For each running CREATE, the position that was seen before it.
-  private final List<Long> creating = new ArrayList<>();
+  // Guarded by the ledger. For each running change of names, the position that was seen before it.
+  private final List<Long> heldPositions = new ArrayList<>();
   private final AtomicInteger count = new AtomicInteger();
 
   public Handles(Session session, Ledger ledger, Inodes inodes, InstantSource clock) {
@@ -45,14 +45,21 @@ public final class Handles {
   /** What the session keeps alive (F18). */
   public Renew.Builder renewal() {
     synchronized (ledger) {
-      // A CREATE cannot list its inode yet, so the session must not admit to having seen more.
-      long seen = creating.stream().reduce(session.seenPosition(), Math::min);
+      long seen = heldPositions.stream().reduce(session.seenPosition(), Math::min);
       return Renew.newBuilder().setSeenPosition(seen).addAllOpenInodes(inodes.pinned());
     }
   }
 
-  /** Always asks the metaserver (F12). */
+  /** Needs a lease (F12). The caller has pinned the file, so a later removal spares it (F18). */
+  public Optional<FileOperations.Opened> openAtOnce(long request, FileState file, int flags) {
+    return inodes.leased(file.inode).map(current -> add(request, current, flags));
+  }
+
   public FileOperations.Opened open(long request, FileState file, int flags) {
+    return openAtOnce(request, file, flags).orElseGet(() -> openByCall(request, file, flags));
+  }
+
+  private FileOperations.Opened openByCall(long request, FileState file, int flags) {
     InodeRef.Builder inode = InodeRef.newBuilder().setInode(file.inode);
     FileRequest.Builder open = FileRequest.newBuilder();
     synchronized (ledger) {
@@ -67,12 +74,7 @@ public final class Handles {
 
   public FileOperations.Opened create(
       long request, Make make, int flags, Supplier<FileReply> change) {
-    Long seen;
-    synchronized (ledger) {
-      seen = session.seenPosition();
-      creating.add(seen);
-    }
-    try {
+    return holdingPosition(() -> {
       FileReply reply = change.get();
       if (reply.getErrno() != Errno.EEXIST.number() || Posix.isExclusive(flags)) {
         ErrnoException.check(reply);
@@ -80,9 +82,24 @@ public final class Handles {
         throw new ErrnoException(Errno.ESTALE);
       }
       return add(request, reply.getAttributes(), flags);
+    });
+  }
+
+  /**
+   * Runs a change during which a file can be opened that no renewal has listed: a created file, or
+   * a removed file whose lease ends only with the reply.
+   */
+  public <T> T holdingPosition(Supplier<T> change) {
+    Long seen;
+    synchronized (ledger) {
+      seen = session.seenPosition();
+      heldPositions.add(seen);
+    }
+    try {
+      return change.get();
     } finally {
       synchronized (ledger) {
-        creating.remove(seen);
+        heldPositions.remove(seen);
       }
     }
   }

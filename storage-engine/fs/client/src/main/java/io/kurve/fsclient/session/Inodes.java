@@ -110,14 +110,20 @@ public final class Inodes {
   }
 
   public Attributes attributes(long inode) {
-    Optional<Attributes> cached = cache.get(inode);
+    Optional<Attributes> cached = cached(inode);
     metrics.attributeLookup(cached.isPresent());
     return complete(cached.orElseGet(() -> fetch(inode)));
   }
 
   /** As the metaserver gave them. Never waits. */
   public Optional<Attributes> cached(long inode) {
-    return cache.get(inode);
+    return leased(inode)
+        .or(() -> session.leases().hasLifetime(inode) ? Optional.empty() : cache.get(inode));
+  }
+
+  /** What the metaserver would answer now. Never waits. */
+  public Optional<Attributes> leased(long inode) {
+    return session.leases().cache().attributes(inode);
   }
 
   private Attributes fetch(long inode) {
@@ -155,6 +161,7 @@ public final class Inodes {
 
   /** Turns attributes from the metaserver into those that the kernel is to see. */
   public Attributes complete(Attributes reply) {
+    removed.seen(reply);
     synchronized (ledger) {
       FileState file = used.getOrDefault(reply.getInode(), idle.get(reply.getInode()));
       if (file == null) {
@@ -163,14 +170,6 @@ public final class Inodes {
       file.observe(reply);
       return file.show(reply, lifetime.nanoTime());
     }
-  }
-
-  AttributeCache attributeCache() {
-    return cache;
-  }
-
-  RemovedInodes removed() {
-    return removed;
   }
 
   public void forgetAttributes(long inode) {

@@ -20,6 +20,10 @@ final class PageCacheUse {
   private int cachedReaders;
   private int writers;
 
+  boolean hasWriters() {
+    return writers > 0;
+  }
+
   boolean isWrittenAndCached() {
     return writers > 0 && cachedReaders > 0;
   }

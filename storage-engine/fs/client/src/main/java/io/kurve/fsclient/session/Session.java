@@ -10,6 +10,7 @@ import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.Retries;
 import io.kurve.fsclient.SuspendedException;
 import io.kurve.fsclient.cache.Ledger;
+import io.kurve.fsclient.lease.MountLeases;
 import io.kurve.fsclient.v1.LogEntry;
 import io.kurve.fsclient.v1.SlotTaken;
 import io.kurve.fsprotocol.FileLimits;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -44,6 +46,8 @@ public final class Session {
   private final FileMetadata metadata;
   private final Ledger ledger;
   private final Lifetime lifetime;
+  private final MountLeases leases;
+  private final CompletableFuture<Boolean> leasesOffered = new CompletableFuture<>();
   private final AtomicLong seenPosition = new AtomicLong();
   // Guarded by the ledger. Slots that carry a change whose result no successor needs.
   private final boolean[] borrowed = new boolean[FileLimits.SLOTS];
@@ -55,6 +59,7 @@ public final class Session {
     this.metadata = metadata;
     this.ledger = ledger;
     this.lifetime = lifetime;
+    this.leases = new MountLeases(lifetime);
     this.inherited = ledger.state().requests();
   }
 
@@ -99,9 +104,18 @@ public final class Session {
     return id;
   }
 
+  public MountLeases leases() {
+    return leases;
+  }
+
   /** By the latest reply. After a failover, the operation can still get ENOSYS (F21). */
   public boolean supports(Feature feature) {
     return features.contains(feature);
+  }
+
+  /** Completes when the file system has file system format 3. */
+  public CompletionStage<Boolean> leasesOffered() {
+    return leasesOffered;
   }
 
   /** The highest journal position in any reply. */
@@ -124,12 +138,14 @@ public final class Session {
     lifetime.check();
     try {
       FileReply reply =
-          lifetime.await(
-              "metaserver",
-              metadata.call(
-                  request.setSession(id).clearFeatures().addAllFeatures(DECLARED).build()));
+          leases.call(
+              request.setSession(id).clearFeatures().addAllFeatures(DECLARED),
+              sent -> lifetime.await("metaserver", metadata.call(sent)));
       seenPosition.accumulateAndGet(reply.getPosition(), Math::max);
       features = reply.getFeaturesList();
+      if (supports(Feature.LEASES)) {
+        leasesOffered.complete(true);
+      }
       return reply;
     } catch (KurveException e) {
       if (FINAL.contains(e.code())) {

@@ -250,7 +250,7 @@ final class EncryptedMountTest {
           _ ->
               CompletableFuture.failedStage(
                   new KurveException(ErrorCode.KEY_UNAVAILABLE, "sealed", ""));
-      FileMetadata withOtherKeys = MountKeys.serve(fs.leases, TestFileSystem.SLICE_KEY);
+      FileMetadata withOtherKeys = MountKeys.serve(fs.namespace, TestFileSystem.SLICE_KEY);
 
       for (FileMetadata metaserver : List.of(withoutKeys, withOtherKeys)) {
         assertFails(

@@ -13,13 +13,13 @@ import io.kurve.fsclient.CacheMode;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.MountSettings;
 import io.kurve.fsprotocol.FileMetadata;
+import io.kurve.fsprotocol.LeaseBudget;
 import io.kurve.fsprotocol.MountKeys;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.metaserver.maintenance.Maintenance;
 import io.kurve.metaserver.maintenance.Ownership;
 import io.kurve.metaserver.memory.TaskLimit;
-import io.kurve.metaserver.namespace.Leases;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.SliceKey;
 import io.kurve.metaserver.store.MemoryStore;
@@ -53,7 +53,7 @@ final class TestFileSystem implements AutoCloseable {
   final FaultySlices slices = new FaultySlices();
   final TestClock clock;
   final Namespace namespace;
-  final Leases leases;
+
   final FileMetadata metaserver;
   private final Path root;
   private final Map<String, String> notes = new HashMap<>(Map.of(MountSettings.ACLS, "true"));
@@ -75,9 +75,10 @@ final class TestFileSystem implements AutoCloseable {
             InstantSource.system(),
             new SeededRandom(1),
             quotaBytes,
-            SharedFileSystem.CacheMode.THROUGH);
-    this.leases = new Leases(namespace, clock);
-    this.metaserver = MountKeys.serve(leases, VOLUME_KEY);
+            SharedFileSystem.CacheMode.THROUGH,
+            new LeaseBudget(10_000));
+
+    this.metaserver = MountKeys.serve(namespace, VOLUME_KEY);
   }
 
   /** Before the first mount. The slices stay plain, as they reach an encrypted data volume. */
@@ -131,12 +132,16 @@ final class TestFileSystem implements AutoCloseable {
               return maxBytes;
             }
           });
-      return namespace.upgrade();
+      return namespace.upgrade(2);
     });
   }
 
   void upgrade() {
-    onLoop(namespace::upgrade);
+    onLoop(() -> namespace.upgrade(2));
+  }
+
+  void allowLeases() {
+    onLoop(() -> namespace.upgrade(3));
   }
 
   long inlineBytes() {

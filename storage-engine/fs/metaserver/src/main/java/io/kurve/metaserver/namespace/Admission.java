@@ -98,6 +98,16 @@ record Admission(Records records, Liveness liveness, Runnable orphansMayGo) {
     records.transaction().whenApplied(orphansMayGo);
   }
 
+  /** The mark is durable before the session gets its first lease (F41). */
+  FileReply.Builder watch(SessionRecord session) {
+    Refusals.unless(Errno.ENOSYS, records.allowsLeases());
+    if (!session.getUsesLeases()) {
+      records.transaction().useReserve();
+      records.save(session.toBuilder().setUsesLeases(true).build());
+    }
+    return FileReply.newBuilder();
+  }
+
   void close(SessionRecord session) {
     long id = session.getId();
     records.transaction().useReserve();

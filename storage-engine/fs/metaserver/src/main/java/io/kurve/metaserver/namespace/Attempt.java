@@ -223,6 +223,7 @@ final class Attempt {
           OPERATION_NOT_SET ->
           Kind.ADMINISTRATION;
       case RENEW,
+          WATCH,
           CLOSE_SESSION,
           LOOKUP,
           GET_ATTRIBUTES,
@@ -267,6 +268,7 @@ final class Attempt {
         admission.renew(session, request.getRenew());
         yield usage();
       }
+      case WATCH -> Optional.of(admission.watch(session));
       case CLOSE_SESSION -> {
         new CloneChanges(records).closing(session);
         admission.close(session);

@@ -10,6 +10,7 @@ import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.Link;
 import io.kurve.fsprotocol.v1.Lookup;
 import io.kurve.fsprotocol.v1.Make;
+import io.kurve.fsprotocol.v1.NameState;
 import io.kurve.fsprotocol.v1.ReadDirectory;
 import io.kurve.fsprotocol.v1.Remove;
 import io.kurve.fsprotocol.v1.Rename;
@@ -53,13 +54,7 @@ final class Directories {
     if (lookup.getName().equals(DOT_DOT)) {
       return Inodes.reply(inode(parent.record().getParent()));
     }
-    Optional<EntryRecord> entry = find(parent, lookup.getName());
-    if (entry.isPresent()) {
-      return Inodes.reply(target(entry.get()));
-    }
-    long version = lookup.getNamesVersion();
-    Refusals.when(Errno.ENOENT, version == 0 || version != parent.attributes().getNamesVersion());
-    return Refusals.reply(Errno.ENOENT).setAttributes(parent.attributes());
+    return Inodes.reply(target(existing(parent, lookup.getName())));
   }
 
   FileReply.Builder read(ReadDirectory read) {
@@ -123,17 +118,13 @@ final class Directories {
       inode.attributes().setSize(linkTarget.size());
       records.putSplit(Table.SYMLINKS.key(inode.id()), linkTarget);
     }
-    // In format 1, an older metaserver could add a name and leave the version unchanged.
-    if (type == Inode.DIRECTORY && records.isUpgraded()) {
-      inode.attributes().setNamesVersion(1);
-    }
+
     xattrs.store(inode, acls.xattrs());
     if (make.getUnnamed()) {
       inode.record().setLinkable(true);
       unlink(inode);
     } else {
       attach(parent, make.getName(), nextCookie(parent), inode);
-      raiseNamesVersion(parent);
       parent.modified(records.now());
     }
     records.save(inode);
@@ -163,7 +154,6 @@ final class Directories {
     }
 
     attach(parent, link.getName(), nextCookie(parent), inode);
-    raiseNamesVersion(parent);
     inode.addLinks(1);
     inode.changed(records.now());
     parent.modified(records.now());
@@ -202,8 +192,7 @@ final class Directories {
     if (taken.isPresent()) {
       Inode other = target(taken.get());
       if (other.id() == moved.id()) {
-        // The caller cannot tell this rename from one that adds a name, and counts both.
-        raiseNamesVersion(to);
+
         return saved();
       }
       Refusals.when(
@@ -237,14 +226,12 @@ final class Directories {
       leaveWhiteout(from, rename, source.getCookie());
     }
     attach(to, rename.getNewName(), cookie, moved);
-    raiseNamesVersion(to);
     moved.changed(records.now());
     from.modified(records.now());
     to.modified(records.now());
     return saved();
   }
 
-  /** The directory has had the name all along, so its version of names stays. */
   private void leaveWhiteout(Inode parent, Rename rename, long cookie) {
     Inode whiteout = newInode(parent, Inode.CHARACTER_DEVICE, 0, rename.getUid(), rename.getGid());
     new Xattrs(records, quota).store(whiteout, Map.of());
@@ -273,11 +260,16 @@ final class Directories {
     return id == ancestor.id();
   }
 
-  private static void raiseNamesVersion(Inode directory) {
-    long version = directory.attributes().getNamesVersion();
-    if (version != 0) {
-      directory.attributes().setNamesVersion(version + 1);
-    }
+  private void noteName(Inode parent, ByteString name, long inode, long cookie) {
+    records
+        .changes()
+        .add(
+            NameState.newBuilder()
+                .setParent(parent.id())
+                .setName(name)
+                .setInode(inode)
+                .setCookie(cookie)
+                .build());
   }
 
   private static long nextCookie(Inode directory) {
@@ -291,6 +283,9 @@ final class Directories {
     records.put(Table.ENTRIES.key(parent.id()).and(name), entry.build());
     records.put(Table.COOKIES.key(parent.id(), cookie), entry.setName(name).build());
     records.mark(Table.LINKS.key(inode.id(), parent.id(), cookie));
+    noteName(parent, name, inode.id(), cookie);
+    // An earlier release would take an unchanged count for an unchanged directory.
+    parent.attributes().clearNamesVersion();
     if (inode.isDirectory()) {
       inode.record().setParent(parent.id());
       parent.addLinks(1);
@@ -301,6 +296,7 @@ final class Directories {
     records.delete(Table.ENTRIES.key(parent.id()).and(name));
     records.delete(Table.COOKIES.key(parent.id(), entry.getCookie()));
     records.delete(Table.LINKS.key(entry.getInode(), parent.id(), entry.getCookie()));
+    noteName(parent, name, 0, entry.getCookie());
     if (target(entry).isDirectory()) {
       parent.addLinks(-1);
     }

@@ -66,6 +66,7 @@ record Features(Records records) {
   FileReply announce(FileReply reply) {
     return reply.toBuilder()
         .addAllFeatures(ALWAYS)
+        .addAllFeatures(records.allowsLeases() ? List.of(Feature.LEASES) : List.of())
         .addAllFeatures(records.header().getEnabledList())
         .build();
   }

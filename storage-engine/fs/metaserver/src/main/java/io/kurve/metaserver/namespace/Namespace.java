@@ -5,12 +5,17 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.failure.Stages;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.RandomSource;
 import io.kurve.fsprotocol.FileMetadata;
+import io.kurve.fsprotocol.LeaseBudget;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
+import io.kurve.metaserver.lease.LeaseConflict;
+import io.kurve.metaserver.lease.LeaseTerms;
+import io.kurve.metaserver.lease.TransactionLeases;
 import io.kurve.metaserver.records.Block;
 import io.kurve.metaserver.records.Key;
 import io.kurve.metaserver.records.Records;
@@ -59,6 +64,7 @@ public final class Namespace implements FileMetadata, AutoCloseable {
   private final RandomSource random;
   private final Liveness liveness;
   private final Absences absences;
+  private final LeaseTerms leaseTerms;
   private final CacheMode mode;
   private volatile long quotaBytes;
   private volatile boolean closed;
@@ -73,13 +79,15 @@ public final class Namespace implements FileMetadata, AutoCloseable {
       InstantSource clock,
       RandomSource random,
       long quotaBytes,
-      CacheMode mode) {
+      CacheMode mode,
+      LeaseBudget leaseBudget) {
     this.store = store;
     this.loop = loop;
     this.clock = clock;
     this.random = random;
     this.liveness = new Liveness(loop);
     this.absences = new Absences(loop);
+    this.leaseTerms = new LeaseTerms(loop, random, leaseBudget);
     this.quotaBytes = quotaBytes;
     this.mode = mode;
   }
@@ -89,9 +97,9 @@ public final class Namespace implements FileMetadata, AutoCloseable {
     quotaBytes = bytes;
   }
 
-  /** Gives the records format 2. Completes with whether they had format 1. */
-  public CompletionStage<Boolean> upgrade() {
-    return transact(Records::upgrade);
+  /** Raises the records to at least this format. Completes with whether their format was lower. */
+  public CompletionStage<Boolean> upgrade(int format) {
+    return transact(records -> records.upgrade(format));
   }
 
   /**
@@ -129,6 +137,7 @@ public final class Namespace implements FileMetadata, AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    loop.execute(leaseTerms::wakeWatches);
   }
 
   /** Runs an operation as {@link KeyValueStore#run} does. */
@@ -162,11 +171,23 @@ public final class Namespace implements FileMetadata, AutoCloseable {
 
   private void attempt(
       FileRequest request, long since, Attempt.Space space, CompletableFuture<FileReply> answer) {
+    TransactionLeases leases = new TransactionLeases(leaseTerms, request);
     var _ =
-        transact(records -> run(records, request, space))
+        transact(
+                records -> {
+                  Attempt.Outcome outcome = run(records, request, space);
+                  leases.conclude(
+                      records,
+                      outcome instanceof Attempt.Answered(FileReply reply)
+                          ? Optional.of(reply)
+                          : Optional.empty());
+                  return outcome;
+                })
             .whenComplete((outcome, failure) -> {
               if (failure == null) {
-                proceed(request, since, outcome, answer);
+                proceed(request, since, outcome, leases, answer);
+              } else if (Stages.cause(failure) instanceof LeaseConflict conflict) {
+                leaseTerms.recall(conflict, answer, () -> attempt(request, since, space, answer));
               } else if (hasCode(failure, ErrorCode.NO_SPACE)
                   && space != Attempt.Space.STORE_IS_FULL) {
                 attempt(request, since, Attempt.Space.STORE_IS_FULL, answer);
@@ -203,12 +224,16 @@ public final class Namespace implements FileMetadata, AutoCloseable {
       FileRequest request,
       long since,
       Attempt.Outcome outcome,
+      TransactionLeases leases,
       CompletableFuture<FileReply> answer) {
     boolean waitedEnough = loop.nanoTime() - since >= LONGEST_WAIT_NANOS;
     Attempt.Space space = waitedEnough ? Attempt.Space.WAITED_ENOUGH : Attempt.Space.MAY_WAIT;
     Runnable again = () -> attempt(request, since, space, answer);
     switch (outcome) {
-      case Attempt.Answered(FileReply reply) -> answer.complete(reply);
+      case Attempt.Answered(FileReply reply) when request.hasWatch() && reply.getErrno() == 0 -> {
+        var _ = leaseTerms.watch(request, leases.complete(reply)).thenAccept(answer::complete);
+      }
+      case Attempt.Answered(FileReply reply) -> answer.complete(leases.complete(reply));
       case Attempt.Unanswered.PARTLY_DONE -> loop.execute(again);
       case Attempt.Unanswered.AWAITS_DELETIONS -> loop.schedule(RETRY, again);
       case Attempt.Unanswered.AWAITS_COMPACTION -> {

@@ -20,7 +20,8 @@ import java.util.function.Function;
 /** A file system's records within one transaction. Keeps the header's totals up to date. */
 public final class Records {
   private static final int FIRST_FORMAT = 1;
-  private static final int FORMAT = 2;
+  private static final int SECOND_FORMAT = 2;
+  private static final int FORMAT = 3;
   private static final int PART_BYTES = KeyValueStore.MAX_VALUE_BYTES;
 
   /** Leaves space for the largest single deletion that may follow. */
@@ -42,6 +43,7 @@ public final class Records {
   private final Instant now;
   private final UsageListener usage;
   private final Header.Builder header;
+  private final VisibleChanges changes = new VisibleChanges();
   private Header storedHeader;
   private int writtenBytes;
 
@@ -71,7 +73,7 @@ public final class Records {
       root.record().setParent(root.id());
       save(root);
       saveHeader();
-    } else if (header.getFormat() != FIRST_FORMAT && header.getFormat() != FORMAT) {
+    } else if (header.getFormat() < FIRST_FORMAT || header.getFormat() > FORMAT) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
           "the file system's records have format "
@@ -91,16 +93,30 @@ public final class Records {
     return header.getFormat();
   }
 
-  /** Whether the records have format 2, which earlier releases refuse. */
+  /** Whether the records have at least format 2. */
   public boolean isUpgraded() {
-    return header.getFormat() == FORMAT;
+    return header.getFormat() >= SECOND_FORMAT;
   }
 
-  /** Format 2 only adds fields and tables. Returns whether the format has changed. */
+  /** A metaserver that reads only format 2 would not wait for its predecessor's leases (F41). */
+  public boolean allowsLeases() {
+    return header.getFormat() > SECOND_FORMAT;
+  }
+
+  /** Raises the records to at least format 2. Returns whether the format has changed. */
   public boolean upgrade() {
-    boolean changes = !isUpgraded();
+    return upgrade(SECOND_FORMAT);
+  }
+
+  /** Later formats only add fields and tables. Returns whether the format has risen. */
+  public boolean upgrade(int format) {
+    boolean rises = format > header.getFormat();
     transaction.useReserve();
-    header.setFormat(FORMAT);
+    header.setFormat(Math.max(format, header.getFormat()));
+    return rises;
+  }
+
+  public VisibleChanges changes() {
     return changes;
   }
 
@@ -249,7 +265,9 @@ public final class Records {
   }
 
   public void save(Inode inode) {
-    put(Table.INODES.key(inode.id()), inode.record().build());
+    InodeRecord saved = inode.record().build();
+    put(Table.INODES.key(inode.id()), saved);
+    changes.add(saved.getAttributes());
     account(inode, inode.charge());
   }
 

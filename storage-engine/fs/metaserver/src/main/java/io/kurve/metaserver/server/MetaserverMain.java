@@ -14,6 +14,7 @@ import io.kurve.core.telemetry.Tracer;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.ThreadEventLoop;
 import io.kurve.fsprotocol.net.MetaserverEndpoint;
+import io.kurve.metaserver.lease.LeaseTerms;
 import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.recovery.ClusterPointMaker;
 import io.kurve.metaserver.tree.StoreMemory;
@@ -127,6 +128,7 @@ public final class MetaserverMain {
             volume -> volumes.open(volume, AccessMode.EXCLUSIVE),
             loop,
             StoreMemory.forHeap(loop, Runtime.getRuntime().maxMemory()),
+            LeaseTerms.budgetForHeap(Runtime.getRuntime().maxMemory()),
             TreeStore.Tuning.DEFAULT,
             new TaskLimit(loop),
             new TaskLimit(loop),

@@ -25,8 +25,8 @@ import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.metaserver.maintenance.Maintenance;
 import io.kurve.metaserver.maintenance.Ownership;
 import io.kurve.metaserver.maintenance.SnapshotChores;
-import io.kurve.metaserver.namespace.Leases;
 import io.kurve.metaserver.namespace.Namespace;
+import io.kurve.metaserver.records.Records;
 import io.kurve.metaserver.records.SliceKey;
 import io.kurve.metaserver.recovery.PointKeeper;
 import io.kurve.metaserver.slices.VolumeSlices;
@@ -46,8 +46,8 @@ import org.slf4j.LoggerFactory;
  * The parts of one file system, wired on the event loop.
  *
  * <pre>
- *   leases --> maintenance --> namespace --> tree --> metadata volume
- *                   +--> slices --> the bucket, or the data volume
+ *   maintenance --> namespace --> tree --> metadata volume
+ *        +--> slices --> the bucket, or the data volume
  * </pre>
  */
 final class OpenFileSystem implements AutoCloseable {
@@ -88,12 +88,11 @@ final class OpenFileSystem implements AutoCloseable {
     this.loop = resources.loop();
     this.parts = parts;
     this.closers = closers;
-    Leases leases = new Leases(parts.maintenance(), loop);
+    FileMetadata core = parts.maintenance();
     FileMetadata files =
-        admission.before(parts.points().map(points -> points.before(leases)).orElse(leases));
+        admission.before(parts.points().map(points -> points.before(core)).orElse(core));
     this.served = parts.volumeKey().map(key -> MountKeys.serve(files, key)).orElse(files);
-    closers.push(
-        () -> awaitClose(resources.ports(), "the leases of " + opened.name(), leases.close()));
+
     this.opened = opened;
     this.copied = opened;
   }
@@ -219,6 +218,7 @@ final class OpenFileSystem implements AutoCloseable {
     /** Before maintenance starts, which would act on the origin's records. */
     private void prepare(Namespace namespace) {
       if (isCloning()) {
+        requireRecordedFormat(namespace);
         List<String> ancestors =
             record.ancestry().ancestors().stream()
                 .map(one -> BucketSlices.folder(one.cluster(), one.uuid()))
@@ -226,8 +226,22 @@ final class OpenFileSystem implements AutoCloseable {
         var _ =
             attempt.await(
                 onLoop(resources.loop(), () -> namespace.inherit(record.uuid(), ancestors)));
-      } else if (record.format() > SharedFileSystem.FIRST_FORMAT) {
-        var _ = attempt.await(onLoop(resources.loop(), namespace::upgrade));
+      }
+      if (record.format() > SharedFileSystem.FIRST_FORMAT) {
+        var _ = attempt.await(onLoop(resources.loop(), () -> namespace.upgrade(record.format())));
+      }
+    }
+
+    /** The MDS cannot see the format of restored records, and relies on its own for downgrades. */
+    private void requireRecordedFormat(Namespace namespace) {
+      int format =
+          attempt.await(onLoop(resources.loop(), () -> namespace.transact(Records::format)));
+      if (format > record.format()) {
+        throw new KurveException(
+            ErrorCode.UNSUPPORTED,
+            "the source of file system %s has file system format %d, and this cluster allows only %d"
+                .formatted(record.name(), format, record.format()),
+            "upgrade all metaservers, run `kurve cluster upgrade`, and restore again");
       }
     }
 
@@ -271,7 +285,8 @@ final class OpenFileSystem implements AutoCloseable {
               resources.ports().clock(),
               resources.ports().random(),
               record.quotaBytes(),
-              record.cacheMode());
+              record.cacheMode(),
+              resources.leases());
       closers.push(namespace::close);
       return namespace;
     }

@@ -32,7 +32,7 @@ final class Orders {
 
   private final Task upgrade = new Task("the upgrade");
   private final Task flattening = new Task("releasing the origin");
-  private boolean upgraded;
+  private int upgradedTo = SharedFileSystem.FIRST_FORMAT;
 
   /**
    * @param snapshots absent on volumes, where the block layer keeps the snapshots' data
@@ -53,8 +53,8 @@ final class Orders {
   void follow(Assignment assignment) {
     SharedFileSystem record = assignment.fileSystem();
     upgrade.runIf(
-        !upgraded && record.format() > SharedFileSystem.FIRST_FORMAT,
-        () -> namespace.upgrade().thenRun(() -> upgraded = true));
+        record.format() > upgradedTo,
+        () -> namespace.upgrade(record.format()).thenRun(() -> upgradedTo = record.format()));
     snapshots.ifPresent(chores -> {
       pinOrders.runIf(!assignment.pinOrders().isEmpty(), () -> obey(chores, assignment));
       flattening.runIf(

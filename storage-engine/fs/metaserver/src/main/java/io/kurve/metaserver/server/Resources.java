@@ -4,6 +4,7 @@ import io.kurve.client.BlockVolume;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.metadata.MetaserverRegistry;
 import io.kurve.core.time.EventLoop;
+import io.kurve.fsprotocol.LeaseBudget;
 import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.recovery.PointMaker;
 import io.kurve.metaserver.tree.StoreMemory;
@@ -23,6 +24,7 @@ record Resources(
     Function<String, CompletionStage<BlockVolume>> volumes,
     EventLoop loop,
     StoreMemory memory,
+    LeaseBudget leases,
     TreeStore.Tuning tuning,
     TaskLimit volumeCompactions,
     TaskLimit bucketCompactions,
@@ -37,6 +39,7 @@ record Resources(
         volumes,
         other,
         memory.usedOn(other),
+        leases,
         tuning,
         volumeCompactions.usedOn(other),
         bucketCompactions.usedOn(other),

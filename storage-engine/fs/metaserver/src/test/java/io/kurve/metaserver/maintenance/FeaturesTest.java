@@ -37,7 +37,7 @@ final class FeaturesTest {
     long old = rig.openSession("old");
     rig.declared = List.of(Feature.ACLS);
 
-    rig.await(rig.namespace.upgrade());
+    rig.await(rig.namespace.upgrade(2));
     assertThat(renew()).doesNotContain(Feature.ACLS);
     rig.call(FileRequest.newBuilder().setSession(old).setCloseSession(Empty.getDefaultInstance()));
 

@@ -10,6 +10,7 @@ import io.kurve.core.object.ObjectStore;
 import io.kurve.fsprotocol.BucketSlices;
 import io.kurve.fsprotocol.CloneSlices;
 import io.kurve.fsprotocol.FileLimits;
+import io.kurve.fsprotocol.LeaseBudget;
 import io.kurve.fsprotocol.ManagedSlices;
 import io.kurve.fsprotocol.v1.CheckReport;
 import io.kurve.fsprotocol.v1.ChunkMap;
@@ -110,7 +111,9 @@ final class Rig {
     store = start.records().map(old -> old.copyOn(loop)).orElse(MemoryStore.rerunning(loop));
     SeededRandom random = new SeededRandom(seed);
     InstantSource clock = () -> Instant.ofEpochSecond(clockSeconds, loop.nanoTime());
-    namespace = new Namespace(new FillingStore(), loop, clock, random, 1L << 30, mode);
+    namespace =
+        new Namespace(
+            new FillingStore(), loop, clock, random, 1L << 30, mode, new LeaseBudget(10_000));
     this.objects = objects;
     UUID uuid = UUID.nameUUIDFromBytes(name(start.prefix()).toByteArray());
     if (start.ancestors().isPresent()) {
@@ -203,7 +206,7 @@ final class Rig {
   /** Moves to record format 2, and enables the features. */
   void upgrade(Feature... features) {
     declared = List.of(features);
-    await(namespace.upgrade());
+    await(namespace.upgrade(2));
     call(request().setRenew(Renew.getDefaultInstance()));
   }
 

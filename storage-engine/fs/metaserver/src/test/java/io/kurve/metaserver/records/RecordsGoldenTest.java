@@ -7,6 +7,7 @@ import com.google.protobuf.TextFormat;
 import io.kurve.core.metadata.MetaserverRegistry.PinOrder;
 import io.kurve.core.metadata.MetaserverRegistry.PinOrder.Step;
 import io.kurve.core.metadata.SharedFileSystem;
+import io.kurve.fsprotocol.LeaseBudget;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.SliceId;
@@ -57,7 +58,8 @@ final class RecordsGoldenTest {
           InstantSource.fixed(Instant.ofEpochSecond(1000, 5)),
           new SeededRandom(1),
           1 << 30,
-          SharedFileSystem.CacheMode.THROUGH);
+          SharedFileSystem.CacheMode.THROUGH,
+          new LeaseBudget(10_000));
   private long sequence;
 
   @Test
@@ -177,7 +179,7 @@ final class RecordsGoldenTest {
 
   @Test
   void theRecordsOfAclsAndUnnamedFilesAreWrittenAsBefore() throws TextFormat.ParseException {
-    await(namespace.upgrade());
+    await(namespace.upgrade(2));
     call(0, "features: ACLS open_session { host: 'a' boot_id: 'boot' mount_id: 'm' }");
     call(
         1,

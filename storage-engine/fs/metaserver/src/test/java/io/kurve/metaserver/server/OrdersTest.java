@@ -16,6 +16,7 @@ import io.kurve.core.metadata.SharedFileSystem.BackingVolume;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.fsprotocol.BucketSlices;
+import io.kurve.fsprotocol.LeaseBudget;
 import io.kurve.metaserver.maintenance.SnapshotChores;
 import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.namespace.Namespace;
@@ -42,7 +43,8 @@ final class OrdersTest {
           InstantSource.fixed(Instant.EPOCH),
           new SeededRandom(1),
           1 << 30,
-          CacheMode.THROUGH);
+          CacheMode.THROUGH,
+          new LeaseBudget(10_000));
   private final List<String> calls = new ArrayList<>();
   private CompletableFuture<Void> answer = CompletableFuture.allOf();
   private final MetaserverRegistry mds =

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.fsprotocol.BucketSlices;
+import io.kurve.fsprotocol.LeaseBudget;
 import io.kurve.fsprotocol.v1.Empty;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
@@ -50,7 +51,8 @@ final class DamagedFileSystemTest {
         InstantSource.fixed(Instant.ofEpochSecond(1000)),
         new SeededRandom(1),
         1 << 30,
-        CacheMode.THROUGH);
+        CacheMode.THROUGH,
+        new LeaseBudget(10_000));
   }
 
   private long mount(String id) {

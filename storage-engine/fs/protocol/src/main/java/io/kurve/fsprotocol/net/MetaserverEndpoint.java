@@ -42,6 +42,7 @@ public final class MetaserverEndpoint implements CallHandler {
 
   // Each kind has a budget of its own, so that puts that wait for space never stop a deletion.
   private final CallBudget fileCalls = new CallBudget();
+  private final CallBudget watches = new CallBudget();
   private final CallBudget puts = new CallBudget();
   private final CallBudget gets = new CallBudget();
 
@@ -73,13 +74,14 @@ public final class MetaserverEndpoint implements CallHandler {
     long fileSystem = request.getFileSystem();
     return switch (request.getRequestCase()) {
       case FILE ->
-          fileCalls.run(
-              fileSystem,
-              request.getSerializedSize(),
-              () ->
-                  admit(caller, request)
-                      .thenCompose(_ -> served.metadata(fileSystem).call(request.getFile()))
-                      .thenApply(reply -> MetaserverReply.newBuilder().setFile(reply).build()));
+          (request.getFile().hasWatch() ? watches : fileCalls)
+              .run(
+                  fileSystem,
+                  request.getSerializedSize(),
+                  () ->
+                      admit(caller, request)
+                          .thenCompose(_ -> served.metadata(fileSystem).call(request.getFile()))
+                          .thenApply(reply -> MetaserverReply.newBuilder().setFile(reply).build()));
       case PUT_SLICE -> {
         PutSlice put = request.getPutSlice();
         requireInSlice(0, put.getContent().size());

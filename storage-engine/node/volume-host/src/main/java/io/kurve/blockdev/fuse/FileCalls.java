@@ -42,7 +42,7 @@ import java.util.function.Supplier;
  * </pre>
  */
 final class FileCalls {
-  private static final int S_IFMT = 0170000;
+
   private static final int S_IFDIR = 0040000;
   private static final int S_IFLNK = 0120000;
   private static final int PERMISSIONS = 07777;
@@ -72,6 +72,7 @@ final class FileCalls {
   private final KernelAttributes cached;
   private final DirectoryNodes nodes;
   private final Listings listings;
+  private final AttributeReplies replies;
   private final XattrCalls xattrs;
   private final OpenFlags openFlags = OpenFlags.ofKernel(System.getProperty("os.version"));
 
@@ -85,6 +86,7 @@ final class FileCalls {
     this.invalidateAttributes = invalidateAttributes;
     this.nodes = new DirectoryNodes(invalidateAttributes);
     this.cached = new KernelAttributes(files.inodesInUse(), invalidateAttributes);
+    this.replies = new AttributeReplies(files, cached, nodes);
     this.listings = new Listings(files::readDirectory, cached::ticket, System::nanoTime);
   }
 
@@ -97,16 +99,20 @@ final class FileCalls {
   }
 
   /** Saves the hand-off to a thread if the answer happens to need no server. */
-  Optional<byte[]> answerAtOnce(KernelRequest request) {
+  Optional<FileAnswer> answerAtOnce(KernelRequest request) {
     return switch (request.opcode()) {
       case FuseWire.LOOKUP -> lookupAtOnce(request);
       case FuseWire.GETATTR -> getAttributesAtOnce(request);
+      case FuseWire.OPEN ->
+          files
+              .openAtOnce(request.number(), request.inode(), openFlags.effective(request.u32(0)))
+              .map(this::opened);
       case FuseWire.FLUSH -> doneIf(files.flushAtOnce(request.inode(), request.u64(0)));
       case FuseWire.RELEASE -> doneIf(files.releaseAtOnce(request.inode(), request.u64(0)));
       case FuseWire.READDIRPLUS ->
           listings
               .buffered(request.u64(0), request.u64(8))
-              .map(entries -> FileReplies.directory(entries, request.u32(16)));
+              .map(entries -> replies.listed(request, entries));
       case FuseWire.GETXATTR -> {
         Optional<Errno> refusal = xattrs.immediateRefusal(request);
         if (refusal.isPresent()) {
@@ -125,15 +131,16 @@ final class FileCalls {
    * @return the reply's body
    * @throws ErrnoException as the reply
    */
-  byte[] answer(KernelRequest request, CompletionStage<?> interrupted) {
+  FileAnswer answer(KernelRequest request, CompletionStage<?> interrupted) {
     long inode = request.inode();
     long number = request.number();
     return switch (request.opcode()) {
       case FuseWire.LOOKUP -> lookup(request);
       case FuseWire.GETATTR -> getAttributes(request);
       case FuseWire.SETATTR ->
-          attributes(request, () -> files.setAttributes(number, change(request)));
-      case FuseWire.READLINK -> files.readLink(inode).toByteArray();
+          replies.changed(
+              replies.ticket(), request.node(), files.setAttributes(number, change(request)));
+      case FuseWire.READLINK -> FileAnswer.of(files.readLink(inode).toByteArray());
       case FuseWire.SYMLINK -> symlink(request);
       case FuseWire.MKNOD ->
           make(
@@ -148,24 +155,26 @@ final class FileCalls {
       case FuseWire.RENAME -> done(() -> rename(request, 8, 0));
       case FuseWire.RENAME2 -> done(() -> rename(request, 16, request.u32(8)));
       case FuseWire.CREATE, FuseWire.TMPFILE -> create(request);
-      case FuseWire.OPEN -> open(request);
+      case FuseWire.OPEN -> opened(files.open(number, inode, openFlags.effective(request.u32(0))));
       case FuseWire.FLUSH -> done(() -> files.flush(inode, request.u64(0), request.u64(16)));
       case FuseWire.FSYNC -> done(() -> files.fsync(inode, request.u64(0)));
       case FuseWire.RELEASE -> done(() -> files.release(request.u64(0)));
       case FuseWire.FALLOCATE -> done(() -> fallocate(request));
       case FuseWire.LSEEK ->
-          FileReplies.offset(files.seek(inode, request.u64(8), request.u32(16) == SEEK_HOLE));
-      case FuseWire.OPENDIR -> FileReplies.openedDirectory(number);
+          FileAnswer.of(
+              FileReplies.offset(files.seek(inode, request.u64(8), request.u32(16) == SEEK_HOLE)));
+      case FuseWire.OPENDIR -> FileAnswer.of(FileReplies.openedDirectory(number));
       case FuseWire.RELEASEDIR -> done(() -> listings.release(request.u64(0)));
       case FuseWire.READDIRPLUS -> readDirectory(request);
       // A change of names is durable when it is answered.
-      case FuseWire.FSYNCDIR, FuseWire.DESTROY -> FileReplies.empty();
-      case FuseWire.STATFS -> FileReplies.statistics(files.usage());
-      case FuseWire.GETXATTR -> xattrs.get(request);
-      case FuseWire.LISTXATTR -> FileReplies.sized(files.listXattrs(inode), request.u32(0));
+      case FuseWire.FSYNCDIR, FuseWire.DESTROY -> FileAnswer.of(FileReplies.empty());
+      case FuseWire.STATFS -> FileAnswer.of(FileReplies.statistics(files.usage()));
+      case FuseWire.GETXATTR -> FileAnswer.of(xattrs.get(request));
+      case FuseWire.LISTXATTR ->
+          FileAnswer.of(FileReplies.sized(files.listXattrs(inode), request.u32(0)));
       case FuseWire.SETXATTR -> done(() -> xattrs.set(request));
       case FuseWire.REMOVEXATTR -> done(() -> xattrs.remove(request));
-      case FuseWire.GETLK -> FileReplies.conflict(files.testLock(lock(request)));
+      case FuseWire.GETLK -> FileAnswer.of(FileReplies.conflict(files.testLock(lock(request))));
       case FuseWire.SETLK, FuseWire.SETLKW -> done(() -> setLock(request, interrupted));
       // The kernel stops asking, and falls back to its generic code where it has any.
       default -> throw new ErrnoException(Errno.ENOSYS);
@@ -213,82 +222,78 @@ final class FileCalls {
   }
 
   /** The kernel asks for the dots only to resolve a file handle whose inode it has forgotten. */
-  private byte[] lookup(KernelRequest request) {
+  private FileAnswer lookup(KernelRequest request) {
     ByteString name = request.name(0);
     if (name.equals(DOT)) {
-      return FileReplies.entry(request.node(), files.lookupInode(request.inode()), false);
+      return FileAnswer.of(
+          FileReplies.entry(request.node(), files.lookupInode(request.inode()), false));
     }
     if (name.equals(DOT_DOT)) {
       Attributes parent = files.lookupParent(request.inode());
-      return FileReplies.entry(nodes.latestNode(parent.getInode()), parent, false);
+      return FileAnswer.of(FileReplies.entry(nodes.latestNode(parent.getInode()), parent, false));
     }
-    return entry(request, name, () -> files.lookup(request.inode(), name));
+    return lookedUp(request, () -> Optional.of(files.lookup(request.inode(), name))).orElseThrow();
   }
 
-  private Optional<byte[]> lookupAtOnce(KernelRequest request) {
-    ByteString name = request.name(0);
-    long ticket = cached.ticket();
-    long moves = nodes.ticket();
-    return files
-        .lookupAtOnce(request.inode(), name)
-        .map(file -> entry(request, name, file, ticket, moves));
+  private Optional<FileAnswer> lookupAtOnce(KernelRequest request) {
+    return lookedUp(request, () -> files.lookupAtOnce(request.inode(), request.name(0)));
   }
 
-  private byte[] entry(KernelRequest request, ByteString name, Supplier<Attributes> call) {
-    long ticket = cached.ticket();
-    long moves = nodes.ticket();
-    return entry(request, name, call.get(), ticket, moves);
+  private Optional<FileAnswer> lookedUp(
+      KernelRequest request, Supplier<Optional<Attributes>> call) {
+    AttributeReplies.Ticket ticket = replies.ticket();
+    Place place = new Place(request.node(), request.name(0));
+    try {
+      return call.get().map(file -> replies.lookedUp(ticket, place, file));
+    } catch (ErrnoException e) {
+      if (e.errno() != Errno.ENOENT.number()) {
+        throw e;
+      }
+      return Optional.of(replies.lookedUp(ticket, place, Attributes.getDefaultInstance()));
+    }
   }
 
-  private byte[] entry(
-      KernelRequest request, ByteString name, Attributes file, long ticket, long moves) {
-    long node =
-        nodes.found(
-            new Place(request.node(), name),
-            file.getInode(),
-            (file.getMode() & S_IFMT) == S_IFDIR,
-            moves);
-    return FileReplies.entry(node, file, isCacheable(node, file, ticket));
+  private FileAnswer entry(KernelRequest request, ByteString name, Supplier<Attributes> call) {
+    FileAnswer made = replies.made(replies.ticket(), new Place(request.node(), name), call.get());
+    namesChanged(request.node());
+    return made;
   }
 
-  private byte[] attributes(KernelRequest request, Supplier<Attributes> call) {
-    long ticket = cached.ticket();
-    Attributes file = call.get();
-    return FileReplies.attributes(file, isCacheable(request.node(), file, ticket));
-  }
-
-  private boolean isCacheable(long node, Attributes file, long ticket) {
-    return !nodes.hasSeveralNodes(node) && !files.awaitsRead(file) && cached.admit(node, ticket);
+  /** The kernel applies its own change of names only to the node through which it was made. */
+  private void namesChanged(long directoryNode) {
+    if (nodes.hasSeveralNodes(directoryNode)) {
+      files.kernelCache().awaitNames(DirectoryNodes.inodeOf(directoryNode));
+    }
   }
 
   /** The kernel names a handle when it asks on behalf of read(2) or lseek(2), never of stat(2). */
-  private byte[] getAttributes(KernelRequest request) {
+  private FileAnswer getAttributes(KernelRequest request) {
     if ((request.u32(0) & GETATTR_FH) != 0) {
       Optional<Attributes> altered = files.beforeCachedRead(request.inode(), request.u64(8));
       if (altered.isPresent()) {
-        return FileReplies.attributes(altered.get(), false);
+        return FileAnswer.of(FileReplies.attributes(altered.get(), false));
       }
     }
-    return attributes(request, () -> files.getAttributes(request.inode()));
+    return replies.read(replies.ticket(), request.node(), files.getAttributes(request.inode()));
   }
 
-  private Optional<byte[]> getAttributesAtOnce(KernelRequest request) {
+  private Optional<FileAnswer> getAttributesAtOnce(KernelRequest request) {
     if ((request.u32(0) & GETATTR_FH) != 0) {
       return Optional.empty();
     }
-    long ticket = cached.ticket();
+    AttributeReplies.Ticket ticket = replies.ticket();
     return files
         .getAttributesAtOnce(request.inode())
-        .map(file -> FileReplies.attributes(file, isCacheable(request.node(), file, ticket)));
+        .map(file -> replies.read(ticket, request.node(), file));
   }
 
-  private static Optional<byte[]> doneIf(boolean done) {
-    return done ? Optional.of(FileReplies.empty()) : Optional.empty();
+  private static Optional<FileAnswer> doneIf(boolean done) {
+    return done ? Optional.of(FileAnswer.of(FileReplies.empty())) : Optional.empty();
   }
 
-  private static byte[] done(Runnable call) {
+  private static FileAnswer done(Runnable call) {
     call.run();
-    return FileReplies.empty();
+    return FileAnswer.of(FileReplies.empty());
   }
 
   /** The kernel has applied the umask already, unless it enforces ACLs. */
@@ -302,16 +307,16 @@ final class FileCalls {
         .setGid(request.gid());
   }
 
-  private byte[] make(KernelRequest request, Make.Builder file) {
+  private FileAnswer make(KernelRequest request, Make.Builder file) {
     return entry(request, file.getName(), () -> files.make(request.number(), file.build()));
   }
 
-  private byte[] symlink(KernelRequest request) {
+  private FileAnswer symlink(KernelRequest request) {
     Make.Builder link = newFile(request, 0, S_IFLNK | 0777, 0);
     return make(request, link.setSymlinkTarget(request.name(link.getName().size() + 1)));
   }
 
-  private byte[] link(KernelRequest request) {
+  private FileAnswer link(KernelRequest request) {
     Link.Builder link =
         Link.newBuilder()
             .setInode(request.u64(0))
@@ -328,6 +333,7 @@ final class FileCalls {
             .setName(request.name(0))
             .setDirectory(request.opcode() == FuseWire.RMDIR)
             .build());
+    namesChanged(request.node());
   }
 
   private void rename(KernelRequest request, int namesOffset, int flags) {
@@ -348,9 +354,11 @@ final class FileCalls {
         to,
         new RenameFlags(flags).exchanges(),
         () -> files.rename(request.number(), rename));
+    namesChanged(request.node());
+    namesChanged(to.parentNode());
   }
 
-  private byte[] create(KernelRequest request) {
+  private FileAnswer create(KernelRequest request) {
     Make.Builder make = newFile(request, 16, request.u32(4), request.u32(8));
     if (request.opcode() == FuseWire.TMPFILE) {
       // Only overlayfs asks without the flag. It would go on using the file under no name, which
@@ -361,20 +369,18 @@ final class FileCalls {
       }
       make.clearName().setUnnamed(true);
     }
-    long ticket = cached.ticket();
+    AttributeReplies.Ticket ticket = replies.ticket();
     Opened file = files.create(request.number(), make.build(), openFlags.effective(request.u32(0)));
-    return FileReplies.created(
-        file, isCacheable(file.attributes().getInode(), file.attributes(), ticket));
+    namesChanged(request.node());
+    return replies.created(ticket, file);
   }
 
   /** The kernel drops the pages of a file that has changed, but would keep its size (rule F12). */
-  private byte[] open(KernelRequest request) {
-    Opened file =
-        files.open(request.number(), request.inode(), openFlags.effective(request.u32(0)));
+  private FileAnswer opened(Opened file) {
     if (!file.keepPages() || files.awaitsRead(file.attributes())) {
-      invalidateAttributes.accept(request.inode());
+      invalidateAttributes.accept(file.attributes().getInode());
     }
-    return FileReplies.opened(file);
+    return FileAnswer.of(FileReplies.opened(file));
   }
 
   private void fallocate(KernelRequest request) {
@@ -388,13 +394,12 @@ final class FileCalls {
             .build());
   }
 
-  private byte[] readDirectory(KernelRequest request) {
+  private FileAnswer readDirectory(KernelRequest request) {
     long afterCookie = request.u64(8);
     if (afterCookie == 0) {
       files.accessed(request.inode(), request.u32(32));
     }
-    return FileReplies.directory(
-        listings.read(request.inode(), request.u64(0), afterCookie), request.u32(16));
+    return replies.listed(request, listings.read(request.inode(), request.u64(0), afterCookie));
   }
 
   private static SetAttributes change(KernelRequest request) {

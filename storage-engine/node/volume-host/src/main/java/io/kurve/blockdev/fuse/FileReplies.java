@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations.Opened;
+import io.kurve.fsclient.KernelCache;
 import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.DirectoryEntry;
@@ -13,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** The bodies of a file system's replies, each named after its structure in linux/fuse.h. */
 final class FileReplies {
@@ -22,8 +24,8 @@ final class FileReplies {
 
   private static final int DIRENT_BYTES = 24;
 
-  /** How long the kernel may keep attributes. Names get no lifetime at all (rule F22). */
-  private static final long VALID_SECONDS = 1;
+  private static final long VALID_SECONDS = KernelCache.LIFETIME.toSeconds();
+  private static final int NAME_LIFETIME_AT = 16;
 
   /** Programs size their buffers by this, and each of their writes is a round trip to the host. */
   private static final int PREFERRED_IO_BYTES = 64 << 10;
@@ -40,6 +42,13 @@ final class FileReplies {
   /** fuse_entry_out */
   static byte[] entry(long node, Attributes file, boolean cacheable) {
     return putEntry(body(FuseWire.ENTRY_OUT_BYTES), node, file, cacheable).array();
+  }
+
+  /** fuse_entry_out whose name has a lifetime. Node 0 stands for an absent name. */
+  static byte[] leasedEntry(long node, Attributes file, boolean cacheable) {
+    return putEntry(body(FuseWire.ENTRY_OUT_BYTES), node, file, cacheable)
+        .putLong(NAME_LIFETIME_AT, VALID_SECONDS)
+        .array();
   }
 
   /** fuse_attr_out */
@@ -83,10 +92,11 @@ final class FileReplies {
   }
 
   /**
-   * As many fuse_direntplus as fit. Their fuse_entry_out stay empty, since the kernel must look
-   * each name up anyway.
+   * As many fuse_direntplus as fit. The kernel must look up a name whose fuse_entry_out stays
+   * empty.
    */
-  static byte[] directory(List<DirectoryEntry> entries, int space) {
+  static byte[] directory(
+      List<DirectoryEntry> entries, int space, Function<ByteString, Optional<byte[]>> leasedEntry) {
     ByteBuffer body = body(space);
     for (DirectoryEntry entry : entries) {
       int nameBytes = entry.getName().size();
@@ -94,6 +104,7 @@ final class FileReplies {
       if (end > space) {
         break;
       }
+      leasedEntry.apply(entry.getName()).ifPresent(out -> body.put(body.position(), out));
       Attributes file = entry.getAttributes();
       body.position(body.position() + FuseWire.ENTRY_OUT_BYTES)
           .putLong(file.getInode())

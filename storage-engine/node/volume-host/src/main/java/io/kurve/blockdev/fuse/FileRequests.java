@@ -5,6 +5,7 @@ import io.kurve.core.failure.Errno;
 import io.kurve.core.failure.FaultHandler;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations;
+import io.kurve.fsclient.KernelCache;
 import io.kurve.fsclient.Posix;
 import io.kurve.fsclient.SuspendedException;
 import java.lang.foreign.MemorySegment;
@@ -13,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,6 +65,7 @@ final class FileRequests {
 
   private final FileOperations files;
   private final FileCalls calls;
+  private final KernelCache kernelCache;
   private final FuseReplies replies;
   private final BufferPool pool;
   private final ThreadFactory threads;
@@ -74,10 +77,16 @@ final class FileRequests {
 
   FileRequests(FileOperations files, FuseReplies replies, BufferPool pool, FaultHandler faults) {
     this.files = files;
+    LongPredicate invalidate =
+        inode -> replies.send(0, NOTIFY_INVAL_INODE, FileReplies.staleAttributes(inode));
     this.calls =
         new FileCalls(
             files,
-            inode -> replies.send(0, NOTIFY_INVAL_INODE, FileReplies.staleAttributes(inode)));
+            inode -> {
+              var _ = invalidate.test(inode);
+            });
+    this.kernelCache = files.kernelCache();
+    kernelCache.attach(invalidate);
     this.replies = replies;
     this.pool = pool;
     this.threads =
@@ -155,12 +164,14 @@ final class FileRequests {
             calls
                 .answerAtOnce(request)
                 .ifPresentOrElse(
-                    body -> replies.send(request.unique(), 0, body), () -> waits.set(true));
+                    answer -> waits.set(!trySend(request, answer)), () -> waits.set(true));
           }
         };
     boolean handled = guarded(request, atOnce);
     if (waits.get()) {
       start(call, () -> answer(call));
+    } else if (handled && call.is(FuseWire.OPEN)) {
+      replies.release(call.buffer(), () -> files.answered(request.number()));
     } else if (handled) {
       pool.giveBack(call.buffer());
     }
@@ -216,7 +227,22 @@ final class FileRequests {
   }
 
   private void answer(Running call) {
-    replies.send(call.request().unique(), 0, calls.answer(call.request(), call.interrupted()));
+    FileAnswer answer = calls.answer(call.request(), call.interrupted());
+    while (!trySend(call.request(), answer)) {
+      kernelCache.awaitReplies();
+    }
+  }
+
+  private boolean trySend(KernelRequest request, FileAnswer answer) {
+    return switch (answer) {
+      case FileAnswer.Plain plain -> {
+        replies.send(request.unique(), 0, plain.body().get());
+        yield true;
+      }
+      case FileAnswer.WithAttributes leased ->
+          kernelCache.tryReply(
+              grants -> replies.send(request.unique(), 0, leased.body().apply(grants)));
+    };
   }
 
   /** A long read waits here for its reply's buffer, so stalled reads never hold up the reader. */

@@ -55,14 +55,15 @@ final class FuseReplies {
    * Sends a reply or a notice that has no buffer of the pool.
    *
    * @param error 0, minus an errno, or a notice's code
+   * @return false if the kernel has refused the message
    */
-  void send(long unique, int error, byte[] body) {
+  boolean send(long unique, int error, byte[] body) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment message = arena.allocate(FuseWire.OUT_HEADER_BYTES + (long) body.length, 8);
       FuseWire.putOutHeader(message, body.length, error, unique);
       message.asSlice(FuseWire.OUT_HEADER_BYTES).copyFrom(MemorySegment.ofArray(body));
       MemorySegment capture = arena.allocate(Posix.CAPTURE_BYTES, 8);
-      write(unique, number -> posix.write(number, message, capture));
+      return write(unique, number -> posix.write(number, message, capture));
     }
   }
 
@@ -91,12 +92,14 @@ final class FuseReplies {
     pool.giveBack(buffer);
   }
 
-  private void write(long unique, IntToLongFunction call) {
+  private boolean write(long unique, IntToLongFunction call) {
     if (!descriptor.enter()) {
-      return;
+      return false;
     }
     try {
-      logRefusal(unique, call.applyAsLong(descriptor.number()));
+      long written = call.applyAsLong(descriptor.number());
+      logRefusal(unique, written);
+      return written >= 0;
     } finally {
       descriptor.exit();
     }

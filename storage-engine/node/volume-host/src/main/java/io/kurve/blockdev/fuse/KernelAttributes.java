@@ -6,8 +6,9 @@ import java.util.SequencedSet;
 import java.util.function.LongConsumer;
 
 /**
- * The inodes whose attributes the kernel may have cached. A lock's grant invalidates them all, so
- * the new holder sees what the previous one did to any open file or directory (rule F22).
+ * The inodes whose attributes the kernel may have cached without a lease. A lock's grant
+ * invalidates them all, so the new holder sees what the previous one did to any open file or
+ * directory (rule F22).
  */
 final class KernelAttributes {
   /** Bounds the work of a grant. An inode that drops out is invalidated at once. */
@@ -40,6 +41,12 @@ final class KernelAttributes {
       invalidate.accept(cached.removeFirst());
     }
     return true;
+  }
+
+  synchronized void invalidate(long inode) {
+    if (cached.remove(inode)) {
+      invalidate.accept(inode);
+    }
   }
 
   synchronized void lockGranted() {

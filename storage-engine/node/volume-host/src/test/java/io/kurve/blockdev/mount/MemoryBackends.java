@@ -5,6 +5,7 @@ import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.SystemRandom;
 import io.kurve.fsclient.CacheMode;
 import io.kurve.fsprotocol.BucketSlices;
+import io.kurve.fsprotocol.LeaseBudget;
 import io.kurve.fsprotocol.Publications;
 import io.kurve.fsprotocol.SliceStore;
 import io.kurve.fsprotocol.v1.Evict;
@@ -41,7 +42,8 @@ final class MemoryBackends implements Backends {
             InstantSource.system(),
             new SystemRandom(),
             16L << 30,
-            SharedFileSystem.CacheMode.THROUGH);
+            SharedFileSystem.CacheMode.THROUGH,
+            new LeaseBudget(10_000));
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.kurve.core.object.Bucket;
 import io.kurve.core.time.EventLoop;
 import io.kurve.core.time.RandomSource;
 import io.kurve.fsprotocol.net.MetaserverEndpoint;
+import io.kurve.metaserver.lease.LeaseTerms;
 import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.recovery.ClusterPointMaker;
 import io.kurve.metaserver.tree.StoreMemory;
@@ -44,6 +45,7 @@ public final class SimMetaserver {
             client::openExclusively,
             loop,
             StoreMemory.forHeap(loop, 256 << 20),
+            LeaseTerms.budgetForHeap(256 << 20),
             TUNING,
             new TaskLimit(loop),
             new TaskLimit(loop),

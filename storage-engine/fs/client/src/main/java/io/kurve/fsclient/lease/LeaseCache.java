@@ -1,0 +1,228 @@
+package io.kurve.fsclient.lease;
+
+import com.google.protobuf.ByteString;
+import io.kurve.fsclient.Posix;
+import io.kurve.fsprotocol.FileLimits;
+import io.kurve.fsprotocol.v1.Attributes;
+import io.kurve.fsprotocol.v1.DirectoryEntry;
+import io.kurve.fsprotocol.v1.DirectoryPage;
+import io.kurve.fsprotocol.v1.FileReply;
+import io.kurve.fsprotocol.v1.FileRequest;
+import io.kurve.fsprotocol.v1.NameState;
+import io.kurve.fsprotocol.v1.Notice;
+import io.kurve.fsprotocol.v1.ReadDirectory;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * The attributes and names that a mount holds under one term's leases. Replies and notices arrive
+ * in any order, and their sequence numbers say which is newer (F36). No call waits.
+ */
+public final class LeaseCache {
+  /** Beyond one for each lease. Absent names and hard links have no lease of their own. */
+  private static final int MAX_EXTRA_NAMES = 16_384;
+
+  private static final class Lease {
+    Attributes attributes;
+    long sequence;
+    final Optional<DirectoryNames> names;
+    long parent;
+    long parentSequence;
+
+    Lease(Attributes attributes, long sequence) {
+      this.attributes = attributes;
+      this.sequence = sequence;
+      this.parentSequence = sequence;
+      this.names =
+          Posix.isDirectory(attributes)
+              ? Optional.of(new DirectoryNames(sequence))
+              : Optional.empty();
+    }
+  }
+
+  private final LongSupplier nanoTime;
+  private final Map<Long, Lease> leases = new HashMap<>();
+  private long term;
+  private long endNanos;
+
+  /** The sequence number at which a lease has last ended. An older reply may grant that lease. */
+  private long lastEnd;
+
+  private int nameCount;
+
+  LeaseCache(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+  }
+
+  /** 0 without a term. */
+  synchronized long term() {
+    return term;
+  }
+
+  synchronized int size() {
+    return leases.size();
+  }
+
+  /** Zero or less while the leases must not be used. */
+  synchronized long nanosLeft() {
+    return term == 0 ? 0 : endNanos - nanoTime.getAsLong();
+  }
+
+  /** A lease counts from before its watch was sent, so it ends here first (F34). */
+  synchronized void renew(long sentTerm, long grantedTerm, long sentNanos) {
+    if (sentTerm == term) {
+      term = grantedTerm;
+      endNanos = sentNanos + FileLimits.LEASE_TIME.toNanos();
+    }
+  }
+
+  synchronized void end(long endedTerm) {
+    if (endedTerm == term) {
+      term = 0;
+      leases.clear();
+      lastEnd = 0;
+      nameCount = 0;
+    }
+  }
+
+  public synchronized Optional<Attributes> attributes(long inode) {
+    return valid(inode).map(lease -> lease.attributes);
+  }
+
+  /** The name's inode, or 0 if the name is absent. */
+  public synchronized Optional<Long> find(long parent, ByteString name) {
+    return valid(parent).flatMap(lease -> lease.names).flatMap(names -> names.find(name));
+  }
+
+  /** Empty unless all of the page's inodes are leased, since one call can lease them again. */
+  public synchronized Optional<DirectoryPage> list(ReadDirectory read) {
+    Lease directory = valid(read.getInode()).orElse(null);
+    if (directory == null
+        || directory.parent == 0
+        || read.getAfterCookie() < 0
+        || directory.names.filter(DirectoryNames::isComplete).isEmpty()) {
+      return Optional.empty();
+    }
+    DirectoryPage.Builder page = DirectoryPage.newBuilder();
+    if (read.getAfterCookie() == 0) {
+      page.addEntries(entry(DirectoryNames.DOT, 1, directory.attributes));
+    }
+    if (read.getAfterCookie() < DirectoryNames.PARENT_COOKIE) {
+      Attributes parent =
+          Attributes.newBuilder()
+              .setInode(directory.parent)
+              .setMode(directory.attributes.getMode())
+              .build();
+      page.addEntries(entry(DirectoryNames.DOT_DOT, DirectoryNames.PARENT_COOKIE, parent));
+    }
+    for (NameState name : directory.names.orElseThrow().after(read.getAfterCookie())) {
+      if (page.getEntriesCount() >= read.getLimit()) {
+        return Optional.of(page.build());
+      }
+      Lease file = leases.get(name.getInode());
+      if (file == null) {
+        return Optional.empty();
+      }
+      page.addEntries(entry(name.getName(), name.getCookie(), file.attributes));
+    }
+    return Optional.of(page.setLast(true).build());
+  }
+
+  private static DirectoryEntry.Builder entry(ByteString name, long cookie, Attributes file) {
+    return DirectoryEntry.newBuilder().setName(name).setCookie(cookie).setAttributes(file);
+  }
+
+  private Optional<Lease> valid(long inode) {
+    return nanosLeft() > 0 ? Optional.ofNullable(leases.get(inode)) : Optional.empty();
+  }
+
+  synchronized void apply(Notice notice) {
+    if (notice.hasAccessed() && leases.containsKey(notice.getInode())) {
+      put(notice.getAccessed(), notice.getSequence());
+    } else if (term != 0) {
+      drop(notice.getInode(), notice.getSequence());
+    }
+  }
+
+  synchronized void learn(FileRequest request, FileReply reply) {
+    if (!reply.hasLeases()) {
+      end(request.getLeaseTerm());
+    }
+    if (term == 0 || request.getLeaseTerm() != term) {
+      return;
+    }
+    long sequence = reply.getLeases().getSequence();
+    reply.getLeases().getEndedList().forEach(inode -> drop(inode, sequence));
+    reply.getLeases().getInodesList().forEach(inode -> put(inode, sequence));
+    for (NameState name : reply.getLeases().getNamesList()) {
+      if (request.hasLookup()) {
+        update(name.getParent(), names -> names.lookedUp(name, sequence));
+      } else {
+        update(name.getParent(), names -> names.changed(name, sequence));
+        setParent(name.getInode(), name.getParent(), sequence);
+      }
+    }
+    if (request.hasMake() && reply.getErrno() == 0) {
+      DirectoryPage empty = DirectoryPage.newBuilder().setLast(true).build();
+      update(reply.getAttributes().getInode(), names -> names.listed(0, empty, sequence));
+    }
+    if (reply.hasDirectory()) {
+      listed(request.getReadDirectory(), reply.getDirectory(), sequence);
+    }
+    if (nameCount > leases.size() + MAX_EXTRA_NAMES) {
+      leases.values().forEach(lease -> lease.names.ifPresent(DirectoryNames::clear));
+      nameCount = 0;
+    }
+  }
+
+  private void listed(ReadDirectory read, DirectoryPage page, long sequence) {
+    for (DirectoryEntry entry : page.getEntriesList()) {
+      if (entry.getLeased()) {
+        put(entry.getAttributes(), sequence);
+      }
+      if (entry.getCookie() == DirectoryNames.PARENT_COOKIE) {
+        setParent(read.getInode(), entry.getAttributes().getInode(), sequence);
+      }
+    }
+    update(read.getInode(), names -> names.listed(read.getAfterCookie(), page, sequence));
+  }
+
+  private void put(Attributes inode, long sequence) {
+    Lease lease = leases.get(inode.getInode());
+    if (lease == null) {
+      if (sequence >= lastEnd) {
+        leases.put(inode.getInode(), new Lease(inode, sequence));
+      }
+    } else if (sequence > lease.sequence) {
+      lease.attributes = inode;
+      lease.sequence = sequence;
+    }
+  }
+
+  private void drop(long inode, long sequence) {
+    update(inode, DirectoryNames::clear);
+    Lease dropped = leases.remove(inode);
+    lastEnd = Math.max(lastEnd, dropped == null ? sequence : Math.max(sequence, dropped.sequence));
+  }
+
+  private void setParent(long inode, long parent, long sequence) {
+    Lease lease = leases.get(inode);
+    if (lease != null && sequence >= lease.parentSequence) {
+      lease.parent = parent;
+      lease.parentSequence = sequence;
+    }
+  }
+
+  private void update(long directory, Consumer<DirectoryNames> change) {
+    Optional.ofNullable(leases.get(directory))
+        .flatMap(lease -> lease.names)
+        .ifPresent(names -> {
+          nameCount -= names.size();
+          change.accept(names);
+          nameCount += names.size();
+        });
+  }
+}

@@ -1,0 +1,92 @@
+package io.kurve.fsclient.lease;
+
+import io.kurve.fsclient.ErrnoException;
+import io.kurve.fsclient.Lifetime;
+import io.kurve.fsprotocol.LeaseBudget;
+import io.kurve.fsprotocol.v1.FileReply;
+import io.kurve.fsprotocol.v1.FileRequest;
+import io.kurve.fsprotocol.v1.Notice;
+import io.kurve.fsprotocol.v1.Notices;
+import io.kurve.fsprotocol.v1.Watch;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps one watch open at the metaserver, which renews the mount's leases and brings notices. */
+public final class LeaseWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaseWatch.class);
+
+  /** What one lease and its name take in the heap. */
+  private static final int LEASE_BYTES = 768;
+
+  private final MountLeases leases;
+  private final LeaseCache cache;
+  private final Lifetime lifetime;
+  private final Function<FileRequest.Builder, FileReply> metaserver;
+  private final Path marker;
+
+  /**
+   * Must precede the mount's first reply to the kernel.
+   *
+   * @param marker a file that tells a successor that the kernel may have names
+   */
+  public LeaseWatch(
+      MountLeases leases,
+      Lifetime lifetime,
+      Function<FileRequest.Builder, FileReply> metaserver,
+      Path marker) {
+    this.leases = leases;
+    this.cache = leases.cache();
+    this.lifetime = lifetime;
+    this.metaserver = metaserver;
+    this.marker = marker;
+    if (Files.exists(marker)) {
+      // The predecessor's last reply may have been late (F38).
+      leases.withholdReplies();
+    }
+  }
+
+  public static LeaseBudget budgetForHeap(long heapBytes) {
+    return new LeaseBudget(heapBytes / 8 / LEASE_BYTES);
+  }
+
+  /** Begins a term, and returns when it has ended. */
+  public void runTerm(LeaseBudget budget) {
+    LeaseBudget.Share share = budget.newShare();
+    try {
+      leases.awaitNames();
+      var _ = lifetime.inFolder(() -> Files.write(marker, new byte[0]));
+      long term = watch(0, 0, share).getTerm();
+      long agreed = 0;
+      while (term != 0 && cache.term() == term) {
+        List<Notice> notices = watch(term, agreed, share).getNoticesList();
+        leases.obey(notices);
+        agreed = notices.isEmpty() ? agreed : notices.getLast().getSequence();
+      }
+    } catch (IOException | ErrnoException e) {
+      LOG.debug("The mount in {} works without leases until its next term", marker.getParent(), e);
+    } finally {
+      cache.end(cache.term());
+      share.close();
+    }
+  }
+
+  private Notices watch(long term, long agreed, LeaseBudget.Share share) {
+    Watch.Builder watch =
+        Watch.newBuilder()
+            .setAgreed(agreed)
+            .setLifetimeMillis((int) Math.ceilDiv(leases.kernelNanosLeft(), 1_000_000))
+            .setMaxLeases(share.limit(cache.size()));
+    long sentNanos = lifetime.nanoTime();
+    Notices reply =
+        ErrnoException.check(
+                metaserver.apply(FileRequest.newBuilder().setLeaseTerm(term).setWatch(watch)))
+            .getNotices();
+    cache.renew(term, reply.getTerm(), sentNanos);
+    return reply;
+  }
+}
