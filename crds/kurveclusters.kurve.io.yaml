@@ -293,8 +293,10 @@ spec:
                     description: "Raises all shared file systems to this format once\
                       \ all pods match the spec, which can't be undone. File system\
                       \ format 2 has snapshots and backups, and needs spec.formatVersion\
-                      \ 3. If unset, existing file systems keep their format."
-                    maximum: 2.0
+                      \ 3 or higher. File system format 3 adds leases, and needs spec.formatVersion\
+                      \ 4. If unset, existing file systems keep their format. New\
+                      \ ones get the newest that the cluster format allows."
+                    maximum: 3.0
                     minimum: 1.0
                     type: "integer"
                     x-kubernetes-validations:

@@ -146,7 +146,7 @@ class FileSystemSnapshotIT {
   private void snapshotCloneAndRollBack(String name) throws Exception {
     String snapshot = name + "@cut";
     String clone = name + "-clone";
-    assertThat(playground.json("fs", "upgrade", name).get("format").asInt()).isEqualTo(2);
+    assertThat(playground.json("fs", "upgrade", name).get("format").asInt()).isEqualTo(3);
     playground.assertRefused(3, "no pin 7", "fs", "snapshot", "release-pin", name, "7");
     List<Path> mounts = List.of(mount(name, "host-1"), mount(name, "host-2"));
     Writer left = new Writer("left", mounts);

@@ -37,7 +37,7 @@ public record FileSystemsSpec(
         @Max(90)
         @Nullable Integer cacheFreePercent,
     @JsonPropertyDescription(
-            "Raises all shared file systems to this format once all pods match the spec, which can't be undone. File system format 2 has snapshots and backups, and needs spec.formatVersion 3. If unset, existing file systems keep their format.")
+            "Raises all shared file systems to this format once all pods match the spec, which can't be undone. File system format 2 has snapshots and backups, and needs spec.formatVersion 3 or higher. File system format 3 adds leases, and needs spec.formatVersion 4. If unset, existing file systems keep their format. New ones get the newest that the cluster format allows.")
         @Min(SharedFileSystem.FIRST_FORMAT)
         @Max(SharedFileSystem.NEWEST_FORMAT)
         @ValidationRule(value = "self >= oldSelf", message = "the format can't be lowered")

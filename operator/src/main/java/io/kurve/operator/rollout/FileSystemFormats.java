@@ -1,5 +1,6 @@
 package io.kurve.operator.rollout;
 
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.operator.api.FileSystemsSpec;
 import io.kurve.operator.api.Reason;
@@ -22,35 +23,42 @@ public final class FileSystemFormats {
    */
   public static Finding follow(
       Reconciliation reconciliation, List<SharedFileSystem> all, Finding rollout) {
+    Optional<Integer> selected =
+        Optional.ofNullable(reconciliation.spec().fileSystems())
+            .map(FileSystemsSpec::formatVersion)
+            .filter(format -> format > SharedFileSystem.FIRST_FORMAT);
+    int wanted = selected.orElse(SharedFileSystem.NEWEST_FORMAT);
     List<SharedFileSystem> old =
         all.stream()
             .filter(one -> one.state() == SharedFileSystem.State.READY)
-            .filter(one -> one.format() < SharedFileSystem.NEWEST_FORMAT)
+            .filter(one -> one.format() < wanted)
             .toList();
-    int wanted =
-        Optional.ofNullable(reconciliation.spec().fileSystems())
-            .map(FileSystemsSpec::formatVersion)
-            .orElse(SharedFileSystem.FIRST_FORMAT);
-    if (!old.isEmpty() && wanted < SharedFileSystem.NEWEST_FORMAT) {
+    if (!old.isEmpty() && selected.isEmpty()) {
       return Finding.not(
           Reason.NotSelected,
-          "some shared file systems have format %d, such as %s — for snapshots and backups, set spec.fileSystems.formatVersion to %d"
-              .formatted(
-                  old.getFirst().format(), old.getFirst().name(), SharedFileSystem.NEWEST_FORMAT));
+          "some shared file systems have format %d, such as %s — for all features and full speed, set spec.fileSystems.formatVersion to %d"
+              .formatted(old.getFirst().format(), old.getFirst().name(), wanted));
     }
     if (!old.isEmpty() && !rollout.holds()) {
       return waits(old.getFirst(), "the rollout is not complete");
     }
     for (SharedFileSystem fileSystem : old.stream().limit(MAX_UPGRADES_PER_PASS).toList()) {
       Answer<SharedFileSystem> answer =
-          Answer.of(reconciliation.engine().fileSystems().upgradeFileSystem(fileSystem.id()));
+          Answer.of(
+              reconciliation.engine().fileSystems().upgradeFileSystem(fileSystem.id(), wanted));
       if (answer.failure().isPresent()) {
         return waits(fileSystem, answer.trouble());
+      }
+      if (answer.value().filter(upgraded -> upgraded.format() < wanted).isPresent()) {
+        return waits(
+            fileSystem,
+            "the cluster format does not allow file system format %d — set spec.formatVersion to %d"
+                .formatted(wanted, ClusterFormat.WITH_FILE_SYSTEM_LEASES));
       }
     }
     return old.size() > MAX_UPGRADES_PER_PASS
         ? waits(old.get(MAX_UPGRADES_PER_PASS), "other file systems come first")
-        : Finding.good("no shared file system has an older format");
+        : Finding.good("no shared file system has a format below " + wanted);
   }
 
   private static Finding waits(SharedFileSystem fileSystem, String cause) {

@@ -413,7 +413,12 @@ public final class FakeEngine implements Engine {
           throw new KurveException(
               ErrorCode.UNSUPPORTED, "the cluster's format is too old", "raise it");
         }
-        yield replace((Long) arguments[0], (Long) arguments[0], Ancestry.NONE);
+        int allowed = format < ClusterFormat.WITH_FILE_SYSTEM_LEASES ? 2 : 3;
+        yield replace(
+            (Long) arguments[0],
+            (Long) arguments[0],
+            Math.min(allowed, (Integer) arguments[1]),
+            Ancestry.NONE);
       }
       case "createFileSystemSnapshots" ->
           new Taken(List.of(snapshot((NewSnapshots) arguments[1])), List.of());
@@ -556,11 +561,14 @@ public final class FakeEngine implements Engine {
 
   void rollBack(long id, long newId) {
     SharedFileSystem _ =
-        replace(id, newId, new Ancestry(true, Optional.empty(), List.of(), false, List.of(id)));
+        replace(
+            id,
+            newId,
+            SharedFileSystem.NEWEST_FORMAT,
+            new Ancestry(true, Optional.empty(), List.of(), false, List.of(id)));
   }
 
-  /** With one of the newest format. */
-  private SharedFileSystem replace(long id, long newId, Ancestry ancestry) {
+  private SharedFileSystem replace(long id, long newId, int newFormat, Ancestry ancestry) {
     SharedFileSystem old = Objects.requireNonNull(fileSystems.remove(id));
     SharedFileSystem next =
         new SharedFileSystem(
@@ -578,7 +586,7 @@ public final class FakeEngine implements Engine {
             old.metaserver(),
             old.report(),
             old.pool(),
-            SharedFileSystem.NEWEST_FORMAT,
+            newFormat,
             ancestry);
     fileSystems.put(newId, next);
     return next;

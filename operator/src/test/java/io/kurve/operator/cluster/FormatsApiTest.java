@@ -65,7 +65,7 @@ class FormatsApiTest extends WorldFixture {
     world.engine.serve(3, "old-files", Optional.empty());
     world.settle();
     assertThat(world.condition(ClusterConditions.FILE_SYSTEMS_UP_TO_DATE).message())
-        .contains("old-files", "set spec.fileSystems.formatVersion to 2");
+        .contains("old-files", "set spec.fileSystems.formatVersion to 3");
 
     world.change("{'fileSystems':{'formatVersion':2}}");
     world.settle();
@@ -77,6 +77,22 @@ class FormatsApiTest extends WorldFixture {
     world.settle();
     assertThat(world.condition(ClusterConditions.FILE_SYSTEMS_UP_TO_DATE).holds()).isTrue();
     assertThat(world.engine.fileSystems.values()).map(SharedFileSystem::format).containsExactly(2);
+  }
+
+  @Test
+  void fileSystemFormatThreeWaitsForClusterFormatFour() {
+    world.engine.format = 3;
+    ready();
+    world.engine.serve(3, "old-files", Optional.empty());
+    world.change("{'fileSystems':{'formatVersion':3}}");
+    world.settle();
+    assertThat(world.condition(ClusterConditions.FILE_SYSTEMS_UP_TO_DATE).message())
+        .contains("old-files", "set spec.formatVersion to 4");
+
+    world.change("{'formatVersion':4}");
+    world.settle();
+    assertThat(world.condition(ClusterConditions.FILE_SYSTEMS_UP_TO_DATE).holds()).isTrue();
+    assertThat(world.engine.fileSystems.values()).map(SharedFileSystem::format).containsExactly(3);
   }
 
   @Test

@@ -248,7 +248,7 @@ final class MemoryFileSystem implements FileSystemSnapshots {
   }
 
   @Override
-  public CompletionStage<SharedFileSystem> upgradeFileSystem(long anyId) {
+  public CompletionStage<SharedFileSystem> upgradeFileSystem(long anyId, int maxFormat) {
     throw new UnsupportedOperationException();
   }
 

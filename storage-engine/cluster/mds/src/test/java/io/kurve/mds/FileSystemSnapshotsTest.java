@@ -377,12 +377,12 @@ class FileSystemSnapshotsTest extends FileSystemFixture {
     assertThat(old.format()).isEqualTo(1);
     assertThat(cluster.refusal(startSnapshot("r", old, "s")).cure())
         .contains("kurve fs upgrade old");
-    assertThat(code(files().upgradeFileSystem(old.id()))).isEqualTo(ErrorCode.UNSUPPORTED);
+    assertThat(code(files().upgradeFileSystem(old.id(), 2))).isEqualTo(ErrorCode.UNSUPPORTED);
 
     server.paused = true;
     FakeMetaserver newer = new FakeMetaserver(cluster, "m-2");
     cluster.run(A_WHILE);
-    assertThat(cluster.await(files().upgradeFileSystem(old.id())).report().map(Report::format))
+    assertThat(cluster.await(files().upgradeFileSystem(old.id(), 2)).report().map(Report::format))
         .contains(2);
 
     newer.paused = true;
@@ -397,13 +397,52 @@ class FileSystemSnapshotsTest extends FileSystemFixture {
   }
 
   @Test
+  void f21FormatThreeGoesOnlyToMetaserversThatReadIt() {
+    server.paused = true;
+    cluster.run(A_WHILE);
+    assertThat(code(files().createFileSystem("early", wanted("early", BUCKET))))
+        .isEqualTo(ErrorCode.UNAVAILABLE);
+    server.newestFormat = 2;
+    server.paused = false;
+    assertThat(create("early", BUCKET).format()).isEqualTo(2);
+
+    SharedFileSystem old = create("old", BUCKET);
+    assertThat(old.format()).isEqualTo(2);
+    assertThat(code(files().upgradeFileSystem(old.id(), 3))).isEqualTo(ErrorCode.UNSUPPORTED);
+  }
+
+  @Test
+  void f21FormatThreeNeedsClusterFormatFourAndACallerThatAsksForIt() {
+    cluster = TestCluster.startedInFormatOne(3, 4);
+    server = new FakeMetaserver(cluster, "m-1");
+    long old = create("old", BUCKET).id();
+    cluster.await(cluster.mds.services().formatUpgrade().upgradeFormat(3));
+    assertThat(create("second", BUCKET).format()).isEqualTo(2);
+    Adoption restored =
+        new Adoption(
+            wanted("restored", BUCKET),
+            new UUID(1, 2),
+            cluster.create("m", 64 * MIB).id(),
+            Optional.empty(),
+            List.of());
+    assertThat(persist(() -> files().adoptFileSystem("r", restored)).format()).isEqualTo(2);
+    assertThat(cluster.await(files().upgradeFileSystem(old, 3)).format()).isEqualTo(2);
+
+    cluster.await(cluster.mds.services().formatUpgrade().upgradeFormat(4));
+    assertThat(create("third", BUCKET).format()).isEqualTo(3);
+    assertThat(cluster.await(files().upgradeFileSystem(old, 2)).format()).isEqualTo(2);
+    assertThat(cluster.await(files().upgradeFileSystem(old, 3)).format()).isEqualTo(3);
+    assertThat(cluster.await(files().upgradeFileSystem(old, 2)).format()).isEqualTo(3);
+  }
+
+  @Test
   void f21AClusterOfAnOlderFormatKeepsItsFileSystemsInFormatOne() {
     cluster = TestCluster.startedInFormatOne(3, 4);
     server = new FakeMetaserver(cluster, "m-1");
     SharedFileSystem old = create("old", BUCKET);
 
     assertThat(old.format()).isEqualTo(1);
-    assertThat(cluster.refusal(files().upgradeFileSystem(old.id())).cure())
+    assertThat(cluster.refusal(files().upgradeFileSystem(old.id(), 2)).cure())
         .contains("kurve cluster upgrade");
   }
 
@@ -471,6 +510,7 @@ class FileSystemSnapshotsTest extends FileSystemFixture {
     SharedFileSystem home = persist(() -> files().adoptFileSystem("r", adoption));
 
     assertThat(home.ancestry().cloned()).isTrue();
+    assertThat(home.format()).isEqualTo(3);
     assertThat(home.uuid()).isEqualTo(uuid);
     assertThat(home.dataVolume().orElseThrow().sizeBytes()).isEqualTo(144 * MIB);
     assertThat(cluster.await(cluster.mds.services().volumes().list())).isEmpty();

@@ -43,5 +43,8 @@ public record ClusterFormat(int version, int supported) {
   /** Also records whether a clone was ever opened for writing. */
   public static final int WITH_UNCHANGED_CLONES = 4;
 
+  /** Also adds file systems of format 3. */
+  public static final int WITH_FILE_SYSTEM_LEASES = 4;
+
   public static final int NEWEST = WITH_METADATA_COPIES;
 }

@@ -74,10 +74,11 @@ public interface FileSystemSnapshots {
   CompletionStage<Void> flattenFileSystem(long id);
 
   /**
-   * Raises the file system to {@link SharedFileSystem#NEWEST_FORMAT}, which can't be undone.
-   * UNSUPPORTED while the cluster's format or a metaserver is too old.
+   * Raises the file system to the newest format that the cluster's format allows, up to {@code
+   * maxFormat}. This can't be undone. UNSUPPORTED if the cluster allows only the first format, or a
+   * metaserver is too old.
    */
-  CompletionStage<SharedFileSystem> upgradeFileSystem(long id);
+  CompletionStage<SharedFileSystem> upgradeFileSystem(long id, int maxFormat);
 
   /** Releases a pin whose snapshot the MDS does not know. IN_USE if it knows the snapshot. */
   CompletionStage<Void> releasePin(long fileSystem, long pin);

@@ -49,7 +49,10 @@ public record SharedFileSystem(
   public static final int FIRST_FORMAT = 1;
 
   /** Adds snapshots and clones, among other things. */
-  public static final int NEWEST_FORMAT = 2;
+  public static final int FORMAT_WITH_SNAPSHOTS = 2;
+
+  /** Adds leases. */
+  public static final int NEWEST_FORMAT = 3;
 
   public static final long SMALLEST_QUOTA_BYTES = 1L << 20;
   public static final long LARGEST_QUOTA_BYTES = 1L << 50;

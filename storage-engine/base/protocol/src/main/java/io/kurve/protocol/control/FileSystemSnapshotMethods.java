@@ -17,6 +17,7 @@ import io.kurve.protocol.v1.FileSystemsGrpc;
 import io.kurve.protocol.v1.ReleasePinRequest;
 import io.kurve.protocol.v1.RollbackFileSystemRequest;
 import io.kurve.protocol.v1.SnapshotRef;
+import io.kurve.protocol.v1.UpgradeFileSystemRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -177,16 +178,22 @@ interface FileSystemSnapshotMethods extends FileSystemSnapshots {
     return FLATTEN_FILE_SYSTEM.call(mds(), FileSystemRef.newBuilder().setId(id).build());
   }
 
-  Rpc<FileSystems, FileSystemRef, SharedFileSystem> UPGRADE_FILE_SYSTEM =
+  Rpc<FileSystems, UpgradeFileSystemRequest, SharedFileSystem> UPGRADE_FILE_SYSTEM =
       Rpc.of(
           FileSystemsGrpc.getUpgradeFileSystemMethod(),
-          (service, request) -> service.upgradeFileSystem(request.getId()),
+          (service, request) ->
+              service.upgradeFileSystem(
+                  request.getId(),
+                  request.hasMaxFormat()
+                      ? request.getMaxFormat()
+                      : SharedFileSystem.FORMAT_WITH_SNAPSHOTS),
           FileSystemMessages::fileSystem,
           FileSystemMessages::fileSystem);
 
   @Override
-  default CompletionStage<SharedFileSystem> upgradeFileSystem(long id) {
-    return UPGRADE_FILE_SYSTEM.call(mds(), FileSystemRef.newBuilder().setId(id).build());
+  default CompletionStage<SharedFileSystem> upgradeFileSystem(long id, int maxFormat) {
+    return UPGRADE_FILE_SYSTEM.call(
+        mds(), UpgradeFileSystemRequest.newBuilder().setId(id).setMaxFormat(maxFormat).build());
   }
 
   Rpc<FileSystems, ReleasePinRequest, Void> RELEASE_PIN =

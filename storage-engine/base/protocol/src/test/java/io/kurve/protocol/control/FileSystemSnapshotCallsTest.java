@@ -156,7 +156,7 @@ class FileSystemSnapshotCallsTest extends ControlFixture {
     assertCall(CLONE, () -> files.adoptFileSystem("r", adoption), "adoptFileSystem", "r", adoption);
     assertCall(CLONE, () -> files.rollbackFileSystem("r", ID), "rollbackFileSystem", "r", ID);
     assertCall(CLONE, () -> files.currentFileSystem(30), "currentFileSystem", 30L);
-    assertCall(CLONE, () -> files.upgradeFileSystem(40), "upgradeFileSystem", 40L);
+    assertCall(CLONE, () -> files.upgradeFileSystem(40, 3), "upgradeFileSystem", 40L, 3);
     assertCall(null, () -> files.deleteFileSystemSnapshot(ID), "deleteFileSystemSnapshot", ID);
     assertCall(null, () -> files.dropBlockSnapshots(ID), "dropBlockSnapshots", ID);
     assertCall(null, () -> files.flattenFileSystem(40), "flattenFileSystem", 40L);

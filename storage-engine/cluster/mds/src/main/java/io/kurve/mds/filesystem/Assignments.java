@@ -2,7 +2,6 @@ package io.kurve.mds.filesystem;
 
 import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.Provisioning.Publication;
-import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.time.EventLoop;
 import io.kurve.mds.leadership.Decision;
@@ -231,8 +230,8 @@ public final class Assignments {
         && fileSystem.phase() instanceof Phase.Creating
         && !fileSystem.descent().cloned()) {
       // Its format was chosen before the MDS had heard of any metaserver, and it has no content
-      // yet.
-      return List.of(new Change.Put(fileSystem.withFormat(SharedFileSystem.FIRST_FORMAT)));
+      // yet. Each tick tries the next older format.
+      return List.of(new Change.Put(fileSystem.withFormat(fileSystem.format() - 1)));
     }
     if (!fileSystem.needsMetaserver() || chosen.isEmpty()) {
       return List.of();

@@ -50,6 +50,7 @@ final class FileSystemClones {
   private final BackingVolumes volumes;
   private final FileSystemCuts cuts;
   private final Creations creations;
+  private final FileSystemFormats formats;
   private final DataKeys dataKeys;
 
   FileSystemClones(
@@ -57,6 +58,7 @@ final class FileSystemClones {
       SnapshotCatalog catalog,
       FileSystemCuts cuts,
       Creations creations,
+      FileSystemFormats formats,
       DataKeys dataKeys) {
     this.dataKeys = dataKeys;
     this.context = context;
@@ -66,6 +68,7 @@ final class FileSystemClones {
     this.volumes = catalog.views().volumes();
     this.cuts = cuts;
     this.creations = creations;
+    this.formats = formats;
   }
 
   CompletionStage<SharedFileSystem> create(String requestId, NewClone clone) {
@@ -379,7 +382,7 @@ final class FileSystemClones {
             made.name().equals(wanted.name()) && made.origin().uuid().equals(adoption.uuid()))) {
       return Decision.reply(true);
     }
-    FileSystemFormats.requireClusterFormat(context);
+    int format = formats.ofAdoption();
     creations.requireFree(wanted.name());
     if (table.hasUuid(adoption.uuid())
         || adoption.ancestors().stream().anyMatch(one -> one.uuid().equals(adoption.uuid()))) {
@@ -419,7 +422,7 @@ final class FileSystemClones {
                 wanted.name(),
                 wanted.quotaBytes(),
                 new Phase.Creating(),
-                SharedFileSystem.NEWEST_FORMAT,
+                format,
                 new Descent(true, Optional.empty(), adoption.ancestors(), false, List.of()))));
     return new Decision<>(changes, () -> true);
   }

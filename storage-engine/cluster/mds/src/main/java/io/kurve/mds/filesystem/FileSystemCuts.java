@@ -226,7 +226,9 @@ final class FileSystemCuts {
     if (source.format() == SharedFileSystem.FIRST_FORMAT) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
-          "snapshots and clones need file system format 2, and " + source.name() + " has format 1",
+          "snapshots and clones need file system format 2 or higher, and "
+              + source.name()
+              + " has format 1",
           "run `kurve fs upgrade " + source.name() + "`");
     }
     if (catalog.listed(source.id()).anyMatch(one -> one.request().name().equals(request.name()))) {

@@ -18,14 +18,27 @@ record FileSystemFormats(LeaderContext context, FileSystemTable table, FileSyste
 
   /** During a rolling upgrade, every metaserver must be able to take the new file system over. */
   int ofNewFileSystem() {
-    return hasClusterFormat(context) && outdatedMetaserver().isEmpty()
-        ? SharedFileSystem.NEWEST_FORMAT
-        : SharedFileSystem.FIRST_FORMAT;
+    int format = newestAllowed();
+    while (format > SharedFileSystem.FIRST_FORMAT && outdatedMetaserver(format).isPresent()) {
+      format--;
+    }
+    return format;
+  }
+
+  /**
+   * The format of a restored or imported file system. Only its metaserver sees the format of the
+   * records.
+   *
+   * @throws KurveException UNSUPPORTED
+   */
+  int ofAdoption() {
+    requireClusterFormat();
+    return Math.max(ofNewFileSystem(), SharedFileSystem.FORMAT_WITH_SNAPSHOTS);
   }
 
   /** An earlier metaserver could not take an encrypted file system over. */
-  void requireNewestFor(String encrypted) {
-    Optional<String> outdated = outdatedMetaserver();
+  void requireEncryptionSupport(String encrypted) {
+    Optional<String> outdated = outdatedMetaserver(SharedFileSystem.FORMAT_WITH_SNAPSHOTS);
     if (outdated.isPresent()) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
@@ -36,38 +49,38 @@ record FileSystemFormats(LeaderContext context, FileSystemTable table, FileSyste
   }
 
   /** Ends when the metaserver has upgraded the metadata volume. */
-  CompletionStage<SharedFileSystem> upgrade(long id) {
-    return Polling.decide(context, () -> decideUpgrade(table.currentNamed(id)))
+  CompletionStage<SharedFileSystem> upgrade(long id, int maxFormat) {
+    return Polling.decide(context, () -> decideUpgrade(table.currentNamed(id), maxFormat))
         .thenCompose(
             _ -> Polling.decide(context, () -> Decision.reply(upgraded(table.currentNamed(id)))));
   }
 
-  private Decision<Boolean> decideUpgrade(FileSystemRecord record) {
-    if (record.format() == SharedFileSystem.NEWEST_FORMAT) {
+  private Decision<Boolean> decideUpgrade(FileSystemRecord record, int maxFormat) {
+    requireClusterFormat();
+    int format = Math.min(maxFormat, newestAllowed());
+    if (record.format() >= format) {
       return Decision.reply(true);
     }
-    requireClusterFormat(context);
     Heartbeat holder = views.assignments().heard(record).orElseThrow(() -> waiting(record)).last();
     Optional<String> outdated =
-        holder.newestFormat() < SharedFileSystem.NEWEST_FORMAT
+        holder.newestFormat() < format
             ? Optional.of(holder.metaserver().name())
-            : outdatedMetaserver();
+            : outdatedMetaserver(format);
     if (outdated.isPresent()) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
           "file system %s can't be upgraded: metaserver %s can't read format %d"
-              .formatted(record.name(), outdated.get(), SharedFileSystem.NEWEST_FORMAT),
+              .formatted(record.name(), outdated.get(), format),
           "upgrade all metaservers first");
     }
-    return new Decision<>(
-        List.of(new Change.Put(record.withFormat(SharedFileSystem.NEWEST_FORMAT))), () -> true);
+    return new Decision<>(List.of(new Change.Put(record.withFormat(format))), () -> true);
   }
 
   private SharedFileSystem upgraded(FileSystemRecord record) {
     if (views
         .assignments()
         .report(record)
-        .filter(one -> one.serving() && one.format() == record.format())
+        .filter(one -> one.serving() && one.format() >= record.format())
         .isEmpty()) {
       throw waiting(record);
     }
@@ -81,22 +94,26 @@ record FileSystemFormats(LeaderContext context, FileSystemTable table, FileSyste
         Creations.CHECK_METASERVERS);
   }
 
-  private Optional<String> outdatedMetaserver() {
+  private Optional<String> outdatedMetaserver(int format) {
     Metaservers metaservers = views.assignments().metaservers();
     return metaservers.available().stream()
-        .filter(name -> !metaservers.supports(name, SharedFileSystem.NEWEST_FORMAT))
+        .filter(name -> !metaservers.supports(name, format))
         .findFirst();
   }
 
-  private static boolean hasClusterFormat(LeaderContext context) {
-    return context.table(ClusterTable.class).format() >= ClusterFormat.WITH_FILE_SYSTEM_SNAPSHOTS;
+  /** A release that can run in the cluster's format must be able to serve every file system. */
+  private int newestAllowed() {
+    int cluster = context.table(ClusterTable.class).format();
+    if (cluster >= ClusterFormat.WITH_FILE_SYSTEM_LEASES) {
+      return SharedFileSystem.NEWEST_FORMAT;
+    }
+    return cluster >= ClusterFormat.WITH_FILE_SYSTEM_SNAPSHOTS
+        ? SharedFileSystem.FORMAT_WITH_SNAPSHOTS
+        : SharedFileSystem.FIRST_FORMAT;
   }
 
-  /**
-   * @throws KurveException UNSUPPORTED
-   */
-  static void requireClusterFormat(LeaderContext context) {
-    if (!hasClusterFormat(context)) {
+  private void requireClusterFormat() {
+    if (newestAllowed() == SharedFileSystem.FIRST_FORMAT) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
           "file systems of format 2 need cluster format 3, and this cluster has format "

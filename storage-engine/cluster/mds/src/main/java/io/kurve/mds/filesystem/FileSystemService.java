@@ -68,7 +68,7 @@ public final class FileSystemService implements FileSystems {
     this.formats = new FileSystemFormats(context, table, views);
     this.catalog = new SnapshotCatalog(table, views, blocks);
     this.cuts = new FileSystemCuts(context, catalog);
-    this.clones = new FileSystemClones(context, catalog, cuts, creations, dataKeys);
+    this.clones = new FileSystemClones(context, catalog, cuts, creations, formats, dataKeys);
   }
 
   @Override
@@ -268,8 +268,8 @@ public final class FileSystemService implements FileSystems {
   }
 
   @Override
-  public CompletionStage<SharedFileSystem> upgradeFileSystem(long id) {
-    return formats.upgrade(id);
+  public CompletionStage<SharedFileSystem> upgradeFileSystem(long id, int maxFormat) {
+    return formats.upgrade(id, maxFormat);
   }
 
   @Override
@@ -289,7 +289,7 @@ public final class FileSystemService implements FileSystems {
     }
     creations.requireFree(wanted.name());
     if (key.isPresent()) {
-      formats.requireNewestFor(wanted.name());
+      formats.requireEncryptionSupport(wanted.name());
     }
     boolean onVolume = wanted.bucket().isEmpty();
     if (onVolume) {

@@ -151,7 +151,7 @@ final class FsCloneCommands {
   @Command(
       name = "upgrade",
       description = {
-        "Raises a file system to the newest format, mounted or not. Snapshots and clones need file system format 2.",
+        "Raises a file system to the newest format that the cluster format allows, mounted or not. Snapshots and clones need file system format 2 or higher. Leases need file system format 3, which needs cluster format 4.",
         "This can't be undone: metaservers of earlier releases can't serve the file system afterwards."
       },
       mixinStandardHelpOptions = true)
@@ -173,11 +173,17 @@ final class FsCloneCommands {
       FileSystems mds = session.servers(cluster).fileSystems();
       SharedFileSystem result =
           VolumeCommand.call(
-              mds.upgradeFileSystem(VolumeCommand.call(mds.fileSystemByName(name)).id()));
+              mds.upgradeFileSystem(
+                  VolumeCommand.call(mds.fileSystemByName(name)).id(),
+                  SharedFileSystem.NEWEST_FORMAT));
+      String limit =
+          result.format() < SharedFileSystem.NEWEST_FORMAT
+              ? ", the newest that the cluster format allows; for a newer one, run `kurve cluster upgrade` and repeat this command"
+              : "";
       session.print(
           output,
           FileSystemView.of(result),
-          () -> "file system " + name + " has format " + result.format());
+          () -> "file system " + name + " has format " + result.format() + limit);
       return 0;
     }
   }
