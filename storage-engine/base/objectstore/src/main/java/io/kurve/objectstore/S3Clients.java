@@ -159,6 +159,7 @@ final class S3Clients implements AutoCloseable {
         .forcePathStyle(!bucket.hostStyle())
         .region(settings.region(bucket))
         .credentialsProvider(settings.credentials())
+        .putAuthScheme(new UnsignedPayloadScheme())
         // Other S3 servers reject the chunks and trailers that the SDK sends by default.
         .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
         .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)

@@ -35,6 +35,7 @@ import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
+import software.amazon.awssdk.utils.BinaryUtils;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /**
@@ -90,8 +91,7 @@ public final class S3ObjectStore implements InspectableStore, AutoCloseable {
 
   @Override
   public CompletionStage<Void> put(String key, ByteBuffer content) {
-    byte[] bytes = new byte[content.remaining()];
-    content.duplicate().get(bytes);
+    byte[] bytes = bytesOf(content);
     return start(
             () -> {
               PutObjectResponse response =
@@ -100,6 +100,14 @@ public final class S3ObjectStore implements InspectableStore, AutoCloseable {
               return response;
             })
         .thenAccept(_ -> {});
+  }
+
+  /** Copies only if the content is not a complete array. */
+  @SuppressWarnings("ByteBufferBackingArray") // Equal lengths leave no space for an offset.
+  private static byte[] bytesOf(ByteBuffer content) {
+    return content.hasArray() && content.array().length == content.remaining()
+        ? content.array()
+        : BinaryUtils.copyBytesFrom(content);
   }
 
   private GetObjectResponse readBack(String key, int length) {
@@ -189,7 +197,13 @@ public final class S3ObjectStore implements InspectableStore, AutoCloseable {
       if (response.contentRange() == null) {
         body.skipNBytes(offset);
       }
-      return ByteBuffer.wrap(body.readNBytes(length));
+      // The length may be only a limit, far above the object's size.
+      Long announced = response.contentLength();
+      if (announced == null) {
+        return ByteBuffer.wrap(body.readNBytes(length));
+      }
+      byte[] bytes = new byte[Math.clamp(announced, 0, length)];
+      return ByteBuffer.wrap(bytes).slice(0, body.readNBytes(bytes, 0, bytes.length));
     } catch (IOException cut) {
       throw RetryableException.create("the transfer was cut off", cut);
     }

@@ -5,6 +5,7 @@ import static io.kurve.objectstore.S3ObjectStoreTest.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpServer;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.object.Bucket;
@@ -146,6 +147,31 @@ final class S3AnswersTest {
                 + storageClass
                 + "</Transition></Rule></LifecycleConfiguration>");
     assertThat(await(store.warnings("p/"))).hasSize(archived ? 1 : 0);
+  }
+
+  @Test
+  void anUploadSignsItsDigestInsteadOfItsPayload() {
+    List<Headers> requests = new CopyOnWriteArrayList<>();
+    List<String> bodies = new CopyOnWriteArrayList<>();
+    server.createContext(
+        "/data/signed",
+        exchange -> {
+          requests.add(exchange.getRequestHeaders());
+          bodies.add(new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+          exchange.sendResponseHeaders(200, -1);
+          exchange.close();
+        });
+    ByteBuffer complete = ByteBuffer.wrap("abc".getBytes(StandardCharsets.UTF_8));
+    await(store.put("signed", complete));
+    await(store.put("signed", complete.asReadOnlyBuffer()));
+    await(store.put("signed", StandardCharsets.UTF_8.encode("-abc-").slice(1, 3)));
+
+    assertThat(bodies).containsExactly("abc", "abc", "abc");
+    for (Headers headers : requests) {
+      assertThat(headers.getFirst("x-amz-content-sha256")).isEqualTo("UNSIGNED-PAYLOAD");
+      assertThat(headers.getFirst("Content-MD5")).isEqualTo("kAFQmDzST7DWlj99KOF/cg==");
+      assertThat(headers.getFirst("Authorization")).contains("content-length;content-md5;");
+    }
   }
 
   @Test

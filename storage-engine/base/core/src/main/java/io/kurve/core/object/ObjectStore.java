@@ -13,7 +13,10 @@ import java.util.concurrent.CompletionStage;
  * later.
  */
 public interface ObjectStore {
-  /** Stores the buffer's remaining bytes. The buffer's position does not move. */
+  /**
+   * Stores the buffer's remaining bytes, which must stay unchanged. The buffer's position does not
+   * move.
+   */
   CompletionStage<Void> put(String key, ByteBuffer content);
 
   /** Returns fewer bytes than asked for only if the object ends earlier. */
