@@ -142,7 +142,7 @@ public final class DiskCache {
     return disk.get().isFull();
   }
 
-  /** Takes the place of the disk unless that {@link #suitsReadAhead}. */
+  /** Is read before the disk, and takes its place unless that {@link #suitsReadAhead}. */
   public ReadAheadMemory memory() {
     return memory;
   }

@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Holds the slices that a host has fetched ahead while its disk cache has no space for them.
+ * Holds the verified slices that a host has fetched ahead, so that readers need no disk.
  *
  * <p>A slice keeps its place until a reader has reached its end or has abandoned it. If newer
  * slices could evict it sooner, many readers at once would fetch everything twice.

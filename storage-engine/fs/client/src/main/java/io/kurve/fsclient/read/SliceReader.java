@@ -23,14 +23,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads committed slices: from the disk cache, or else from the store. Verifies all (F16). */
+/**
+ * Reads committed slices: from memory, the disk cache, or else from the store. Verifies all (F16).
+ */
 final class SliceReader {
   private static final Logger LOG = LoggerFactory.getLogger(SliceReader.class);
   private static final int ATTEMPTS_ON_DAMAGE = 3;
 
   private final MountContext mount;
   private final Lifetime lifetime;
-  private final Map<SliceId, CompletableFuture<Boolean>> prefetching = new ConcurrentHashMap<>();
+
+  /** A fetch ahead stays here until its slice is cached. {@link ReadAhead} bounds their bytes. */
+  private final Map<SliceId, CompletableFuture<Optional<ByteBuffer>>> prefetching =
+      new ConcurrentHashMap<>();
 
   SliceReader(MountContext mount) {
     this.mount = mount;
@@ -43,19 +48,40 @@ final class SliceReader {
    * @return false if the store does not have the slice, as after a compaction
    */
   boolean read(SliceParts parts, int offset, ByteBuffer into) {
-    CompletableFuture<Boolean> prefetch = prefetching.get(parts.slice().getId());
-    if (prefetch != null && !mount.cache().has(parts)) {
-      lifetime.await("read-ahead", prefetch);
-    }
-    Optional<ByteBuffer> held = mount.cache().memory().read(parts);
+    return read(parts, fetchedAhead(parts), offset, into);
+  }
+
+  private boolean read(SliceParts parts, Optional<ByteBuffer> held, int offset, ByteBuffer into) {
     boolean onDisk = held.isEmpty() && mount.sliceFiles().readCached(parts, offset, into);
     mount.metrics().dataLookup(onDisk || held.isPresent());
     if (onDisk) {
       return true;
     }
-    Optional<ByteBuffer> content = held.or(() -> fetch(parts, Retries.STORE_TIMEOUT));
+    Optional<ByteBuffer> content = held.or(() -> fetchAndCache(parts, Retries.STORE_TIMEOUT));
     content.ifPresent(bytes -> into.put(0, bytes, offset - parts.from(), into.limit()));
     return content.isPresent();
+  }
+
+  /** Brings a slice into the disk cache. Returns false if the store does not have it. */
+  boolean warm(Slice slice) {
+    SliceParts all = SliceParts.all(slice);
+    Optional<ByteBuffer> held = fetchedAhead(all);
+    held.ifPresent(bytes -> cache(all, bytes));
+    return read(all, held, 0, ByteBuffer.allocate(all.length()));
+  }
+
+  private Optional<ByteBuffer> fetchedAhead(SliceParts parts) {
+    CompletableFuture<Optional<ByteBuffer>> prefetch = prefetching.get(parts.slice().getId());
+    Optional<ByteBuffer> arrived =
+        prefetch == null || isCached(parts)
+            ? Optional.empty()
+            : lifetime.await("read-ahead", prefetch);
+    // The memory comes first, because it must learn which slices are consumed.
+    return mount
+        .cache()
+        .memory()
+        .read(parts)
+        .or(() -> arrived.map(all -> all.slice(parts.from(), parts.length())));
   }
 
   boolean isCached(SliceParts parts) {
@@ -80,19 +106,23 @@ final class SliceReader {
   /** Tries once to fetch a whole slice ahead. The reader reports what is wrong with it. */
   void prefetch(Slice slice) {
     SliceParts all = SliceParts.all(slice);
-    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    CompletableFuture<Optional<ByteBuffer>> done = new CompletableFuture<>();
     if (mount.cache().has(all) || prefetching.putIfAbsent(slice.getId(), done) != null) {
       return;
     }
     try {
       if (mount.cache().suitsReadAhead()) {
-        var _ = fetch(all, Duration.ZERO);
+        Optional<ByteBuffer> content = fetch(all, Duration.ZERO);
+        mount.cache().memory().load(slice, () -> content);
+        // Readers go on while the disk is written.
+        done.complete(content);
+        content.ifPresent(bytes -> cache(all, bytes));
       } else {
-        mount.cache().memory().load(slice, () -> fetch(all, Duration.ZERO));
+        mount.cache().memory().load(slice, () -> fetchAndCache(all, Duration.ZERO));
       }
     } finally {
       prefetching.remove(slice.getId(), done);
-      done.complete(true);
+      done.complete(Optional.empty());
     }
   }
 
@@ -108,6 +138,16 @@ final class SliceReader {
     return lifetime.await("fetch", mount.store().get(id, parts.from(), parts.length()));
   }
 
+  private void cache(SliceParts parts, ByteBuffer content) {
+    lifetime.inCache(() -> mount.sliceFiles().cache(parts, content));
+  }
+
+  private Optional<ByteBuffer> fetchAndCache(SliceParts parts, Duration timeout) {
+    Optional<ByteBuffer> content = fetch(parts, timeout);
+    content.ifPresent(bytes -> cache(parts, bytes));
+    return content;
+  }
+
   private Optional<ByteBuffer> fetch(SliceParts parts, Duration timeout) {
     SliceId id = parts.slice().getId();
     long since = lifetime.nanoTime();
@@ -118,7 +158,6 @@ final class SliceReader {
         ByteBuffer content = get(parts);
         if (parts.matches(content)) {
           mount.metrics().transferred("get", parts.length());
-          lifetime.inCache(() -> mount.sliceFiles().cache(parts, content));
           return Optional.of(content.slice());
         }
         damaged++;

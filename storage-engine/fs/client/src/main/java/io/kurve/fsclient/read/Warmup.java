@@ -9,14 +9,12 @@ import io.kurve.core.failure.Errno;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.FileOperations;
 import io.kurve.fsclient.Posix;
-import io.kurve.fsclient.cache.SliceParts;
 import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.DirectoryEntry;
 import io.kurve.fsprotocol.v1.DirectoryPage;
 import io.kurve.fsprotocol.v1.ReadDirectory;
 import io.kurve.fsprotocol.v1.Slice;
 import io.kurve.fsprotocol.v1.SliceId;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -138,7 +136,7 @@ final class Warmup {
   private boolean load(Slice slice) {
     freeBytes.acquireUninterruptibly(slice.getLength());
     try {
-      return slices.read(SliceParts.all(slice), 0, ByteBuffer.allocate(slice.getLength()));
+      return slices.warm(slice);
     } finally {
       freeBytes.release(slice.getLength());
     }

@@ -9,9 +9,12 @@ import static io.kurve.fsprotocol.FileLimits.CHECKSUM_BYTES;
 import static io.kurve.fsprotocol.FileLimits.ROOT_INODE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.fsclient.cache.Folders;
 import io.kurve.fsclient.mount.TestHost.Open;
 import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.ReadDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Random;
@@ -138,6 +141,26 @@ final class ReadAheadTest {
       }
       assertThat(fs.slices.gets).hasSize(50);
       assertThat(host.sent).filteredOn(FileRequest::hasReadMap).hasSize(50);
+    }
+  }
+
+  @Test
+  void aSliceFetchedAheadIsReadFromMemoryAndAWarmUpStillWritesIt() throws IOException {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      saveSmallFiles(fs.mount("a"), 3);
+      TestHost host = afterListing(fs.mount("b"));
+      host.load("f0");
+      host.load("f1");
+      await("the third file", () -> host.cachedBytes() >= 3L * SMALL_BYTES);
+      Path folder = host.cache.resolve("read");
+      for (Path cached : Folders.list(folder)) {
+        Files.delete(cached);
+      }
+      fs.slices.objects.clear();
+
+      assertThat(host.load("f2")).isEqualTo(bytes(2, SMALL_BYTES));
+      host.mount().warm("f2", _ -> {});
+      assertThat(Folders.list(folder).getFirst()).hasBinaryContent(bytes(2, SMALL_BYTES));
     }
   }
 

@@ -1,8 +1,9 @@
 package io.kurve.fsprotocol.net;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.HostAndPort;
@@ -15,6 +16,7 @@ import io.kurve.fsprotocol.v1.MetaserverReply;
 import io.kurve.fsprotocol.v1.MetaserverRequest;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.protocol.data.DataClient;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -93,7 +95,7 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
     GetSlice.Builder get =
         GetSlice.newBuilder().setSlice(slice).setOffset(offset).setLength(length);
     return send(slices, MetaserverRequest.newBuilder().setGetSlice(get), ATTEMPT_TIME)
-        .thenApply(reply -> reply.getContent().asReadOnlyByteBuffer());
+        .thenApply(reply -> reply.getContent().asReadOnlyByteBuffer().slice());
   }
 
   /**
@@ -223,10 +225,18 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
     }
   }
 
-  private static MetaserverReply parse(ByteBuffer reply) {
+  /**
+   * A slice's content shares the reply's buffer, which is never reused. Metadata is copied, because
+   * one cached name would keep a whole listing on the heap.
+   */
+  static MetaserverReply parse(ByteBuffer reply) {
     try {
-      return MetaserverReply.parseFrom(reply);
-    } catch (InvalidProtocolBufferException unreadable) {
+      ByteString bytes = UnsafeByteOperations.unsafeWrap(reply);
+      int field = WireFormat.getTagFieldNumber(bytes.newCodedInput().readTag());
+      CodedInputStream input = bytes.newCodedInput();
+      input.enableAliasing(field == MetaserverReply.CONTENT_FIELD_NUMBER);
+      return MetaserverReply.parseFrom(input);
+    } catch (IOException unreadable) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
           "a metaserver's reply is unreadable",

@@ -4,6 +4,7 @@ import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.ClusterId;
@@ -15,6 +16,7 @@ import io.kurve.fsprotocol.SliceStore;
 import io.kurve.fsprotocol.v1.Empty;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
+import io.kurve.fsprotocol.v1.MetaserverReply;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.protocol.data.DataServer;
 import io.kurve.protocol.data.DataServerConfig;
@@ -26,6 +28,7 @@ import io.kurve.testkit.object.InMemoryObjectStore;
 import io.prometheus.client.CollectorRegistry;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
@@ -88,6 +91,24 @@ final class MetaserverConnectionTest {
     first.close();
 
     assertThat(await(call).getPosition()).isEqualTo(2);
+  }
+
+  @Test
+  void onlyASlicesContentSharesTheBufferOfItsReply() {
+    ByteString value = ByteString.copyFromUtf8("abc");
+    MetaserverReply slice = MetaserverReply.newBuilder().setContent(value).build();
+    MetaserverReply file =
+        MetaserverReply.newBuilder().setFile(FileReply.newBuilder().setValue(value)).build();
+
+    assertThat(parseAndOverwrite(slice).getContent().toStringUtf8()).isEqualTo("xxx");
+    assertThat(parseAndOverwrite(file)).isEqualTo(file);
+  }
+
+  private static MetaserverReply parseAndOverwrite(MetaserverReply sent) {
+    byte[] buffer = sent.toByteArray();
+    MetaserverReply parsed = MetaserverConnection.parse(ByteBuffer.wrap(buffer));
+    Arrays.fill(buffer, (byte) 'x');
+    return parsed;
   }
 
   @Test
