@@ -10,6 +10,7 @@ import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.HostAndPort;
 import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
+import io.kurve.fsprotocol.FileLimits;
 import io.kurve.protocol.control.MdsClient;
 import io.kurve.protocol.control.MdsClientConfig;
 import io.kurve.protocol.handshake.Identity;
@@ -300,6 +301,9 @@ final class MdsIT {
     playground.kurve("fs", "create", "files", "--size", "16MiB").ok();
     playground.kurve("fs", "mount", "files", mount.toString()).ok();
     Files.writeString(mount.resolve("kept"), "content");
+    // A small file stays inline for a while, and a recovery finds only volumes that were written.
+    String large = "x".repeat(32 * FileLimits.INLINE_BYTES);
+    Files.writeString(mount.resolve("large"), large);
     playground.kurve("fs", "unmount", mount.toString()).ok();
 
     List<String> found =
@@ -313,9 +317,10 @@ final class MdsIT {
         .contains("is not a file system's metadata volume");
     playground.kurve("fs", "recover", found.getFirst()).ok();
 
-    playground.kurve("fs", "check", "files").ok();
+    playground.kurve("fs", "check", "files", "--data").ok();
     playground.kurve("fs", "mount", "files", mount.toString()).ok();
     assertThat(mount.resolve("kept")).hasContent("content");
+    assertThat(mount.resolve("large")).hasContent(large);
     Files.writeString(mount.resolve("new"), "more");
     playground.kurve("fs", "unmount", mount.toString()).ok();
     playground.kurve("fs", "check", "files").ok();

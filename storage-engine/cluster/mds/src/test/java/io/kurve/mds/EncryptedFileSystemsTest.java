@@ -14,9 +14,11 @@ import io.kurve.core.metadata.SharedFileSystem.CacheMode;
 import io.kurve.core.security.DataKey;
 import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.security.WrappedKey;
+import io.kurve.mds.backup.MetadataCopy;
 import io.kurve.mds.volume.VolumeKeyRecord;
 import io.kurve.mds.volume.VolumeRecord;
 import io.kurve.testkit.security.FakeMasterKeys;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -60,6 +62,29 @@ class EncryptedFileSystemsTest extends FileSystemFixture {
     assertNothingIsLeft();
     assertThat(records(VolumeKeyRecord.class)).isEmpty();
     assertThat(cluster.await(files().unwrapKey(key))).isEqualTo(unwrapped);
+  }
+
+  @Test
+  void ruleS13ARecoveryReplacesAnUnwrittenDataVolumeWithAnEncryptedOne() {
+    cluster.masterKeys.put(MASTER_KEY, 1, "first");
+    MetadataCopy backup = cluster.exportMetadata();
+    SharedFileSystem home =
+        persist(() -> files().createFileSystem("r", encrypted("home", MASTER_KEY)));
+    cluster.run(Duration.ofSeconds(11)); // Heartbeats tell the disks that the backup is old.
+    server.paused = true;
+    cluster.importMetadata(backup);
+    cluster.recoverMetadata();
+    server.paused = false;
+    assertThat(records(VolumeRecord.class)).hasSize(1);
+
+    SharedFileSystem back = persist(() -> files().recoverFileSystem(home, "home"));
+
+    WrappedKey key = home.wrappedKey().orElseThrow();
+    assertThat(records(VolumeKeyRecord.class))
+        .containsExactlyInAnyOrder(
+            new VolumeKeyRecord(home.metadataVolume().id(), key),
+            new VolumeKeyRecord(back.dataVolume().orElseThrow().id(), key));
+    assertThat(persist(() -> files().locate(home.id()))).isEqualTo(server.address);
   }
 
   @Test
