@@ -131,6 +131,9 @@ public final class TransactionLeases {
     for (Attributes inode : seen) {
       if (inode.getLinks() == 0) {
         term.drop(inode.getInode());
+      } else if (request.hasMake() && inode.getInode() == reply.getAttributes().getInode()) {
+        // A new inode counts as busy if its own creation has waited.
+        var _ = term.tryGrant(inode.getInode());
       }
       if (inode.getLinks() > 0 && lease(term, inode.getInode())) {
         update.addInodes(inode);

@@ -129,6 +129,12 @@ final class RecordsGoldenTest {
             SessionRecord.newBuilder().setAbsent(true).setReturnedAt(300).build().toByteArray());
   }
 
+  @Test
+  void theMarkOfASessionWithLeasesIsStable() {
+    new GoldenFile(RecordsGoldenTest.class, "session-leases-v3.hex")
+        .assertWrites(SessionRecord.newBuilder().setUsesLeases(true).build().toByteArray());
+  }
+
   private void load(GoldenFile file) {
     await(
         store.run(transaction -> {
