@@ -21,6 +21,9 @@ public final class PosixAcl {
   public static final ByteString ACCESS = ByteString.copyFromUtf8("system.posix_acl_access");
   public static final ByteString DEFAULT = ByteString.copyFromUtf8("system.posix_acl_default");
 
+  /** Stands for the ACLs in a notice. No directory entry can have this name. */
+  public static final ByteString NAME_IN_NOTICES = ByteString.copyFromUtf8("/");
+
   private static final int VERSION = 2;
   private static final int ENTRY_BYTES = 8;
   private static final int USER_OBJ = 0x01;

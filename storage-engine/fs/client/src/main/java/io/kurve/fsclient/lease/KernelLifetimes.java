@@ -29,7 +29,7 @@ final class KernelLifetimes {
   }
 
   private final LongSupplier nanoTime;
-  // The first ends first.
+  // In the order of their starts.
   private final SequencedMap<Item, Long> endNanos = new LinkedHashMap<>();
   private final List<Item> renaming = new ArrayList<>();
   private long lastEndNanos;
@@ -64,14 +64,18 @@ final class KernelLifetimes {
     return Math.max(0, lastEndNanos - nanoTime.getAsLong());
   }
 
-  /** Returns whether a lifetime moves with the rename. The names get no new one until its end. */
-  synchronized boolean beginRename(Item from, Item to, boolean exchanges) {
+  /**
+   * Returns the nanoseconds of lifetime that move. The names get no new one until the rename ends.
+   */
+  synchronized long beginRename(Item from, Item to, boolean exchanges) {
     renaming.addAll(List.of(from, to));
-    boolean moves = nanosLeft(from) > 0 || (exchanges && nanosLeft(to) > 0);
-    if (moves) {
-      start(List.of(from, to, Item.anyNameIn(from.inode()), Item.anyNameIn(to.inode())));
+    long moved = Math.max(nanosLeft(from), exchanges ? nanosLeft(to) : 0);
+    for (Item item : List.of(from, to, Item.anyNameIn(from.inode()), Item.anyNameIn(to.inode()))) {
+      if (nanosLeft(item) < moved) {
+        endNanos.putLast(item, nanoTime.getAsLong() + moved);
+      }
     }
-    return moves;
+    return moved;
   }
 
   synchronized void endRename(Item from, Item to) {

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,7 +56,7 @@ public final class LeaseWatch {
   }
 
   /** Begins a term, and returns when it has ended. */
-  public void runTerm(LeaseBudget budget) {
+  public void runTerm(LeaseBudget budget, LongPredicate isOpen) {
     LeaseBudget.Share share = budget.newShare();
     try {
       leases.awaitNames();
@@ -64,7 +65,7 @@ public final class LeaseWatch {
       long agreed = 0;
       while (term != 0 && cache.term() == term) {
         List<Notice> notices = watch(term, agreed, share).getNoticesList();
-        leases.obey(notices);
+        leases.obey(notices, isOpen);
         agreed = notices.isEmpty() ? agreed : notices.getLast().getSequence();
       }
     } catch (IOException | ErrnoException e) {

@@ -3,6 +3,7 @@ package io.kurve.fsclient.lease;
 import com.google.protobuf.ByteString;
 import io.kurve.fsclient.Lifetime;
 import io.kurve.fsclient.lease.KernelLifetimes.Item;
+import io.kurve.fsprotocol.PosixAcl;
 import io.kurve.fsprotocol.RenameFlags;
 import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.FileReply;
@@ -76,9 +77,8 @@ public final class MountLeases {
     Item from = new Item(rename.getParent(), rename.getName());
     Item to = new Item(rename.getNewParent(), rename.getNewName());
     boolean exchanges = new RenameFlags(rename.getFlags()).exchanges();
-    if (betweenReplies(() -> kernel.beginRename(from, to, exchanges))) {
-      request.setRenamedLifetimeMillis((int) KernelLifetimes.SPAN.toMillis());
-    }
+    long movedNanos = betweenReplies(() -> kernel.beginRename(from, to, exchanges));
+    request.setRenamedLifetimeMillis((int) Math.ceilDiv(movedNanos, 1_000_000));
     try {
       return exchange(request.build(), send);
     } finally {
@@ -98,8 +98,13 @@ public final class MountLeases {
       throw e;
     }
     cache.learn(request, reply);
-    // A file with pending data has no leased attributes in the kernel.
-    if (request.hasSlot() && !request.hasCommit() && !request.hasAppend() && !request.hasBatch()) {
+    // A file with pending data has no leased attributes in the kernel, and access times are
+    // shown before they are sent.
+    if (request.hasSlot()
+        && !request.hasNoteAccesses()
+        && !request.hasCommit()
+        && !request.hasAppend()
+        && !request.hasBatch()) {
       ownChange(request, reply.getLeases());
     }
     return reply;
@@ -121,18 +126,21 @@ public final class MountLeases {
   }
 
   /** Returns when the mount can agree to the notices. Waits for no request (F40). */
-  void obey(List<Notice> notices) {
+  void obey(List<Notice> notices, LongPredicate isOpen) {
     notices.forEach(cache::apply);
     long nameNanos =
         betweenReplies(() ->
             notices.stream()
                 .filter(notice -> !notice.getName().isEmpty())
-                .mapToLong(
-                    notice -> kernel.nanosLeft(new Item(notice.getInode(), notice.getName())))
+                .mapToLong(notice -> kernel.nanosLeft(awaitedBy(notice)))
                 .max()
                 .orElse(0));
     List<Long> unknown = new ArrayList<>();
     for (Notice notice : notices) {
+      // An invalidation makes the kernel discard a running GETATTR, which a seek may depend on.
+      if (notice.hasAccessed() && isOpen.test(notice.getInode())) {
+        continue;
+      }
       if (!invalidate(notice.getInode()) && !notice.hasAccessed()) {
         unknown.add(notice.getInode());
       }
@@ -143,6 +151,13 @@ public final class MountLeases {
       pause(waitNanos);
       unknown.forEach(this::invalidate);
     }
+  }
+
+  /** The kernel drops a cached ACL at a lookup, but not when it refreshes attributes. */
+  private static Item awaitedBy(Notice notice) {
+    return notice.getName().equals(PosixAcl.NAME_IN_NOTICES)
+        ? Item.of(notice.getInode())
+        : new Item(notice.getInode(), notice.getName());
   }
 
   /** Until all that the kernel has cached under leases has expired. */

@@ -105,7 +105,11 @@ final class CachedMount implements Mount {
         "lease watch",
         () -> {
           lifetime.await(session.leasesOffered());
-          repeat(BETWEEN_TERMS, () -> watch.runTerm(leaseBudget));
+          repeat(
+              BETWEEN_TERMS,
+              () ->
+                  watch.runTerm(
+                      leaseBudget, inode -> inodes.test(inode, file -> file.handles > 0)));
         });
     lifetime.spawn("renewal", () -> repeat(RENEWAL, this::renew));
     lifetime.spawn("access times", () -> repeat(TICK, accessTimes::send));

@@ -54,11 +54,8 @@ final class MountLeasesTest {
     long begin = nowNanos;
     leases.obey(
         List.of(
-            Notice.newBuilder()
-                .setSequence(9)
-                .setInode(inode)
-                .setName(copyFromUtf8(name))
-                .build()));
+            Notice.newBuilder().setSequence(9).setInode(inode).setName(copyFromUtf8(name)).build()),
+        _ -> false);
     return Duration.ofNanos(nowNanos - begin);
   }
 
@@ -79,18 +76,27 @@ final class MountLeasesTest {
   }
 
   @Test
-  void f37ARenameMovesTheLifetime() {
+  void f37ARenameMovesTheRestOfTheLifetime() {
     assertThat(lookUp(Duration.ZERO)).isTrue();
+    nowNanos += Duration.ofSeconds(1).toNanos();
 
     leases.call(
         LeaseRig.parse("rename { parent: 1 name: 'f' new_parent: 5 new_name: 'g' }"),
         request -> {
-          assertThat(request.getRenamedLifetimeMillis()).isEqualTo(1250);
+          assertThat(request.getRenamedLifetimeMillis()).isEqualTo(250);
           assertThat(lookUp(Duration.ZERO)).isFalse();
           return FileReply.getDefaultInstance();
         });
 
-    assertThat(agree(5, "g")).isEqualTo(SPAN);
+    assertThat(agree(5, "g")).hasMillis(250);
+  }
+
+  @Test
+  void aChangeOfAnAclWaitsUntilTheKernelMustLookTheFileUp() {
+    assertThat(lookUp(Duration.ZERO)).isTrue();
+
+    assertThat(agree(FILE, "")).isZero();
+    assertThat(agree(FILE, "/")).isEqualTo(SPAN);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.kurve.metaserver.lease;
 
 import io.kurve.core.failure.Errno;
+import io.kurve.fsprotocol.PosixAcl;
 import io.kurve.fsprotocol.v1.Attributes;
 import io.kurve.fsprotocol.v1.DirectoryEntry;
 import io.kurve.fsprotocol.v1.FileReply;
@@ -50,6 +51,14 @@ public final class TransactionLeases {
     Optional<LeaseTerm> own = terms.of(request).filter(_ -> reply.isPresent() && !repeated);
     long ownTerm = own.map(term -> term.id).orElse(0L);
     VisibleChanges changes = records.changes();
+    changes.inodes().stream()
+        .filter(this::changesAcl)
+        .forEach(inode ->
+            changes.add(
+                NameState.newBuilder()
+                    .setParent(inode.getInode())
+                    .setName(PosixAcl.NAME_IN_NOTICES)
+                    .build()));
     if (!changes.inodes().isEmpty() && !request.hasNoteAccesses()) {
       LeaseConflict.Change change = new LeaseConflict.Change(changes, ownTerm, inherited(records));
       if (terms.mustWait(change)) {
@@ -69,6 +78,12 @@ public final class TransactionLeases {
   /** Adds the leases, after the transaction has taken effect. */
   public FileReply complete(FileReply reply) {
     return withLeases.orElse(reply);
+  }
+
+  private boolean changesAcl(Attributes inode) {
+    return PosixAcl.isName(request.getSetXattr().getName())
+        || PosixAcl.isName(request.getRemoveXattr().getName())
+        || (request.getSetAttributes().hasMode() && inode.getAclVersion() != 0);
   }
 
   private List<Long> inherited(Records records) {

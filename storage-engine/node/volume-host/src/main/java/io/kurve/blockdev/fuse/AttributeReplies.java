@@ -56,7 +56,7 @@ record AttributeReplies(FileOperations files, KernelAttributes unleased, Directo
     return new WithAttributes(grants ->
         grants
             .attributes(file.getInode())
-            .map(leased -> FileReplies.attributes(leased, admitLeased(node, leased)))
+            .map(leased -> FileReplies.attributes(leased, isCacheable(node, leased)))
             .orElseGet(() -> FileReplies.attributes(file, admit(grants, ticket, node, file))));
   }
 
@@ -74,7 +74,9 @@ record AttributeReplies(FileOperations files, KernelAttributes unleased, Directo
         .name(place.parentNode(), place.name())
         .map(file -> {
           long node = nodes.found(place, file.getInode(), Posix.isDirectory(file), moves);
-          return FileReplies.leasedEntry(node, file, admitLeased(node, file));
+          // The kernel may ignore these attributes in favour of an overlapping reply's.
+          unleased.invalidate(node);
+          return FileReplies.leasedEntry(node, file, isCacheable(node, file));
         });
   }
 
@@ -84,12 +86,6 @@ record AttributeReplies(FileOperations files, KernelAttributes unleased, Directo
     }
     long node = nodes.found(place, file.getInode(), Posix.isDirectory(file), ticket.moves());
     return FileReplies.entry(node, file, admit(grants, ticket, node, file));
-  }
-
-  private boolean admitLeased(long node, Attributes file) {
-    // The kernel may ignore this reply's attributes in favour of an overlapping reply's.
-    unleased.invalidate(node);
-    return isCacheable(node, file);
   }
 
   private boolean admit(Grants grants, Ticket ticket, long node, Attributes file) {
