@@ -119,12 +119,17 @@ final class Directories {
       records.putSplit(Table.SYMLINKS.key(inode.id()), linkTarget);
     }
 
+    // Only format 2 counts names, for the earlier releases that can still serve it.
+    if (type == Inode.DIRECTORY && records.isUpgraded() && !records.allowsLeases()) {
+      inode.attributes().setNamesVersion(1);
+    }
     xattrs.store(inode, acls.xattrs());
     if (make.getUnnamed()) {
       inode.record().setLinkable(true);
       unlink(inode);
     } else {
       attach(parent, make.getName(), nextCookie(parent), inode);
+      raiseNamesVersion(parent);
       parent.modified(records.now());
     }
     records.save(inode);
@@ -154,6 +159,7 @@ final class Directories {
     }
 
     attach(parent, link.getName(), nextCookie(parent), inode);
+    raiseNamesVersion(parent);
     inode.addLinks(1);
     inode.changed(records.now());
     parent.modified(records.now());
@@ -192,7 +198,8 @@ final class Directories {
     if (taken.isPresent()) {
       Inode other = target(taken.get());
       if (other.id() == moved.id()) {
-
+        // The caller cannot tell this rename from one that adds a name, and counts both.
+        raiseNamesVersion(to);
         return saved();
       }
       Refusals.when(
@@ -226,12 +233,14 @@ final class Directories {
       leaveWhiteout(from, rename, source.getCookie());
     }
     attach(to, rename.getNewName(), cookie, moved);
+    raiseNamesVersion(to);
     moved.changed(records.now());
     from.modified(records.now());
     to.modified(records.now());
     return saved();
   }
 
+  /** The directory has had the name all along, so its version of names stays. */
   private void leaveWhiteout(Inode parent, Rename rename, long cookie) {
     Inode whiteout = newInode(parent, Inode.CHARACTER_DEVICE, 0, rename.getUid(), rename.getGid());
     new Xattrs(records, quota).store(whiteout, Map.of());
@@ -260,6 +269,13 @@ final class Directories {
     return id == ancestor.id();
   }
 
+  private static void raiseNamesVersion(Inode directory) {
+    long version = directory.attributes().getNamesVersion();
+    if (version != 0) {
+      directory.attributes().setNamesVersion(version + 1);
+    }
+  }
+
   private void noteName(Inode parent, ByteString name, long inode, long cookie) {
     records
         .changes()
@@ -284,8 +300,7 @@ final class Directories {
     records.put(Table.COOKIES.key(parent.id(), cookie), entry.setName(name).build());
     records.mark(Table.LINKS.key(inode.id(), parent.id(), cookie));
     noteName(parent, name, inode.id(), cookie);
-    // An earlier release would take an unchanged count for an unchanged directory.
-    parent.attributes().clearNamesVersion();
+
     if (inode.isDirectory()) {
       inode.record().setParent(parent.id());
       parent.addLinks(1);
