@@ -44,7 +44,7 @@ public final class MountState {
   /** By their first slices. */
   private final Map<Long, Batched> batches = new LinkedHashMap<>();
 
-  private int extentCount;
+  private final LoggedTail tail = new LoggedTail(); private int extentCount;
 
   public MountState(List<LogEntry> entries) {
     Arrays.setAll(slots, index -> SlotTaken.newBuilder().setIndex(index).build());
@@ -91,7 +91,7 @@ public final class MountState {
       case BATCHED -> batches.put(entry.getBatched().getMembers(0).getSlice(), entry.getBatched());
       case BATCH_ANSWERED -> answered(entry.getBatchAnswered());
       case TIMES_SET -> slice(entry.getTimesSet().getSlice()).setTimes(entry.getTimesSet());
-      case ENTRY_NOT_SET ->
+      case TAIL -> tail.apply(entry.getTail()); case ENTRY_NOT_SET ->
           throw new KurveException(
               ErrorCode.BAD_STORE,
               "the write log of mount " + started.getMountId() + " has an entry of an unknown kind",
@@ -190,7 +190,7 @@ public final class MountState {
     }
     batches.values().forEach(batch -> entries.add(LogEntry.newBuilder().setBatched(batch)));
     writes.values().forEach(write -> entries.add(LogEntry.newBuilder().setProgress(write)));
-    return entries.stream().map(LogEntry.Builder::build).toList();
+    if (tail.epoch() != 0) { entries.add(LogEntry.newBuilder().setTail(tail.snapshot())); } return entries.stream().map(LogEntry.Builder::build).toList();
   }
 
   public MountSettings settings() {
@@ -207,7 +207,9 @@ public final class MountState {
     return started.getSession();
   }
 
-  public long lastSlice() {
+  public LoggedTail tail() { return tail; }
+
+public long lastSlice() {
     return lastSlice;
   }
 

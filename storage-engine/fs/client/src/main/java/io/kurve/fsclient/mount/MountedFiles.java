@@ -1,5 +1,6 @@
 package io.kurve.fsclient.mount;
 
+import io.kurve.fsclient.FileOperations.Opened;
 import com.google.protobuf.ByteString;
 import io.kurve.core.failure.Errno;
 import io.kurve.core.telemetry.Span;
@@ -422,7 +423,9 @@ final class MountedFiles implements FileOperations {
     runOnFile("fsync", inode, file -> sync(file, handle));
   }
 
-  @Override
+  @Override public void syncNames() { run("fsync", mount.session()::sync); }
+
+@Override
   public void release(long handle) {
     handles
         .find(handle)
@@ -482,8 +485,13 @@ final class MountedFiles implements FileOperations {
     uploads.stopAwaitingRest(file);
     switch (mount.settings().mode()) {
       case THROUGH -> uploads.drain(file);
-      case BACK -> writes.syncLocally(file);
-    }
+      case BACK -> {
+// First, so that the synced log shows a salvage that the file itself is durable.
+mount.session().sync();
+writes.syncLocally(file);
+}
+}
+mount.session().sync();
     checkEarlierWrites(handle);
   }
 

@@ -43,7 +43,7 @@ public final class Session {
       List.of(Feature.INLINE_SLICES, Feature.ACLS, Feature.ANCESTORS);
 
   private final long id;
-  private final FileMetadata metadata;
+  private final TailExchange tail;
   private final Ledger ledger;
   private final Lifetime lifetime;
   private final MountLeases leases;
@@ -56,7 +56,7 @@ public final class Session {
 
   public Session(long id, FileMetadata metadata, Ledger ledger, Lifetime lifetime) {
     this.id = id;
-    this.metadata = metadata;
+    this.tail = new TailExchange(ledger, sent -> lifetime.await("metaserver", metadata.call(sent)));
     this.ledger = ledger;
     this.lifetime = lifetime;
     this.leases = new MountLeases(lifetime);
@@ -134,13 +134,13 @@ public final class Session {
    * The reply may have an errno: EIO if it needs damaged metadata. A call that has no reply fails
    * with EIO.
    */
-  public FileReply call(FileRequest.Builder request) {
+  public FileReply call(FileRequest.Builder request) { return call(request, true); }
+
+private FileReply call(FileRequest.Builder request, boolean acceptsEarlyReply) {
     lifetime.check();
     try {
       FileReply reply =
-          leases.call(
-              request.setSession(id).clearFeatures().addAllFeatures(DECLARED),
-              sent -> lifetime.await("metaserver", metadata.call(sent)));
+          leases.call(identified(request), sent -> tail.call(sent, acceptsEarlyReply));
       seenPosition.accumulateAndGet(reply.getPosition(), Math::max);
       features = reply.getFeaturesList();
       if (supports(Feature.LEASES)) {
@@ -162,7 +162,31 @@ public final class Session {
     }
   }
 
-  /** A change that the kernel has asked for. A resent request finds its slot again. */
+  private FileRequest.Builder identified(FileRequest.Builder request) {
+return request.setSession(id).clearFeatures().addAllFeatures(DECLARED);
+}
+
+/** Returns when all answered changes of names and attributes are durable (F43). */
+public void sync() {
+if (!tail.isEmpty()) { ErrnoException.check(call(barrier(), false)); }
+}
+
+/** As {@link #sync}, for a mount that has ended. Returns false if changes may have been lost. */
+public boolean syncUnlessFenced() {
+try {
+return tail.isEmpty() || tail.call(identified(barrier()).build(), false).getErrno() == 0;
+} catch (KurveException e) {
+if (e.code() == ErrorCode.FENCED || DAMAGE.contains(e.code())) { return false; }
+throw e;
+}
+}
+
+/** Any reply that is not early waits for all earlier transactions (F1). */
+private static FileRequest.Builder barrier() {
+return FileRequest.newBuilder().setGetUsage(Empty.getDefaultInstance());
+}
+
+/** A change that the kernel has asked for. A resent request finds its slot again. */
   public FileReply change(long request, FileRequest.Builder change) {
     SlotTaken slot;
     synchronized (ledger) {
@@ -235,10 +259,11 @@ public final class Session {
     }
   }
 
-  private FileReply send(SlotTaken slot, FileRequest.Builder change) {
+  /** Only the kernel's own changes gain from an early reply. */
+private FileReply send(SlotTaken slot, FileRequest.Builder change) {
     return call(
         change.setSlot(
-            Slot.newBuilder().setIndex(slot.getIndex()).setSequence(slot.getSequence())));
+            Slot.newBuilder().setIndex(slot.getIndex()).setSequence(slot.getSequence())), slot.getRequest() != 0);
   }
 
   private SlotTaken freeSlot() {

@@ -1,5 +1,7 @@
 package io.kurve.fsclient.cache;
 
+import io.kurve.fsprotocol.v1.TailUpdate;
+import io.kurve.fsprotocol.v1.TailTransaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -269,4 +271,10 @@ final class WriteLogTest {
   private byte[] head(String name) throws IOException {
     return Arrays.copyOf(Files.readAllBytes(folder.resolve(name)), USED_BYTES);
   }
+
+@Test void aTailHasAStableEncodingAndIsPartOfASnapshot() {
+LogEntry tail = entry().setTail(TailUpdate.newBuilder().setEpoch(1).setDurablePosition(2).addTransactions(TailTransaction.newBuilder().setPosition(3))).build();
+new GoldenFile(WriteLogTest.class, "write-log-tail-v1.hex").assertWrites(tail.toByteArray());
+assertThat(new MountState(List.of(tail)).snapshot()).contains(tail);
+}
 }

@@ -54,7 +54,7 @@ final class TestFileSystem implements AutoCloseable {
   final TestClock clock;
   final Namespace namespace;
 
-  final FileMetadata metaserver;
+  volatile FileMetadata metaserver;
   private final Path root;
   private final Map<String, String> notes = new HashMap<>(Map.of(MountSettings.ACLS, "true"));
   private final HaltingFaultHandler faults = new HaltingFaultHandler();

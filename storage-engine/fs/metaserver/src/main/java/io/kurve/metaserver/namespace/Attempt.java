@@ -223,8 +223,7 @@ final class Attempt {
           OPERATION_NOT_SET ->
           Kind.ADMINISTRATION;
       case RENEW,
-          WATCH,
-          CLOSE_SESSION,
+          WATCH, REPORT_TAIL, CLOSE_SESSION,
           LOOKUP,
           GET_ATTRIBUTES,
           OPEN,
@@ -269,7 +268,7 @@ final class Attempt {
         yield usage();
       }
       case WATCH -> Optional.of(admission.watch(session));
-      case CLOSE_SESSION -> {
+      case REPORT_TAIL -> Optional.of(FileReply.newBuilder()); case CLOSE_SESSION -> {
         new CloneChanges(records).closing(session);
         admission.close(session);
         yield Optional.of(FileReply.newBuilder());

@@ -1,5 +1,6 @@
 package io.kurve.metaserver.namespace;
 
+import java.util.function.UnaryOperator;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kurve.core.failure.Errno;
@@ -58,7 +59,12 @@ public final class Namespace implements FileMetadata, AutoCloseable {
     default void changed(long inode, long bytes, int inodes) {}
   }
 
-  private final KeyValueStore store;
+  /**
+ * @param withTail completes a reply
+ */
+private record Concluded(Attempt.Outcome outcome, UnaryOperator<FileReply> withTail) {}
+
+private final KeyValueStore store;
   private final EventLoop loop;
   private final InstantSource clock;
   private final RandomSource random;
@@ -69,7 +75,7 @@ public final class Namespace implements FileMetadata, AutoCloseable {
   private volatile long quotaBytes;
   private volatile boolean closed;
   private Listener listener = new Listener() {};
-  private boolean deletingOrphans;
+  private Optional<EarlyReplies> earlyReplies = Optional.empty(); private boolean deletingOrphans;
   private boolean orphansChanged;
   private Optional<Throwable> orphanFailure = Optional.empty();
 
@@ -119,7 +125,9 @@ public final class Namespace implements FileMetadata, AutoCloseable {
     return transact(records -> new CloneChanges(records).isUnchanged());
   }
 
-  public void listen(Listener listener) {
+  void replyEarly(EarlyReplies replies) { earlyReplies = Optional.of(replies); }
+
+public void listen(Listener listener) {
     this.listener = listener;
   }
 
@@ -173,19 +181,10 @@ public final class Namespace implements FileMetadata, AutoCloseable {
       FileRequest request, long since, Attempt.Space space, CompletableFuture<FileReply> answer) {
     TransactionLeases leases = new TransactionLeases(leaseTerms, request);
     var _ =
-        transact(
-                records -> {
-                  Attempt.Outcome outcome = run(records, request, space);
-                  leases.conclude(
-                      records,
-                      outcome instanceof Attempt.Answered(FileReply reply)
-                          ? Optional.of(reply)
-                          : Optional.empty());
-                  return outcome;
-                })
-            .whenComplete((outcome, failure) -> {
-              if (failure == null) {
-                proceed(request, since, outcome, leases, answer);
+        transact(records -> conclude(records, request, run(records, request, space), leases))
+.whenComplete((concluded, failure) -> {
+if (failure == null) {
+proceed(request, since, concluded.outcome(), concluded.withTail().compose(leases::complete), answer);
               } else if (Stages.cause(failure) instanceof LeaseConflict conflict) {
                 leaseTerms.recall(conflict, answer, () -> attempt(request, since, space, answer));
               } else if (hasCode(failure, ErrorCode.NO_SPACE)
@@ -197,9 +196,18 @@ public final class Namespace implements FileMetadata, AutoCloseable {
             });
   }
 
-  private Attempt.Outcome run(Records records, FileRequest request, Attempt.Space space) {
+  private Concluded conclude(Records records, FileRequest request, Attempt.Outcome outcome, TransactionLeases leases) {
+Optional<FileReply> reply = outcome instanceof Attempt.Answered answered ? Optional.of(answered.reply()) : Optional.empty();
+leases.conclude(records, reply);
+return new Concluded(outcome, earlyReplies.isPresent() && reply.isPresent() ? earlyReplies.get().conclude(records, request, reply.get()) : UnaryOperator.identity());
+}
+
+private Attempt.Outcome run(Records records, FileRequest request, Attempt.Space space) {
     Features features = new Features(records);
     features.admit(request);
+Admission admission = new Admission(records, liveness, this::orphansMayGo);
+Optional<FileReply> refusal = earlyReplies.flatMap(early -> early.refusal(admission, request));
+if (refusal.isPresent()) { return new Attempt.Answered(refusal.get()); }
     if (absences.update(records, request)) {
       return Attempt.Unanswered.PARTLY_DONE;
     }
@@ -208,8 +216,7 @@ public final class Namespace implements FileMetadata, AutoCloseable {
                 request,
                 space,
                 new Quota(records, quotaBytes),
-                new Admission(records, liveness, this::orphansMayGo),
-                mode,
+                admission, mode,
                 random,
                 listener)
             .run();
@@ -224,16 +231,15 @@ public final class Namespace implements FileMetadata, AutoCloseable {
       FileRequest request,
       long since,
       Attempt.Outcome outcome,
-      TransactionLeases leases,
-      CompletableFuture<FileReply> answer) {
+      Function<FileReply, FileReply> completed, CompletableFuture<FileReply> answer) {
     boolean waitedEnough = loop.nanoTime() - since >= LONGEST_WAIT_NANOS;
     Attempt.Space space = waitedEnough ? Attempt.Space.WAITED_ENOUGH : Attempt.Space.MAY_WAIT;
     Runnable again = () -> attempt(request, since, space, answer);
     switch (outcome) {
       case Attempt.Answered(FileReply reply) when request.hasWatch() && reply.getErrno() == 0 -> {
-        var _ = leaseTerms.watch(request, leases.complete(reply)).thenAccept(answer::complete);
+        var _ = leaseTerms.watch(request, completed.apply(reply)).thenAccept(answer::complete);
       }
-      case Attempt.Answered(FileReply reply) -> answer.complete(leases.complete(reply));
+      case Attempt.Answered(FileReply reply) -> answer.complete(completed.apply(reply));
       case Attempt.Unanswered.PARTLY_DONE -> loop.execute(again);
       case Attempt.Unanswered.AWAITS_DELETIONS -> loop.schedule(RETRY, again);
       case Attempt.Unanswered.AWAITS_COMPACTION -> {

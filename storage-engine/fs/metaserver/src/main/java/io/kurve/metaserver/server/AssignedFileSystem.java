@@ -1,5 +1,6 @@
 package io.kurve.metaserver.server;
 
+import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.MetaserverRegistry.Assignment;
@@ -44,7 +45,7 @@ final class AssignedFileSystem {
   private volatile CompletableFuture<Boolean> attemptOver = new CompletableFuture<>();
 
   private volatile Optional<OpenFileSystem> served = Optional.empty();
-  private volatile Report unserved = Report.notServing(Optional.empty());
+  private volatile Optional<FileMetadata> whileOpening = Optional.empty(); private volatile Report unserved = Report.notServing(Optional.empty());
 
   private AssignedFileSystem(Resources resources, Assignment assignment) {
     this.resources = resources;
@@ -69,7 +70,9 @@ final class AssignedFileSystem {
     return served.filter(_ -> record.state() != State.RETAINED);
   }
 
-  void update(Assignment assignment) {
+  Optional<FileMetadata> metadata() { return served().map(OpenFileSystem::metadata).or(() -> whileOpening); }
+
+void update(Assignment assignment) {
     SharedFileSystem latest = assignment.fileSystem();
     boolean purgeBegins = latest.state() == State.PURGING && record.state() != State.PURGING;
     record = latest;
@@ -145,7 +148,7 @@ final class AssignedFileSystem {
       attempt.awaitEnd();
       return;
     }
-    try (OpenFileSystem open = OpenFileSystem.open(resources, id, opening, attempt, admission)) {
+    try (OpenFileSystem open = open(opening, attempt)) {
       if (creating) {
         awaitNoticesReported(attempt);
         attempt.await(resources.mds().creationSucceeded(id));
@@ -171,7 +174,13 @@ final class AssignedFileSystem {
     }
   }
 
-  /** So that the creator sees them. A heartbeat has ended when the next one asks for a report. */
+  private OpenFileSystem open(SharedFileSystem opening, Attempt attempt) {
+try {
+return OpenFileSystem.open(resources, id, opening, attempt, admission, calls -> whileOpening = Optional.of(calls));
+} finally { whileOpening = Optional.empty(); }
+}
+
+/** So that the creator sees them. A heartbeat has ended when the next one asks for a report. */
   private void awaitNoticesReported(Attempt attempt) {
     if (!notices.known().isEmpty()) {
       var _ = attempt.await(nextReport.get().thenCompose(_ -> nextReport.get()));

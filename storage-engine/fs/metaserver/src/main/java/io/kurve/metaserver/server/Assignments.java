@@ -1,5 +1,6 @@
 package io.kurve.metaserver.server;
 
+import java.util.function.Function;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.MetaserverRegistry.Assignment;
@@ -97,17 +98,17 @@ final class Assignments implements MetaserverEndpoint.Served {
 
   @Override
   public FileMetadata metadata(long fileSystem) {
-    return served(fileSystem).metadata();
+    return served(fileSystem, AssignedFileSystem::metadata);
   }
 
   @Override
   public SliceStore slices(long fileSystem) {
-    return served(fileSystem).slices();
+    return served(fileSystem, AssignedFileSystem::served).slices();
   }
 
-  private OpenFileSystem served(long fileSystem) {
+  private <T> T served(long fileSystem, Function<AssignedFileSystem, Optional<T>> part) {
     return Optional.ofNullable(all.get(fileSystem))
-        .flatMap(AssignedFileSystem::served)
+        .flatMap(part)
         .orElseThrow(() ->
             new KurveException(
                 ErrorCode.NOT_LEADER,

@@ -1,5 +1,8 @@
 package io.kurve.metaserver.server;
 
+import java.util.function.Consumer;
+import java.util.Set;
+import io.kurve.metaserver.namespace.TailRecovery;
 import io.kurve.backup.RecoveryPoints;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
@@ -97,16 +100,19 @@ final class OpenFileSystem implements AutoCloseable {
     this.copied = opened;
   }
 
-  /** Formats a blank metadata volume only while a file system that is no clone is being created. */
+  /**
+ * Formats a blank metadata volume only while a file system that is no clone is being created.
+ *
+ * @param whileOpening gets what must receive the mounts' calls until this returns
+ */
   static OpenFileSystem open(
       Resources resources,
       AssignmentId id,
       SharedFileSystem record,
-      Attempt attempt,
-      MountAdmission admission) {
+      Attempt attempt, MountAdmission admission, Consumer<FileMetadata> whileOpening) {
     Deque<Runnable> closers = new ArrayDeque<>();
     try {
-      Parts parts = new Opening(resources, id, record, attempt, closers).parts();
+      Parts parts = new Opening(resources, id, record, attempt, closers).parts(whileOpening);
       return new OpenFileSystem(resources, parts, closers, record, admission);
     } catch (KurveException e) {
       closers.forEach(Runnable::run);
@@ -140,13 +146,18 @@ final class OpenFileSystem implements AutoCloseable {
       SharedFileSystem record,
       Attempt attempt,
       Deque<Runnable> closers) {
-    Parts parts() {
+    Parts parts(Consumer<FileMetadata> whileOpening) {
       EventLoop loop = resources.loop();
       BlockVolume metadata = volume(record.metadataVolume());
       Optional<BlockVolume> data = record.dataVolume().map(this::volume);
       TreeStore tree = tree(metadata);
       Namespace namespace = namespace(tree);
-      prepare(namespace);
+      if (record.earlyReplies()) {
+TailRecovery recovery = new TailRecovery(namespace, tree, loop, record.uuid());
+whileOpening.accept(recovery);
+recoverTails(recovery);
+}
+prepare(namespace);
       Optional<DataKey> volumeKey = metadata.dataKey();
       Optional<DataKey> sliceKey = sliceKey(namespace, volumeKey.isPresent());
       if (data.isPresent()) {
@@ -211,7 +222,15 @@ final class OpenFileSystem implements AutoCloseable {
           Optional.of(points));
     }
 
-    private boolean isCloning() {
+    private void recoverTails(TailRecovery recovery) {
+DataKey key = randomKey();
+Set<Long> missing = attempt.await(onLoop(resources.loop(), () -> recovery.run(key.bytes())));
+if (!missing.isEmpty()) {
+LOG.warn("file system {}: the sessions {} have not reported in time, so their last unsynced changes may be lost", record.name(), missing);
+}
+}
+
+private boolean isCloning() {
       return record.ancestry().cloned() && record.state() == SharedFileSystem.State.CREATING;
     }
 

@@ -1,5 +1,6 @@
 package io.kurve.metaserver.store;
 
+import io.kurve.metaserver.maintenance.CompactionQueue.Entry;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -16,7 +17,7 @@ public final class BufferedTransaction implements Transaction {
       new TreeMap<>(Arrays::compareUnsigned);
   private final List<Runnable> effects = new ArrayList<>();
   private int bytes;
-  private boolean neededByReaders;
+  private boolean neededByReaders; private boolean earlyAnswer;
   private ReserveUse reserveUse = ReserveUse.NONE;
 
   public BufferedTransaction(SortedView base, long position) {
@@ -98,6 +99,10 @@ public final class BufferedTransaction implements Transaction {
   public boolean isNeededByReaders() {
     return neededByReaders;
   }
+
+@Override public void allowEarlyAnswer() { earlyAnswer = true; }
+
+public boolean allowsEarlyAnswer() { return earlyAnswer; }
 
   @Override
   public void whenApplied(Runnable effect) {

@@ -26,6 +26,9 @@ public interface Transaction {
   /** Lets this transaction write while damage keeps the store read-only. */
   void markNeededByReaders();
 
+/** Lets a {@link JournaledStore} answer before this transaction and earlier ones are durable. */
+void allowEarlyAnswer();
+
   /** Runs once, when this transaction has taken effect and before any other operation runs. */
   void whenApplied(Runnable effect);
 

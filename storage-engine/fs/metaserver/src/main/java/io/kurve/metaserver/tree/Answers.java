@@ -8,7 +8,7 @@ import java.util.Deque;
 
 /**
  * Holds each answer back until all that its operation could see is durable (F1), and until no
- * successor can be serving (F4).
+ * successor can be serving (F4). An early answer waits only for the latter.
  *
  * <p>I/O that succeeds proves that the volume was not fenced when the I/O began. That proof is a
  * lease of one second, and a successor waits twice as long. Journal writes renew the lease. Without
@@ -23,7 +23,7 @@ final class Answers {
   private final LoopVolume volume;
   private final Lifetime lifetime;
   private final Deque<Held> held = new ArrayDeque<>();
-  private long durablePosition = -1;
+  private final Deque<Runnable> early = new ArrayDeque<>(); private long durablePosition = -1;
   private long provenNanos;
   private boolean probing;
 
@@ -34,7 +34,7 @@ final class Answers {
     this.volume = volume;
     this.lifetime = lifetime;
     this.provenNanos = loop.nanoTime() - LEASE.toNanos();
-    lifetime.atEnd(held::clear);
+    lifetime.atEnd(held::clear); lifetime.atEnd(early::clear);
   }
 
   /** Answers are given in the order in which they are added. */
@@ -43,7 +43,9 @@ final class Answers {
     release();
   }
 
-  void durable(long position, long writeBegunNanos) {
+  void addEarly(Runnable answer) { early.add(answer); release(); }
+
+void durable(long position, long writeBegunNanos) {
     durablePosition = position;
     proven(writeBegunNanos);
   }
@@ -56,7 +58,7 @@ final class Answers {
   }
 
   private void release() {
-    while (!held.isEmpty() && held.getFirst().position() <= durablePosition) {
+    while (!early.isEmpty() || hasDurableAnswer()) {
       // The clock is read for each answer, since the process may be paused between two.
       long ageNanos = loop.nanoTime() - provenNanos;
       if (ageNanos >= LEASE.toNanos() / 2) {
@@ -65,9 +67,9 @@ final class Answers {
       if (ageNanos >= LEASE.toNanos()) {
         return;
       }
-      held.remove().answer().run();
-    }
-  }
+      Runnable next = early.isEmpty() ? held.remove().answer() : early.remove(); next.run(); } }
+
+private boolean hasDurableAnswer() { return !held.isEmpty() && held.getFirst().position() <= durablePosition; }
 
   private void probe() {
     if (!probing) {

@@ -1,5 +1,7 @@
 package io.kurve.metaserver.tree;
 
+import java.util.ArrayList;
+import java.time.Duration;
 import io.kurve.core.time.EventLoop;
 import io.kurve.metaserver.volume.LoopVolume;
 import java.io.ByteArrayOutputStream;
@@ -20,7 +22,7 @@ import java.util.concurrent.CompletionStage;
  * </pre>
  */
 final class Journal {
-  private static final int FRAME_BYTES = 1 << 20;
+  private static final int FRAME_BYTES = 1 << 20; private static final Duration MAX_GATHER_TIME = Duration.ofMillis(10);
 
   private final EventLoop loop;
   private final LoopVolume volume;
@@ -33,6 +35,13 @@ final class Journal {
   private JournalMark sealed;
   private long position;
   private boolean busy;
+private long flushedPosition;
+private boolean flushIsScheduled;
+
+/** The transactions that are not durable, oldest first. */
+private final List<byte[]> tail = new ArrayList<>();
+
+private long tailBytes;
 
   private record Queued(Frame frame, CompletableFuture<Void> written) {}
 
@@ -70,14 +79,33 @@ final class Journal {
     return sealed.block() - start + (gathering.size() == 0 ? 0 : Frame.blocksFor(gathering.size()));
   }
 
-  void append(byte[] transaction) {
-    gathering.writeBytes(transaction);
-    position++;
-    if (gathering.size() >= FRAME_BYTES) {
-      sealGathered();
-    }
-    wake();
-  }
+  long durablePosition() { return position - tail.size(); }
+
+byte[] tailAt(long at) { return tail.get(Math.toIntExact(at - durablePosition() - 1)); }
+
+long tailBytes() { return tailBytes; }
+
+/** A flush must follow. */
+void append(byte[] transaction) {
+gathering.writeBytes(transaction);
+tail.add(transaction);
+tailBytes += transaction.length;
+position++;
+if (gathering.size() >= FRAME_BYTES) { sealGathered(); }
+}
+
+/** Writes all transactions so far without delay. */
+void flush() {
+if (!tail.isEmpty()) { flushedPosition = position; wake(); }
+}
+
+/** Nobody waits, so later transactions may share the frame. */
+void flushSoon() {
+if (!flushIsScheduled && !tail.isEmpty()) {
+flushIsScheduled = true;
+var _ = loop.schedule(MAX_GATHER_TIME, () -> { flushIsScheduled = false; flush(); });
+}
+}
 
   CompletionStage<Void> append(Frame.Kind kind) {
     sealGathered();
@@ -125,7 +153,7 @@ final class Journal {
   }
 
   private void writeNext() {
-    if (queue.isEmpty()) {
+    if (queue.isEmpty() && flushedPosition > sealed.position()) {
       sealGathered();
     }
     Queued next = queue.peek();
@@ -138,7 +166,7 @@ final class Journal {
     lifetime.after(
         write(next.frame()),
         () -> {
-          queue.remove();
+          queue.remove(); dropTailUpTo(next.frame().header().position());
           busy = false;
           wake();
           answers.durable(next.frame().header().position(), begunNanos);
@@ -146,7 +174,13 @@ final class Journal {
         });
   }
 
-  private CompletionStage<Void> write(Frame frame) {
+  private void dropTailUpTo(long durable) {
+List<byte[]> written = tail.subList(0, Math.toIntExact(durable - durablePosition()));
+tailBytes -= written.stream().mapToLong(transaction -> transaction.length).sum();
+written.clear();
+}
+
+private CompletionStage<Void> write(Frame frame) {
     byte[] blocks = frame.encode();
     long offset = layout.blockOffset(frame.header().firstBlock());
     int beforeWrap = (int) Math.min(blocks.length, layout.pageOffset(0) - offset);

@@ -1,5 +1,6 @@
 package io.kurve.metaserver.tree;
 
+import io.kurve.metaserver.store.JournaledStore;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * Operations that wait are overtaken by others. Except for the static methods, all calls and
  * completions are on the loop. The caller owns the volume, and closes it after the store has ended.
  */
-public final class TreeStore implements KeyValueStore {
+public final class TreeStore implements JournaledStore {
   public static final int MAX_RECORD_BYTES = 4000;
 
   static final int MAX_OPERATIONS = 8192;
@@ -231,7 +232,7 @@ public final class TreeStore implements KeyValueStore {
       closing = true;
       var unused = lifetime.ended().thenAccept(closed::completeExceptionally);
       // In a later task, since an operation or its effect may be the caller.
-      loop.execute(() -> lifetime.run(() -> answers.add(journal.position(), this::closeJournal)));
+      loop.execute(() -> lifetime.run(() -> whenDurable(this::closeJournal)));
     }
     return closed.minimalCompletionStage();
   }
@@ -265,7 +266,22 @@ public final class TreeStore implements KeyValueStore {
     return call.answer;
   }
 
-  private void retryWaitingForSpace() {
+  @Override public long durablePosition() { return journal.durablePosition(); }
+
+@Override public byte[] tailAt(long position) { return journal.tailAt(position); }
+
+@Override public void redo(byte[] encoded, Transaction into) {
+Memtable decoded = new Memtable();
+decoded.replay(encoded);
+decoded.writes().forEach((key, value) -> value.ifPresentOrElse(bytes -> into.put(key, bytes), () -> into.delete(key)));
+}
+
+private void whenDurable(Runnable answer) {
+journal.flush();
+answers.add(journal.position(), answer);
+}
+
+private void retryWaitingForSpace() {
     for (int count = waitingForSpace.size(); count > 0 && !waitingForSpace.isEmpty(); count--) {
       waitingForSpace.remove().attempt();
     }
@@ -361,7 +377,13 @@ public final class TreeStore implements KeyValueStore {
         contents.apply(transaction.writes(), encoded);
       }
       transaction.runEffects();
-      answerWith(() -> answer.complete(result));
+      Runnable success = answering(() -> answer.complete(result));
+if (transaction.allowsEarlyAnswer() && journal.tailBytes() <= MAX_TAIL_BYTES) {
+journal.flushSoon();
+answers.addEarly(success);
+} else {
+whenDurable(success);
+}
     }
 
     /** If this returns false, the operation waits or has failed. */
@@ -390,16 +412,10 @@ public final class TreeStore implements KeyValueStore {
 
     /** A failure tells what the operation saw, so it waits like any other answer. */
     private void fail(Throwable failure) {
-      answerWith(() -> answer.completeExceptionally(failure));
+      whenDurable(answering(() -> answer.completeExceptionally(failure)));
     }
 
-    private void answerWith(Runnable completion) {
-      answers.add(
-          journal.position(),
-          () -> {
-            unanswered.remove(this);
-            completion.run();
-          });
+    private Runnable answering(Runnable completion) { return () -> { unanswered.remove(this); completion.run(); };
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.kurve.metaserver.records;
 
+import io.kurve.metaserver.records.v1.EpochRecord;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -135,7 +136,13 @@ final class RecordsGoldenTest {
         .assertWrites(SessionRecord.newBuilder().setUsesLeases(true).build().toByteArray());
   }
 
-  private void load(GoldenFile file) {
+  @Test void theRecordsOfAnEpochAreStable() {
+EpochRecord epoch = EpochRecord.newBuilder().setEpoch(1).setKey(ByteString.copyFromUtf8("k")).setUuid("u").build();
+SessionRecord session = SessionRecord.newBuilder().setTailEpoch(2).setTailCut(3).build();
+new GoldenFile(RecordsGoldenTest.class, "epoch-records-v3.hex").assertWrites(Table.EPOCH.key().content().concat(epoch.toByteString()).concat(session.toByteString()).toByteArray());
+}
+
+private void load(GoldenFile file) {
     await(
         store.run(transaction -> {
           for (ByteBuffer image = ByteBuffer.wrap(file.read()); image.hasRemaining(); ) {

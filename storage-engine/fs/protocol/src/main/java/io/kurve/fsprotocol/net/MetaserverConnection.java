@@ -1,5 +1,6 @@
 package io.kurve.fsprotocol.net;
 
+import io.kurve.fsprotocol.FileLimits;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
@@ -79,9 +80,16 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
     return send(
             metadata,
             MetaserverRequest.newBuilder().setFile(request),
-            request.hasCheck() ? CHECK_TIME : ATTEMPT_TIME)
-        .thenApply(MetaserverReply::getFile);
-  }
+            attemptTime(request)).thenApply(MetaserverReply::getFile); }
+
+private static Duration attemptTime(FileRequest request) {
+return switch (request.getOperationCase()) {
+case CHECK, CHECK_DATA -> CHECK_TIME;
+// A later answer renews nothing. The mount also finds a successor that waits 5 s for its tail.
+case WATCH -> FileLimits.LEASE_TIME;
+default -> ATTEMPT_TIME;
+};
+}
 
   @Override
   public CompletionStage<Void> put(SliceId slice, ByteBuffer content) {

@@ -93,7 +93,7 @@ final class FileCalls {
   /** Whether {@link #answer} is known not to wait, so that the request needs no thread. */
   static boolean isImmediate(KernelRequest request) {
     return switch (request.opcode()) {
-      case FuseWire.OPENDIR, FuseWire.RELEASEDIR, FuseWire.FSYNCDIR -> true;
+      case FuseWire.OPENDIR, FuseWire.RELEASEDIR -> true;
       default -> false;
     };
   }
@@ -166,8 +166,7 @@ final class FileCalls {
       case FuseWire.OPENDIR -> FileAnswer.of(FileReplies.openedDirectory(number));
       case FuseWire.RELEASEDIR -> done(() -> listings.release(request.u64(0)));
       case FuseWire.READDIRPLUS -> readDirectory(request);
-      // A change of names is durable when it is answered.
-      case FuseWire.FSYNCDIR, FuseWire.DESTROY -> FileAnswer.of(FileReplies.empty());
+      case FuseWire.FSYNCDIR -> done(files::syncNames); case FuseWire.DESTROY -> FileAnswer.of(FileReplies.empty());
       case FuseWire.STATFS -> FileAnswer.of(FileReplies.statistics(files.usage()));
       case FuseWire.GETXATTR -> FileAnswer.of(xattrs.get(request));
       case FuseWire.LISTXATTR ->
