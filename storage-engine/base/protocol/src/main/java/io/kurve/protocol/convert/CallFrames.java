@@ -10,9 +10,7 @@ import java.util.List;
 public final class CallFrames {
   private CallFrames() {}
 
-  public static byte[] header(ByteBuffer message) {
-    return header(List.of(message));
-  }
+  
 
   public static byte[] header(List<ByteBuffer> parts) {
     return CallHeader.newBuilder().setPayloadCrc32C(Payloads.crc(parts)).build().toByteArray();

@@ -1,5 +1,6 @@
 package io.kurve.protocol.data;
 
+import java.util.List;
 import io.kurve.protocol.handshake.Peer;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;
@@ -11,6 +12,7 @@ public interface CallHandler {
    * Runs on a network thread and must not block. A failed stage closes the connection.
    *
    * @param request a heap buffer that belongs to the handler
+   * @return the parts of the reply, which are not copied to join them
    */
-  CompletionStage<ByteBuffer> handle(Peer caller, ByteBuffer request);
+  CompletionStage<List<ByteBuffer>> handle(Peer caller, ByteBuffer request);
 }

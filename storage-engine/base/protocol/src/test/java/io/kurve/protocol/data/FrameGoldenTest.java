@@ -105,7 +105,7 @@ class FrameGoldenTest {
       case WELCOME -> Welcome.parseFrom(header).toByteArray();
       case REFUSED -> Refused.parseFrom(header).toByteArray();
       case PING, PONG -> header;
-      case CALL_REQUEST, CALL_REPLY -> CallFrames.header(CallFrames.message(frame));
+      case CALL_REQUEST, CALL_REPLY -> CallFrames.header(List.of(CallFrames.message(frame)));
       case DATA_REQUEST -> {
         byte[] byCore = DataMessages.header(DataMessages.request(header, frame.payload()));
         assertThat(byCore).isEqualTo(DataRequestHeader.parseFrom(header).toByteArray());
@@ -206,7 +206,7 @@ class FrameGoldenTest {
 
   private static void addCalls(Map<String, Frame> frames) {
     ByteBuffer message = ByteBuffer.wrap(new byte[] {1, 2, 3});
-    byte[] header = CallFrames.header(message);
+    byte[] header = CallFrames.header(List.of(message));
     frames.put("call-request", new Frame(FrameType.CALL_REQUEST, 9, header, message));
     frames.put("call-reply", new Frame(FrameType.CALL_REPLY, 9, header, message));
   }

@@ -244,7 +244,7 @@ final class TlsFramesTest {
           DataServer.forCalls(
               DataServerConfig.on(DataPlane.ANY_PORT),
               Identity.of(DataPlane.CLUSTER, required(role), Role.CLIENT),
-              (_, request) -> CompletableFuture.completedFuture(request),
+              (_, request) -> CompletableFuture.completedFuture(List.of(request)),
               plane.metrics)) {
         CompletableFuture<ByteBuffer> reply =
             client(required(CertificateRole.NODE))

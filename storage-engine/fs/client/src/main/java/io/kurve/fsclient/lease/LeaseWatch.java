@@ -1,5 +1,6 @@
 package io.kurve.fsclient.lease;
 
+import java.time.Duration;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
 import io.kurve.fsprotocol.LeaseBudget;
@@ -68,7 +69,10 @@ public final class LeaseWatch {
         leases.obey(notices, isOpen);
         agreed = notices.isEmpty() ? agreed : notices.getLast().getSequence();
       }
-    } catch (IOException | ErrnoException e) {
+    } catch (IOException e) {
+LOG.warn("A mount works without leases for a minute, because {} cannot be written: {}", marker, e.toString());
+lifetime.pause(Duration.ofMinutes(1));
+} catch (ErrnoException e) {
       LOG.debug("The mount in {} works without leases until its next term", marker.getParent(), e);
     } finally {
       cache.end(cache.term());

@@ -153,7 +153,7 @@ public final class MountLeases {
     }
   }
 
-  /** The kernel drops a cached ACL at a lookup, but not when it refreshes attributes. */
+  /** Before the change applies, the kernel may fetch the old ACL again, and keep it for the lifetime. */
   private static Item awaitedBy(Notice notice) {
     return notice.getName().equals(PosixAcl.NAME_IN_NOTICES)
         ? Item.of(notice.getInode())

@@ -1,6 +1,5 @@
 package io.kurve.fsclient.mount;
 
-import io.kurve.fsclient.FileOperations.Opened;
 import com.google.protobuf.ByteString;
 import io.kurve.core.failure.Errno;
 import io.kurve.core.telemetry.Span;
@@ -485,11 +484,7 @@ final class MountedFiles implements FileOperations {
     uploads.stopAwaitingRest(file);
     switch (mount.settings().mode()) {
       case THROUGH -> uploads.drain(file);
-      case BACK -> {
-// First, so that the synced log shows a salvage that the file itself is durable.
-mount.session().sync();
-writes.syncLocally(file);
-}
+      case BACK -> writes.syncLocally(file);
 }
 mount.session().sync();
     checkEarlierWrites(handle);

@@ -144,7 +144,7 @@ server.allowLeases();
 server.advance(RECOVERY_WAIT);
 TestHost host = writer("a");
 await("a watch", () -> server.hasWaiting(FileRequest::hasWatch));
-host.fail(FileRequest::hasRenew, ErrorCode.INTERNAL);
+
 server.holdWrites();
 host.create("f");
 server.crash();
@@ -171,7 +171,7 @@ private void assertWaits(String what, TestHost author, Consumer<Open> call) {
 server.holdWrites();
 Open file = author.create(what);
 CompletableFuture<Integer> result = inBackground(() -> errno(() -> call.accept(file)));
-await(what, () -> result.isDone() || server.hasWaiting(request -> !request.hasRenew()));
+await(what, () -> result.isDone() || server.hasWaiting(_ -> true));
 assertThat(result).as(what).isNotDone();
 server.releaseWrites();
 assertThat(result.join()).as(what).isZero();

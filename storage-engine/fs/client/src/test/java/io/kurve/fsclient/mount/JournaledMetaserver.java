@@ -115,6 +115,10 @@ loop.runUntilIdle();
 @Override
 public synchronized CompletionStage<FileReply> call(FileRequest request) {
 CompletableFuture<FileReply> answer = new CompletableFuture<>();
+if (request.hasRenew()) {
+// Renewals come in real time, and would write frames that the test has not asked for.
+return answer;
+}
 unanswered.put(answer, request);
 send(request, answer);
 loop.runUntilIdle();

@@ -1,5 +1,7 @@
 package io.kurve.metaserver.namespace;
 
+import io.kurve.fsprotocol.v1.Empty;
+import java.util.Optional;
 import java.util.List;
 import java.util.HashSet;
 import io.kurve.core.time.EventLoop;
@@ -44,7 +46,7 @@ private final EventLoop loop;
 private final String uuid;
 private final Set<Long> awaited = new HashSet<>();
 private final CompletableFuture<Boolean> waitEnded = new CompletableFuture<>();
-private EpochRecord previous = EpochRecord.getDefaultInstance();
+private Optional<FileReply> listing = Optional.empty(); private EpochRecord previous = EpochRecord.getDefaultInstance();
 private CompletionStage<Boolean> appended = CompletableFuture.completedStage(true);
 
 public TailRecovery(Namespace namespace, JournaledStore store, EventLoop loop, UUID fileSystem) {
@@ -61,7 +63,9 @@ this.uuid = fileSystem.toString();
  * @return the sessions that have not reported in time
  */
 public CompletionStage<Set<Long>> run(byte[] key) {
-return namespace.transact(this::findHolders)
+return namespace.call(FileRequest.newBuilder().setListSessions(Empty.getDefaultInstance()).build())
+.thenAccept(reply -> listing = Optional.of(reply))
+.thenCompose(_ -> namespace.transact(this::findHolders))
 .thenCompose(this::awaitReports)
 .thenCompose(_ -> appended)
 .thenCompose(_ -> namespace.transact(records -> cut(records, key)))
@@ -88,12 +92,14 @@ return waitEnded;
 
 @Override
 public CompletionStage<FileReply> call(FileRequest request) {
-// The endpoint lists the publications before it admits a node's call.
-if (request.hasListSessions() && request.getSession() == 0) { return namespace.call(request); }
+// A host needs the keys to read the tail of a mount that has ended. This call writes nothing.
+if (request.hasGetKeys() && request.getSession() == 0) { return namespace.call(request); }
 return CompletableFuture.supplyAsync(() -> receive(request), loop);
 }
 
 private FileReply receive(FileRequest request) {
+// The endpoint lists the publications before it admits a node's report, which must not wait for the disks.
+if (request.hasListSessions() && listing.isPresent()) { return listing.get(); }
 long epoch = previous.getEpoch() + 1;
 if (!waitEnded.isDone() && request.hasHeldTail() && awaited.contains(request.getSession())) {
 if (request.getReportTail().getToEpoch() != epoch) { return EarlyReplies.askForTail(epoch); }

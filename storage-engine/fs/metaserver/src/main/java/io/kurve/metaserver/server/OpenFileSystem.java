@@ -154,7 +154,7 @@ final class OpenFileSystem implements AutoCloseable {
       Namespace namespace = namespace(tree);
       if (record.earlyReplies()) {
 TailRecovery recovery = new TailRecovery(namespace, tree, loop, record.uuid());
-whileOpening.accept(recovery);
+whileOpening.accept(metadata.dataKey().map(key -> MountKeys.serve(recovery, key)).orElse(recovery));
 recoverTails(recovery);
 }
 prepare(namespace);

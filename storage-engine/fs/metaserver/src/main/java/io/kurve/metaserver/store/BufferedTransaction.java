@@ -1,6 +1,5 @@
 package io.kurve.metaserver.store;
 
-import io.kurve.metaserver.maintenance.CompactionQueue.Entry;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

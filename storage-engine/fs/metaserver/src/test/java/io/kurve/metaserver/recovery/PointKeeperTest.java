@@ -1,5 +1,6 @@
 package io.kurve.metaserver.recovery;
 
+import io.kurve.fsprotocol.v1.Watch;
 import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -141,7 +142,7 @@ final class PointKeeperTest {
     assertThat(made).isEqualTo(1);
 
     var _ = finish(call(FileRequest.newBuilder().setGetUsage(Empty.getDefaultInstance())));
-    heartbeatAfter(180, 2);
+    var _ = finish(call(FileRequest.newBuilder().setWatch(Watch.getDefaultInstance()))); heartbeatAfter(180, 2);
     assertThat(made).isEqualTo(1);
     assertThat(keeper.overdue()).isEmpty();
 

@@ -85,8 +85,8 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
 private static Duration attemptTime(FileRequest request) {
 return switch (request.getOperationCase()) {
 case CHECK, CHECK_DATA -> CHECK_TIME;
-// A later answer renews nothing. The mount also finds a successor that waits 5 s for its tail.
-case WATCH -> FileLimits.LEASE_TIME;
+// So that the mount finds a successor, which waits only 5 s for its tail.
+case WATCH, REPORT_TAIL -> FileLimits.LEASE_TIME;
 default -> ATTEMPT_TIME;
 };
 }
@@ -94,7 +94,7 @@ default -> ATTEMPT_TIME;
   @Override
   public CompletionStage<Void> put(SliceId slice, ByteBuffer content) {
     ByteString request =
-        PutSlices.encode(fileSystem, slice, UnsafeByteOperations.unsafeWrap(content.duplicate()));
+        SliceMessages.encode(fileSystem, slice, UnsafeByteOperations.unsafeWrap(content.duplicate()));
     return send(slices, request, ATTEMPT_TIME).thenAccept(_ -> {});
   }
 

@@ -1,5 +1,6 @@
 package io.kurve.fsprotocol.net;
 
+import java.util.List;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -61,12 +62,12 @@ public final class MetaserverEndpoint implements CallHandler {
   }
 
   @Override
-  public CompletionStage<ByteBuffer> handle(Peer caller, ByteBuffer message) {
+  public CompletionStage<List<ByteBuffer>> handle(Peer caller, ByteBuffer message) {
     return CompletableFuture.completedStage(message)
         .thenApply(MetaserverEndpoint::parse)
         .thenCompose(request -> dispatch(caller, request))
         .exceptionally(MetaserverEndpoint::failed)
-        .thenApply(reply -> ByteBuffer.wrap(reply.toByteArray()));
+        .thenApply(reply -> SliceMessages.encode(reply).asReadOnlyByteBufferList());
   }
 
   private CompletionStage<MetaserverReply> dispatch(Peer caller, MetaserverRequest request) {

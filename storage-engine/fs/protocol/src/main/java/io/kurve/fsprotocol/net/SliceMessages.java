@@ -8,11 +8,11 @@ import io.kurve.fsprotocol.v1.SliceId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Encodes the request that stores a slice, without copying the slice's bytes as protobuf would. */
-final class PutSlices {
+/** Encodes the messages that carry a slice, without copying the slice's bytes as protobuf would. */
+final class SliceMessages {
   private static final int LENGTH_DELIMITED = 2;
 
-  private PutSlices() {}
+  private SliceMessages() {}
 
   static ByteString encode(long fileSystem, SliceId slice, ByteString content) {
     ByteString put =
@@ -26,7 +26,11 @@ final class PutSlices {
         put);
   }
 
-  private static ByteString withField(ByteString message, int field, ByteString value) {
+  static ByteString encode(MetaserverReply reply) {
+return reply.hasContent() ? withField(ByteString.EMPTY, MetaserverReply.CONTENT_FIELD_NUMBER, reply.getContent()) : reply.toByteString();
+}
+
+private static ByteString withField(ByteString message, int field, ByteString value) {
     byte[] prefix =
         new byte
             [CodedOutputStream.computeTagSize(field)

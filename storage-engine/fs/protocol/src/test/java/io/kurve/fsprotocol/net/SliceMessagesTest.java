@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class PutSlicesTest {
+final class SliceMessagesTest {
   private static final SliceId SLICE = SliceId.newBuilder().setId(4097).setToken(-1).build();
 
   @ParameterizedTest
@@ -25,13 +25,15 @@ final class PutSlicesTest {
             .setPutSlice(PutSlice.newBuilder().setSlice(SLICE).setContent(content))
             .build();
 
-    assertThat(PutSlices.encode(3, SLICE, content).equals(request.toByteString())).isTrue();
+    assertThat(SliceMessages.encode(3, SLICE, content).equals(request.toByteString())).isTrue();
+MetaserverReply reply = MetaserverReply.newBuilder().setContent(content).build();
+assertThat(SliceMessages.encode(reply).equals(reply.toByteString())).isTrue();
   }
 
   @Test
   void theContentIsNotCopied() {
     byte[] content = new byte[FileLimits.BLOCK_BYTES];
-    ByteString encoded = PutSlices.encode(3, SLICE, UnsafeByteOperations.unsafeWrap(content));
+    ByteString encoded = SliceMessages.encode(3, SLICE, UnsafeByteOperations.unsafeWrap(content));
     content[0] = 7;
 
     assertThat(encoded.asReadOnlyByteBufferList().getLast().slice().get(0)).isEqualTo((byte) 7);
