@@ -1,5 +1,6 @@
 package io.kurve.protocol.control;
 
+import java.util.List;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -74,7 +75,7 @@ final class StalledHandshakesTest extends RolesFixture {
                 tls
                     ? certified(CertificateRole.METASERVER, TlsMode.REQUIRED)
                     : identity(Role.CLIENT),
-                (_, request) -> CompletableFuture.completedStage(request),
+                (_, request) -> CompletableFuture.completedStage(List.of(request)),
                 metrics));
     stallSockets(server.address(), tls ? TLS_RECORD : US_ASCII.encode("KRVF"));
     DataClient client = opened(new DataClient(DataClientConfig.defaults(), node(tls), metrics));
