@@ -195,7 +195,7 @@ storageClasses:
   xfs: {}
   # For kurve-block: the same keys as in ext4.
   block: {}
-  # For kurve-shared: pool, objectStore, cacheMode and mountOptions. See docs/use/shared-file-systems.md.
+  # For kurve-shared: pool, objectStore, cacheMode, earlyReplies (true or false) and mountOptions. See docs/use/shared-file-systems.md.
   shared: {}
 
 # Support for VolumeSnapshots.

@@ -46,6 +46,9 @@
 {{- if eq $kind "shared" }}
 {{- /* Always set: the driver gets no fstype with a claim in Block mode, and refuses it by this parameter. */}}
 {{- $_ := set $parameters "cacheMode" ($own.cacheMode | default "through") }}
+{{- if $own.earlyReplies }}
+{{- $_ := set $parameters "earlyReplies" "true" }}
+{{- end }}
 {{- with $own.objectStore }}
 {{- $_ := set $parameters "objectStore" . }}
 {{- end }}

@@ -127,19 +127,25 @@ final class EtcdContainerTest {
     }
   }
 
-  @Test void aLogOfEtcd34IsOpenedBy36OnlyAfterASnapshot() throws Exception {
-Files.writeString(Files.createDirectory(volume.resolve("e-0")).resolve("0.wal"), "QGET");
-Files.writeString(volume.resolve("e-0/id"), "a1");
-etcdVersion = "3.6";
-assertThat(startOn("xfs").output()).as("while 3.5 does not answer").containsSubsequence("started 3.5", "--snapshot-count 1").doesNotContain("started 3.6");
-assertThat(volume.resolve("e-0/version")).doesNotExist();
+  @Test
+  void aLogOfEtcd34IsOpenedBy36OnlyAfterASnapshot() throws Exception {
+    Files.writeString(Files.createDirectory(volume.resolve("e-0")).resolve("0.wal"), "QGET");
+    Files.writeString(volume.resolve("e-0/id"), "a1");
+    etcdVersion = "3.6";
+    assertThat(startOn("xfs").output())
+        .as("while 3.5 does not answer")
+        .containsSubsequence("started 3.5", "--snapshot-count 1")
+        .doesNotContain("started 3.6");
+    assertThat(volume.resolve("e-0/version")).doesNotExist();
 
-etcdctl = "echo \"$*\" | grep 'endpoint status'";
-assertThat(startOn("xfs").output()).contains("started 3.6");
-assertThat(startOn("xfs").output()).startsWith("started 3.6").doesNotContain("--snapshot-count");
-}
+    etcdctl = "echo \"$*\" | grep 'endpoint status'";
+    assertThat(startOn("xfs").output()).contains("started 3.6");
+    assertThat(startOn("xfs").output())
+        .startsWith("started 3.6")
+        .doesNotContain("--snapshot-count");
+  }
 
-@ParameterizedTest
+  @ParameterizedTest
   @ValueSource(strings = {"etcd", "etcd-3.5"})
   void theTestsBuildTheVersionThatTheImageShips(String module) throws IOException {
     String version =

@@ -131,6 +131,19 @@ class ChartApiTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"true, true", "false, absent"})
+  void theSharedClassMentionsEarlyRepliesOnlyIfTheyAreOn(String value, String rendered)
+      throws Exception {
+    List<JsonNode> objects = render("storageClasses.shared.earlyReplies=" + value);
+
+    assertThat(
+            find(objects, "StorageClass", "kurve-shared")
+                .at("/parameters/earlyReplies")
+                .asText("absent"))
+        .isEqualTo(rendered);
+  }
+
+  @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       textBlock =

@@ -43,15 +43,11 @@ public record Parameters(
    */
   public static Parameters of(Map<String, String> given) {
     requireKnown(given, OF_BLOCK_VOLUMES);
-    String shared = given.getOrDefault(ALLOW_SHARED_BLOCK, "false");
-    if (!List.of("true", "false").contains(shared)) {
-      throw invalid(ALLOW_SHARED_BLOCK + " is '" + shared + "'", "use \"true\" or \"false\"");
-    }
     return new Parameters(
         Optional.ofNullable(given.get(CLUSTER)),
         pool(given),
         Optional.ofNullable(given.get(RETENTION)).map(Parameters::retention),
-        shared.equals("true"),
+        flag(given, ALLOW_SHARED_BLOCK),
         given.getOrDefault(MKFS_OPTIONS, "").strip(),
         fileSystem(given),
         masterKey(given));
@@ -89,6 +85,14 @@ public record Parameters(
       return StorageClassParameters.masterKey(given);
     } catch (KurveException e) {
       throw invalid(e.text(), "set masterKey to a name from the KurveCluster's spec.masterKeys");
+    }
+  }
+
+  static boolean flag(Map<String, String> given, String name) {
+    try {
+      return StorageClassParameters.flag(given, name);
+    } catch (KurveException e) {
+      throw new CsiException(Status.Code.INVALID_ARGUMENT, e.text(), e.cure());
     }
   }
 

@@ -2,6 +2,7 @@ package io.kurve.csi.call;
 
 import static io.kurve.core.metadata.StorageClassParameters.CACHE_MODE;
 import static io.kurve.core.metadata.StorageClassParameters.CLUSTER;
+import static io.kurve.core.metadata.StorageClassParameters.EARLY_REPLIES;
 import static io.kurve.core.metadata.StorageClassParameters.OBJECT_STORE;
 import static io.kurve.core.metadata.StorageClassParameters.OF_SHARED_FILE_SYSTEMS;
 import static io.kurve.core.metadata.StorageClassParameters.RETENTION;
@@ -33,7 +34,8 @@ public record SharedParameters(
     Optional<Duration> retention,
     Optional<String> objectStore,
     CacheMode cacheMode,
-    Optional<MasterKeyName> masterKey) {
+    Optional<MasterKeyName> masterKey,
+    boolean earlyReplies) {
 
   /** The parameters count too: a claim in Block mode comes without its class's fstype. */
   public static boolean areMeant(Map<String, String> given, List<VolumeCapability> capabilities) {
@@ -59,7 +61,8 @@ public record SharedParameters(
           default ->
               throw Parameters.invalid(CACHE_MODE + " is '" + mode + "'", "use through or back");
         },
-        Parameters.masterKey(given));
+        Parameters.masterKey(given),
+        Parameters.flag(given, EARLY_REPLIES));
   }
 
   /**

@@ -67,7 +67,8 @@ final class SharedCreations {
             parameters.cacheMode(),
             parameters.retention(),
             parameters.pool(),
-            parameters.masterKey());
+            parameters.masterKey(),
+            parameters.earlyReplies());
     List<SharedFileSystem> named =
         Stages.await(cluster.shared().mds().listFileSystems()).stream()
             .filter(one -> one.name().equals(wanted.name()))
@@ -79,6 +80,7 @@ final class SharedCreations {
     if (!Sizes.fits(made.quotaBytes(), request.getSize())
         || !isPlacedAsWanted(made, wanted)
         || made.cacheMode() != wanted.cacheMode()
+        || made.earlyReplies() != wanted.earlyReplies()
         || !made.masterKey().equals(wanted.masterKey())
         || made.ancestry().cloned() != request.hasSource()) {
       throw alreadyExists(made);
@@ -151,7 +153,8 @@ final class SharedCreations {
             source.source(),
             Optional.of(quotaBytes),
             Optional.of(wanted.cacheMode()),
-            wanted.retention());
+            wanted.retention(),
+            wanted.earlyReplies());
     return make(
         cluster,
         wanted,

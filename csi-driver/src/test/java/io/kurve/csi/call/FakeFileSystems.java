@@ -273,7 +273,8 @@ public final class FakeFileSystems {
                 clone.cacheMode().orElseThrow(),
                 clone.retention(),
                 source.pool(),
-                source.masterKey()),
+                source.masterKey(),
+                clone.earlyReplies()),
             State.READY));
     made.getLast().ancestry =
         new Ancestry(true, Optional.of(source.name()), List.of(), false, List.of());
@@ -307,6 +308,7 @@ public final class FakeFileSystems {
         one.ancestry,
         one.asked
             .masterKey()
-            .map(name -> new WrappedKey(name, 1, new UUID(3, 3), Bytes.copyOf(new byte[60]))));
+            .map(name -> new WrappedKey(name, 1, new UUID(3, 3), Bytes.copyOf(new byte[60]))),
+        one.asked.earlyReplies());
   }
 }

@@ -28,6 +28,7 @@ import io.kurve.csi.v1.ValidateVolumeCapabilitiesRequest;
 import io.kurve.csi.v1.VolumeCapability;
 import io.kurve.csi.v1.VolumeCapability.AccessMode.Mode;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -150,6 +151,35 @@ class SharedControllerTest {
   }
 
   @Test
+  void aClaimHasEarlyRepliesExactlyIfItsClassAsks() {
+    create(request -> request.putParameters("earlyReplies", "true")).ok();
+    create(_ -> {}).is(Code.ALREADY_EXISTS, "other parameters");
+    for (String value : List.of("false", "true")) {
+      create(request ->
+              request
+                  .setName("clone-" + value)
+                  .putParameters("earlyReplies", value)
+                  .getSourceBuilder()
+                  .getVolumeBuilder()
+                  .setHandle(HANDLE))
+          .ok();
+    }
+
+    assertThat(cluster.made)
+        .map(one -> one.asked.earlyReplies())
+        .containsExactly(true, false, true);
+  }
+
+  @Test
+  void aBlockClassCannotAskForEarlyReplies() {
+    create(request ->
+            request
+                .putParameters("earlyReplies", "true")
+                .setCapabilities(0, capability("ext4", Mode.SINGLE_NODE_WRITER)))
+        .is(Code.INVALID_ARGUMENT, "there is no parameter earlyReplies");
+  }
+
+  @Test
   void theEventHasTheAnswerOfS3() {
     cluster.fail("createFileSystem", ErrorCode.INVALID_ARGUMENT, "403 SignatureDoesNotMatch");
     create(_ -> {}).is(Code.FAILED_PRECONDITION, "403 SignatureDoesNotMatch");
@@ -160,6 +190,7 @@ class SharedControllerTest {
   @CsvSource({
     "objectStore, mian, FAILED_PRECONDITION, 'no object store mian; it has archive, main'",
     "cacheMode, around, INVALID_ARGUMENT, use through or back",
+    "earlyReplies, yes, INVALID_ARGUMENT, earlyReplies is",
     "retention, soon, INVALID_ARGUMENT, use a duration",
     "mkfsOptions, -m1, INVALID_ARGUMENT, there is no parameter mkfsOptions"
   })

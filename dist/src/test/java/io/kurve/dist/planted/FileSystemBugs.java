@@ -423,7 +423,46 @@ final class FileSystemBugs {
                   "f41ASuccessorWaitsOnlyForHoldersThatHaveNotReported",
                   "the predecessor's lease")
               .testedIn("fsclient"),
-          new RuleBug("EARLY_REPLY_USED_AFTER_THE_REPORT","fsclient","session/TailExchange","update.getEpoch() < reportedToEpoch","false","mount/EarlyRepliesTest","f42APredecessorsReplyAfterTheReportIsNotUsed","the names after a late reply"),new RuleBug("TAIL_SHOWN_TO_OTHER_MOUNTS","metaserver","namespace/EarlyReplies","lastChanges.getOrDefault(request.getSession(), 0L) > store.durablePosition()","true","mount/EarlyRepliesTest","f43SyncsClosesLocksAndOtherMountsWaitForTheJournal","another mount's listing").testedIn("fsclient"),new RuleBug("LOST_TAIL_NOT_FENCED","metaserver","namespace/EarlyReplies","tail.getEnd() > session.getTailCut()","false","mount/EarlyRepliesTest","f44AMountThatReturnsWithALostTailIsFenced","the errno after the cut").testedIn("fsclient"),new RuleBug("TAIL_NOT_VERIFIED","metaserver","namespace/TailRecovery","signer.isAuthentic(offered)","true","mount/EarlyRepliesTest","f45AnAlteredTailIsRefused","the errno after a bad tail").testedIn("fsclient"),new RuleBug(
+          new RuleBug(
+              "EARLY_REPLY_USED_AFTER_THE_REPORT",
+              "fsclient",
+              "session/TailExchange",
+              "update.getEpoch() < reportedToEpoch",
+              "false",
+              "mount/EarlyRepliesTest",
+              "f42APredecessorsReplyAfterTheReportIsNotUsed",
+              "the names after a late reply"),
+          new RuleBug(
+                  "TAIL_SHOWN_TO_OTHER_MOUNTS",
+                  "metaserver",
+                  "namespace/EarlyReplies",
+                  "lastChanges.getOrDefault(request.getSession(), 0L) > store.durablePosition()",
+                  "true",
+                  "mount/EarlyRepliesTest",
+                  "f43SyncsClosesLocksAndOtherMountsWaitForTheJournal",
+                  "another mount's listing")
+              .testedIn("fsclient"),
+          new RuleBug(
+                  "LOST_TAIL_NOT_FENCED",
+                  "metaserver",
+                  "namespace/EarlyReplies",
+                  "tail.getEnd() > session.getTailCut()",
+                  "false",
+                  "mount/EarlyRepliesTest",
+                  "f44AMountThatReturnsWithALostTailIsFenced",
+                  "the errno after the cut")
+              .testedIn("fsclient"),
+          new RuleBug(
+                  "TAIL_NOT_VERIFIED",
+                  "metaserver",
+                  "namespace/TailRecovery",
+                  "signer.isAuthentic(offered)",
+                  "true",
+                  "mount/EarlyRepliesTest",
+                  "f45AnAlteredTailIsRefused",
+                  "the errno after a bad tail")
+              .testedIn("fsclient"),
+          new RuleBug(
               "CREDIT_NOT_COUNTED_AGAINST_THE_QUOTA",
               "metaserver",
               "namespace/Quota",

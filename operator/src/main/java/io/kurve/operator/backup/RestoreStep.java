@@ -170,6 +170,9 @@ final class RestoreStep {
     } else if (backup.hadMasterKey()) {
       command = command.with("--allow-plaintext");
     }
+    if (wanted.earlyReplies()) {
+      command = command.with("--early-replies");
+    }
     ObjectNode job = target.mark(cluster.jobs().resumable(command), target.volume());
     job.withObject("/metadata/annotations")
         .put(BACKUP, client.getKubernetesSerialization().asJson(backup));
@@ -217,7 +220,7 @@ final class RestoreStep {
     }
     // Also after a failure: a pod that is lost after its success is retried, and finds the name
     // taken.
-    Optional<StorageHandle> volume = restored(backup.kind());
+    Optional<StorageHandle> volume = restored(backup.kind(), wanted);
     if (volume.isEmpty()) {
       return Outcome.failed(
           Jobs.hasSucceeded(job)
@@ -232,11 +235,12 @@ final class RestoreStep {
     return binding();
   }
 
-  private Optional<StorageHandle> restored(BackupKind kind) {
+  private Optional<StorageHandle> restored(BackupKind kind, RestoredClaim wanted) {
     if (kind.isShared()) {
       return Stages.await(cluster.engine().fileSystems().listFileSystems()).stream()
           .filter(found -> target.owns(found) && found.state() == SharedFileSystem.State.READY)
           .findFirst()
+          .map(wanted::checked)
           .map(found -> new FileSystemHandle(cluster.id(), found.firstId()));
     }
     return Stages.await(cluster.engine().volumes().list()).stream()

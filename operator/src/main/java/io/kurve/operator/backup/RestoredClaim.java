@@ -14,6 +14,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.RateLimits;
+import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.StorageClassParameters;
 import io.kurve.core.metadata.StorageHandle;
 import io.kurve.core.metadata.VolumeHandle;
@@ -113,6 +114,24 @@ final class RestoredClaim {
 
   Optional<MasterKeyName> masterKey() {
     return StorageClassParameters.masterKey(storageClass.getParameters());
+  }
+
+  boolean earlyReplies() {
+    return backup.kind().isShared()
+        && StorageClassParameters.flag(
+            storageClass.getParameters(), StorageClassParameters.EARLY_REPLIES);
+  }
+
+  /** An older MDS ignores early replies, and the class may have been replaced during the copy. */
+  SharedFileSystem checked(SharedFileSystem restored) {
+    if (restored.earlyReplies() != earlyReplies()) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "file system %s and StorageClass %s differ in earlyReplies"
+              .formatted(restored.name(), Owned.name(storageClass)),
+          "finish any upgrade of the cluster, then delete this restore and create it again");
+    }
+    return restored;
   }
 
   String pool() {

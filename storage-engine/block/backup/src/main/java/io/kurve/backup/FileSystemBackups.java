@@ -39,9 +39,14 @@ public final class FileSystemBackups implements StoredBackups {
    * @param name a valid name
    * @param bucket for the data of a file system in S3; empty: the original's
    * @param masterKey given exactly if the original was encrypted
+   * @param earlyReplies a backup does not record whether the original had them
    */
   public record Destination(
-      String name, String pool, Optional<Bucket> bucket, Optional<MasterKeyName> masterKey) {}
+      String name,
+      String pool,
+      Optional<Bucket> bucket,
+      Optional<MasterKeyName> masterKey,
+      boolean earlyReplies) {}
 
   private final Repository metadata;
   private final Repository data;
@@ -180,7 +185,8 @@ public final class FileSystemBackups implements StoredBackups {
         stored.cacheMode(),
         Optional.empty(),
         destination.pool(),
-        EncryptedFileSystems.masterKeyFor(backup, destination.masterKey()));
+        EncryptedFileSystems.masterKeyFor(backup, destination.masterKey()),
+        destination.earlyReplies());
   }
 
   @Override

@@ -79,6 +79,7 @@ public final class Importer {
       String pool,
       Optional<EncryptionKey> given,
       Optional<MasterKeyName> masterKey,
+      boolean earlyReplies,
       Progress progress) {
     Found found = find(choice);
     RecoveryPoints source = points(found.prefix());
@@ -106,7 +107,8 @@ public final class Importer {
               pool,
               EncryptedFileSystems.masterKeyFor(
                   authentic.authenticated(),
-                  masterKey.or(() -> wrapped.map(WrappedKey::masterKey))));
+                  masterKey.or(() -> wrapped.map(WrappedKey::masterKey))),
+              earlyReplies);
       SharedFileSystem imported =
           new StagedFileSystem(target, wanted, point.id(), progress)
               .create(

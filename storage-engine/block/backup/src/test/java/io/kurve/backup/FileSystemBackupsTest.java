@@ -49,6 +49,7 @@ final class FileSystemBackupsTest {
   private long failingId;
   private long lastId;
   private Optional<MasterKeyName> masterKey = Optional.empty();
+  private boolean earlyReplies;
   private boolean hasSliceKey;
 
   private final class MemoryBuckets implements FileSystemBackups.Buckets, Slices {
@@ -153,7 +154,7 @@ final class FileSystemBackupsTest {
         .restore(
             named(name),
             target,
-            new FileSystemBackups.Destination("new", Pool.DEFAULT, bucket, masterKey),
+            new FileSystemBackups.Destination("new", Pool.DEFAULT, bucket, masterKey, earlyReplies),
             rig.key,
             new MemoryBuckets(name),
             rig.progress);
@@ -388,6 +389,17 @@ final class FileSystemBackupsTest {
         ErrorCode.DATA_LOST, "0000000000000001-ffffffffffffffff", () -> create(rig.bucket, "a"));
     backups(rig.bucket).delete(named("a"), Rig.WEEK);
     assertThat(rig.keys(".*")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRestoreHasEarlyRepliesAsRequested(boolean requested) {
+    earlyReplies = requested;
+    snapshot("a", 100);
+    create(rig.bucket, "a");
+    restore("a", Optional.empty());
+
+    assertThat(target.adoptions.getFirst().fileSystem().earlyReplies()).isEqualTo(requested);
   }
 
   @Test

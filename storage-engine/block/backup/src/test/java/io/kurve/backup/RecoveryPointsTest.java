@@ -36,6 +36,7 @@ final class RecoveryPointsTest {
   private MemoryFileSystem source = new MemoryFileSystem(rig, 1);
   private MemoryTarget target = new MemoryTarget();
   private Optional<MasterKeyName> masterKey = Optional.empty();
+  private boolean earlyReplies;
 
   private void reset() {
     rig = new Rig();
@@ -53,6 +54,7 @@ final class RecoveryPointsTest {
             Pool.DEFAULT,
             rig.key,
             masterKey,
+            earlyReplies,
             rig.progress)
         .backup();
   }
@@ -85,6 +87,15 @@ final class RecoveryPointsTest {
     Rig.assertFails(ErrorCode.REFUSED, "is encrypted", () -> source.addPoint(rig.bucket, 24));
 
     assertThat(rig.keys(".*")).isEmpty();
+  }
+
+  @Test
+  void anImportGetsEarlyRepliesOnRequest() {
+    source.addPoint(rig.bucket, 24);
+    earlyReplies = true;
+    importPoint(rig.bucket, NEWEST);
+
+    assertThat(target.adoptions.getFirst().fileSystem().earlyReplies()).isTrue();
   }
 
   @Test

@@ -157,8 +157,8 @@ public interface FileOperations {
 
   void fsync(long inode, long handle);
 
-/** Makes all changes of names durable, in every directory. */
-void syncNames();
+  /** Makes all changes of names durable, in every directory. */
+  void syncNames();
 
   /** Releases the locks that were taken through the handle. Harmless for an unknown handle. */
   void release(long handle);

@@ -31,7 +31,8 @@ final class WireGoldenTest {
         "wire-batches-v1",
         "wire-posix-v1",
         "wire-leases-v1",
-        "wire-recalls-v1", "wire-tails-v1",
+        "wire-recalls-v1",
+        "wire-tails-v1",
         "wire-whiteouts-v1"
       })
   void eachFieldIsEncodedAsInVersion1(String name) throws IOException {

@@ -88,7 +88,7 @@ record FileSystemCommands(FileSystemSite site) {
         .toList();
   }
 
-  SharedFileSystem create(String name, boolean inBucket, boolean encrypted) {
+  SharedFileSystem create(String name, boolean inBucket, boolean encrypted, boolean earlyReplies) {
     return await(
         site.mds()
             .createFileSystem(
@@ -100,7 +100,8 @@ record FileSystemCommands(FileSystemSite site) {
                     SharedFileSystem.CacheMode.THROUGH,
                     Optional.empty(),
                     Pool.DEFAULT,
-                    Optional.of(MASTER_KEY).filter(_ -> encrypted))));
+                    Optional.of(MASTER_KEY).filter(_ -> encrypted),
+                    earlyReplies)));
   }
 
   void snapshot(SharedFileSystem fileSystem, String name) {
@@ -157,6 +158,7 @@ record FileSystemCommands(FileSystemSite site) {
             Pool.DEFAULT,
             Optional.empty(),
             Optional.empty(),
+            false,
             QUIET)
         .fileSystem();
   }
@@ -185,7 +187,8 @@ record FileSystemCommands(FileSystemSite site) {
                 name,
                 Pool.DEFAULT,
                 Optional.empty(),
-                label(backup, EncryptedVolumes.LABEL).map(MasterKeyName::new)),
+                label(backup, EncryptedVolumes.LABEL).map(MasterKeyName::new),
+                false),
             BACKUP_KEY,
             site,
             QUIET)

@@ -256,7 +256,8 @@ final class FileSystemHistory {
   private void create(boolean inBucket) {
     // A creation is meant to fail while its bucket is down.
     bucket.cancelOutage();
-    SharedFileSystem created = commands.create(newName("fs"), inBucket, random.chance(3));
+    SharedFileSystem created =
+        commands.create(newName("fs"), inBucket, random.chance(3), random.chance(2));
     made(created, FolderContent.EMPTY);
     write(created);
   }

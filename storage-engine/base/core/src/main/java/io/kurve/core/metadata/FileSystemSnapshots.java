@@ -125,13 +125,25 @@ public interface FileSystemSnapshots {
    * @param quotaBytes at least the source's; empty: the source's
    * @param cacheMode empty: the source's
    * @param retention empty: as the policy says
+   * @param earlyReplies never inherited, because a released caller could not decline them
    */
   record NewClone(
       String name,
       Source source,
       Optional<Long> quotaBytes,
       Optional<SharedFileSystem.CacheMode> cacheMode,
-      Optional<Duration> retention) {}
+      Optional<Duration> retention,
+      boolean earlyReplies) {
+    /** Without early replies. */
+    public NewClone(
+        String name,
+        Source source,
+        Optional<Long> quotaBytes,
+        Optional<SharedFileSystem.CacheMode> cacheMode,
+        Optional<Duration> retention) {
+      this(name, source, quotaBytes, cacheMode, retention, false);
+    }
+  }
 
   /**
    * @param fileSystem its pool must be that of the volumes

@@ -117,6 +117,7 @@ public interface FileSystems extends FileSystemSnapshots {
    * @param bucket empty: the data is kept on a volume
    * @param retention how long it can be restored once deleted; empty: as the policy says
    * @param masterKey empty: not encrypted
+   * @param earlyReplies UNSUPPORTED unless the cluster allows file system format 3
    */
   record NewFileSystem(
       String name,
@@ -125,7 +126,20 @@ public interface FileSystems extends FileSystemSnapshots {
       SharedFileSystem.CacheMode cacheMode,
       Optional<Duration> retention,
       String pool,
-      Optional<MasterKeyName> masterKey) {
+      Optional<MasterKeyName> masterKey,
+      boolean earlyReplies) {
+    /** Without early replies. */
+    public NewFileSystem(
+        String name,
+        long quotaBytes,
+        Optional<Bucket> bucket,
+        SharedFileSystem.CacheMode cacheMode,
+        Optional<Duration> retention,
+        String pool,
+        Optional<MasterKeyName> masterKey) {
+      this(name, quotaBytes, bucket, cacheMode, retention, pool, masterKey, false);
+    }
+
     /** Not encrypted. */
     public NewFileSystem(
         String name,

@@ -26,6 +26,7 @@ import java.util.UUID;
  * @param report the latest of that metaserver; empty until the leading MDS has received one
  * @param format of the records in its metadata volume
  * @param wrappedKey of its metadata volume; present exactly when the file system is encrypted
+ * @param earlyReplies its metaserver may answer a change before it is durable; fixed at creation
  */
 public record SharedFileSystem(
     long id,
@@ -44,15 +45,18 @@ public record SharedFileSystem(
     String pool,
     int format,
     Ancestry ancestry,
-    Optional<WrappedKey> wrappedKey) {
+    Optional<WrappedKey> wrappedKey,
+    boolean earlyReplies) {
 
   public static final int FIRST_FORMAT = 1;
 
   /** Adds snapshots and clones, among other things. */
   public static final int FORMAT_WITH_SNAPSHOTS = 2;
 
-  /** Adds leases. */
-  public static final int NEWEST_FORMAT = 3;
+  /** Adds leases, and allows early replies. */
+  public static final int FORMAT_WITH_LEASES = 3;
+
+  public static final int NEWEST_FORMAT = FORMAT_WITH_LEASES;
 
   public static final long SMALLEST_QUOTA_BYTES = 1L << 20;
   public static final long LARGEST_QUOTA_BYTES = 1L << 50;
@@ -98,6 +102,46 @@ public record SharedFileSystem(
         pool,
         FIRST_FORMAT,
         Ancestry.NONE);
+  }
+
+  /** Without early replies. Released clients link against this form. */
+  public SharedFileSystem(
+      long id,
+      UUID uuid,
+      String name,
+      long quotaBytes,
+      Optional<Bucket> bucket,
+      CacheMode cacheMode,
+      BackingVolume metadataVolume,
+      Optional<BackingVolume> dataVolume,
+      State state,
+      Instant created,
+      Optional<VolumeAdmin.InBin> bin,
+      Optional<Metaserver> metaserver,
+      Optional<Report> report,
+      String pool,
+      int format,
+      Ancestry ancestry,
+      Optional<WrappedKey> wrappedKey) {
+    this(
+        id,
+        uuid,
+        name,
+        quotaBytes,
+        bucket,
+        cacheMode,
+        metadataVolume,
+        dataVolume,
+        state,
+        created,
+        bin,
+        metaserver,
+        report,
+        pool,
+        format,
+        ancestry,
+        wrappedKey,
+        false);
   }
 
   /** Not encrypted. */

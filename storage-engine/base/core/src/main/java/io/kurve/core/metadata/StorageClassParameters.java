@@ -1,5 +1,6 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.security.MasterKeyName;
 import java.util.Comparator;
@@ -16,6 +17,7 @@ public final class StorageClassParameters {
   public static final String MKFS_OPTIONS = "mkfsOptions";
   public static final String OBJECT_STORE = "objectStore";
   public static final String CACHE_MODE = "cacheMode";
+  public static final String EARLY_REPLIES = "earlyReplies";
   public static final String FS_TYPE = "fsType";
   public static final String IOPS = "iops";
   public static final String BANDWIDTH = "bandwidth";
@@ -33,7 +35,8 @@ public final class StorageClassParameters {
           BANDWIDTH,
           MASTER_KEY);
   public static final List<String> OF_SHARED_FILE_SYSTEMS =
-      List.of(CLUSTER, POOL, RETENTION, OBJECT_STORE, CACHE_MODE, FS_TYPE, MASTER_KEY);
+      List.of(
+          CLUSTER, POOL, RETENTION, OBJECT_STORE, CACHE_MODE, FS_TYPE, MASTER_KEY, EARLY_REPLIES);
 
   private StorageClassParameters() {}
 
@@ -55,6 +58,22 @@ public final class StorageClassParameters {
    */
   public static Optional<MasterKeyName> masterKey(Map<String, String> given) {
     return Optional.ofNullable(given.get(MASTER_KEY)).map(MasterKeyName::parse);
+  }
+
+  /**
+   * False if the parameter is absent.
+   *
+   * @throws KurveException INVALID_ARGUMENT unless it is "true" or "false"
+   */
+  public static boolean flag(Map<String, String> given, String name) {
+    String value = given.getOrDefault(name, "false");
+    if (!List.of("true", "false").contains(value)) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "StorageClass: " + name + " is '" + value + "'",
+          "use \"true\" or \"false\"");
+    }
+    return value.equals("true");
   }
 
   /** Names with a slash are Kubernetes' own. */

@@ -1,7 +1,5 @@
 package io.kurve.protocol.control;
 
-import io.kurve.core.failure.ErrorCode;
-import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.HostAndPort;
@@ -48,19 +46,7 @@ record FileSystemMethods(Caller mds) implements FileSystems, FileSystemSnapshotM
       String requestId, NewFileSystem wanted) {
     return CREATE_FILE_SYSTEM
         .call(mds, FileSystemMessages.create(requestId, wanted))
-        .thenApply(made -> created(wanted, made));
-  }
-
-  /** An older MDS ignores the master key. */
-  private static SharedFileSystem created(NewFileSystem wanted, SharedFileSystem made) {
-    if (wanted.masterKey().isPresent() && made.masterKey().isEmpty()) {
-      throw new KurveException(
-          ErrorCode.UNSUPPORTED,
-          "file system %s was created without encryption, which this MDS does not support"
-              .formatted(made.name()),
-          "delete the file system, upgrade the cluster, and create the file system again");
-    }
-    return made;
+        .thenApply(made -> IgnoredSettings.check(wanted, made));
   }
 
   private static final Rpc<FileSystems, FileSystemName, SharedFileSystem> FILE_SYSTEM_BY_NAME =

@@ -118,7 +118,9 @@ interface FileSystemSnapshotMethods extends FileSystemSnapshots {
 
   @Override
   default CompletionStage<SharedFileSystem> cloneFileSystem(String requestId, NewClone clone) {
-    return CLONE_FILE_SYSTEM.call(mds(), FileSystemSnapshotMessages.newClone(requestId, clone));
+    return CLONE_FILE_SYSTEM
+        .call(mds(), FileSystemSnapshotMessages.newClone(requestId, clone))
+        .thenApply(made -> IgnoredSettings.checkEarlyReplies(clone.earlyReplies(), made));
   }
 
   Rpc<FileSystems, AdoptFileSystemRequest, SharedFileSystem> ADOPT_FILE_SYSTEM =
@@ -133,7 +135,10 @@ interface FileSystemSnapshotMethods extends FileSystemSnapshots {
 
   @Override
   default CompletionStage<SharedFileSystem> adoptFileSystem(String requestId, Adoption adoption) {
-    return ADOPT_FILE_SYSTEM.call(mds(), FileSystemSnapshotMessages.adoption(requestId, adoption));
+    return ADOPT_FILE_SYSTEM
+        .call(mds(), FileSystemSnapshotMessages.adoption(requestId, adoption))
+        .thenApply(
+            made -> IgnoredSettings.checkEarlyReplies(adoption.fileSystem().earlyReplies(), made));
   }
 
   Rpc<FileSystems, RollbackFileSystemRequest, SharedFileSystem> ROLLBACK_FILE_SYSTEM =

@@ -10,8 +10,6 @@ import java.util.List;
 public final class CallFrames {
   private CallFrames() {}
 
-  
-
   public static byte[] header(List<ByteBuffer> parts) {
     return CallHeader.newBuilder().setPayloadCrc32C(Payloads.crc(parts)).build().toByteArray();
   }

@@ -57,6 +57,7 @@ public final class FileSystemMessages {
             .setPool(PoolMessages.poolField(fileSystem.pool()))
             .setQuotaBytes(fileSystem.quotaBytes())
             .setCacheMode(cacheMode(fileSystem.cacheMode()))
+            .setEarlyReplies(fileSystem.earlyReplies())
             .setMetadataVolume(volume(fileSystem.metadataVolume()))
             .setState(state(fileSystem.state()))
             .setRetained(fileSystem.state() == State.RETAINED)
@@ -96,7 +97,8 @@ public final class FileSystemMessages {
         formatOf(record.getFormat()),
         FileSystemSnapshotMessages.ancestry(record.getAncestry()),
         optional(!record.getWrappedKey().isEmpty(), record.getWrappedKey())
-            .map(FileSystemMessages::wrappedKey));
+            .map(FileSystemMessages::wrappedKey),
+        record.getEarlyReplies());
   }
 
   public static FileSystemList fileSystems(List<SharedFileSystem> all) {
@@ -116,7 +118,8 @@ public final class FileSystemMessages {
             .setName(wanted.name())
             .setPool(PoolMessages.poolField(wanted.pool()))
             .setQuotaBytes(wanted.quotaBytes())
-            .setCacheMode(cacheMode(wanted.cacheMode()));
+            .setCacheMode(cacheMode(wanted.cacheMode()))
+            .setEarlyReplies(wanted.earlyReplies());
     wanted.bucket().map(Bucket::url).ifPresent(request::setBucketUrl);
     wanted.retention().map(Duration::toMillis).ifPresent(request::setRetentionMillis);
     wanted.masterKey().map(MasterKeyName::value).ifPresent(request::setMasterKey);
@@ -132,7 +135,8 @@ public final class FileSystemMessages {
         optional(request.hasRetentionMillis(), request.getRetentionMillis())
             .map(Duration::ofMillis),
         PoolMessages.poolOf(request.getPool()),
-        optional(request.hasMasterKey(), request.getMasterKey()).map(MasterKeyName::parse));
+        optional(request.hasMasterKey(), request.getMasterKey()).map(MasterKeyName::parse),
+        request.getEarlyReplies());
   }
 
   public static UnwrapKeyRequest unwrap(WrappedKey key) {

@@ -106,7 +106,10 @@ public final class FileSystemSnapshotMessages {
 
   public static CloneFileSystemRequest newClone(String requestId, NewClone clone) {
     CloneFileSystemRequest.Builder request =
-        CloneFileSystemRequest.newBuilder().setRequestId(requestId).setName(clone.name());
+        CloneFileSystemRequest.newBuilder()
+            .setRequestId(requestId)
+            .setName(clone.name())
+            .setEarlyReplies(clone.earlyReplies());
     switch (clone.source()) {
       case Source.OfSnapshot(SnapshotId snapshot) -> request.setSnapshotId(snapshot.value());
       case Source.OfFileSystem(long id) -> request.setFileSystem(id);
@@ -128,7 +131,8 @@ public final class FileSystemSnapshotMessages {
         optional(request.hasQuotaBytes(), request.getQuotaBytes()),
         optional(request.hasCacheMode(), request.getCacheMode()).map(FileSystemMessages::cacheMode),
         optional(request.hasRetentionMillis(), request.getRetentionMillis())
-            .map(Duration::ofMillis));
+            .map(Duration::ofMillis),
+        request.getEarlyReplies());
   }
 
   public static AdoptFileSystemRequest adoption(String requestId, Adoption adoption) {

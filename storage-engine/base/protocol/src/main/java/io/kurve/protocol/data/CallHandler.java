@@ -1,8 +1,8 @@
 package io.kurve.protocol.data;
 
-import java.util.List;
 import io.kurve.protocol.handshake.Peer;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /** Answers the messages of {@link DataClient#call}, and bounds how many are in progress. */

@@ -151,7 +151,8 @@ public final class Rights {
     Set<CertificateRole> mounts = admins(NODE);
     table
         .service(METASERVER_CALLS, Role.values())
-        .allow("open_session renew watch report_tail close_session", mounts).allow("put_slice get_slice list_ancestors", mounts)
+        .allow("open_session renew watch report_tail close_session", mounts)
+        .allow("put_slice get_slice list_ancestors", mounts)
         .allow("lookup get_attributes open read_link read_directory get_xattr list_xattrs", mounts)
         .allow("read_map test_lock get_usage seek read_inline make link remove rename", mounts)
         .allow("set_attributes set_xattr remove_xattr fallocate commit allocate_slice_ids", mounts)

@@ -7,6 +7,9 @@ import io.kurve.core.failure.BucketFault;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ClusterInspection.Reason;
+import io.kurve.core.metadata.FileSystemSnapshots.Adoption;
+import io.kurve.core.metadata.FileSystemSnapshots.NewClone;
+import io.kurve.core.metadata.FileSystemSnapshots.Source;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.FileSystems.NewFileSystem;
 import io.kurve.core.metadata.HostAndPort;
@@ -32,6 +35,7 @@ import io.kurve.core.security.DataKey;
 import io.kurve.core.security.MasterKeyName;
 import io.kurve.core.security.WrappedKey;
 import io.kurve.protocol.convert.FileSystemMessages;
+import io.kurve.protocol.convert.FileSystemSnapshotMessages;
 import io.kurve.protocol.convert.HostReportMessages;
 import io.kurve.protocol.handshake.Role;
 import io.kurve.testkit.golden.GoldenFile;
@@ -57,6 +61,24 @@ class FileSystemCallsTest extends ControlFixture {
   private static final Optional<Duration> NO_RETENTION = Optional.of(Duration.ZERO);
   private static final NewFileSystem WANTED =
       new NewFileSystem("home", 1 << 30, Optional.of(BUCKET), CacheMode.BACK, NO_RETENTION);
+  private static final NewFileSystem EARLY =
+      new NewFileSystem(
+          "home",
+          1 << 30,
+          Optional.of(BUCKET),
+          CacheMode.BACK,
+          NO_RETENTION,
+          "default",
+          Optional.empty(),
+          true);
+  private static final NewClone EARLY_CLONE =
+      new NewClone(
+          "copy",
+          new Source.OfFileSystem(40),
+          Optional.empty(),
+          Optional.empty(),
+          NO_RETENTION,
+          true);
   private static final Report REPORT =
       new Report(
           true, 8192, 2, List.of(new Session(5, "h", Duration.ofSeconds(2))), Optional.of("slow"));
@@ -231,6 +253,31 @@ class FileSystemCallsTest extends ControlFixture {
   }
 
   @Test
+  void requestsKeepEarlyReplies() {
+    assertThat(FileSystemMessages.create(FileSystemMessages.create("r", EARLY))).isEqualTo(EARLY);
+    assertThat(
+            FileSystemSnapshotMessages.newClone(
+                FileSystemSnapshotMessages.newClone("r", EARLY_CLONE)))
+        .isEqualTo(EARLY_CLONE);
+  }
+
+  @Test
+  void earlyRepliesThatAnOlderMdsHasIgnoredAreAnError() throws Exception {
+    FileSystems files = client(identity(Role.CLIENT), mds()).fileSystems();
+    assertAnswers(SERVED, () -> files.createFileSystem("r", WANTED));
+    Adoption adoption =
+        new Adoption(
+            EARLY, new UUID(1, 2), SERVED.metadataVolume().id(), Optional.empty(), List.of());
+
+    assertThat(
+            List.of(
+                failure(files.createFileSystem("r", EARLY)),
+                failure(files.cloneFileSystem("r", EARLY_CLONE)),
+                failure(files.adoptFileSystem("r", adoption))))
+        .allMatch(one -> one.text().contains("without early replies"));
+  }
+
+  @Test
   void aHeartbeatSaysThatACloneIsUnchanged() {
     Heartbeat sent =
         new Heartbeat(SERVER, Map.of(ASSIGNMENT, REPORT.withMountCheck(7, true)), true);
@@ -247,6 +294,7 @@ class FileSystemCallsTest extends ControlFixture {
   List<DynamicTest> messagesAreAsInVersion1() {
     return List.of(
         golden("create-file-system", FileSystemMessages.create("r", WANTED)),
+        golden("create-file-system-early-replies", FileSystemMessages.create("r", EARLY)),
         golden("delete-file-system", FileSystemMessages.delete(40, NO_RETENTION, true)),
         golden("file-system-list", FileSystemMessages.fileSystems(List.of(SERVED, DELETED))),
         golden("host-report", HostReportMessages.report(HOST_REPORT)),

@@ -228,9 +228,10 @@ public final class Assignments {
     if (chosen.isEmpty()
         && !load.isEmpty()
         && fileSystem.phase() instanceof Phase.Creating
+        && !fileSystem.origin().earlyReplies()
         && !fileSystem.descent().cloned()) {
       // Its format was chosen before the MDS had heard of any metaserver, and it has no content
-      // yet. Each tick tries the next older format.
+      // yet. Each tick tries the next older format. With early replies, it waits for an upgrade.
       return List.of(new Change.Put(fileSystem.withFormat(fileSystem.format() - 1)));
     }
     if (!fileSystem.needsMetaserver() || chosen.isEmpty()) {

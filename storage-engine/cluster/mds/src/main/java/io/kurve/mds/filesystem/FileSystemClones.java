@@ -135,11 +135,17 @@ final class FileSystemClones {
     return made.name().equals(wanted.name())
         && made.quotaBytes() >= wanted.quotaBytes().orElse(0L)
         && wanted.cacheMode().map(made.origin().cacheMode()::equals).orElse(true)
+        && made.origin().earlyReplies() == wanted.earlyReplies()
         && sameSource;
   }
 
   private CompletionStage<Void> build(String requestId, NewClone clone, FileSystemRecord source) {
     creations.requireFree(clone.name());
+    if (clone.earlyReplies()) {
+      formats.requireEarlyReplySupport(clone.name());
+    }
+    int leastFormat =
+        clone.earlyReplies() ? SharedFileSystem.FORMAT_WITH_LEASES : SharedFileSystem.FIRST_FORMAT;
     CompletionStage<SnapshotId> snapshot =
         switch (clone.source()) {
           case Source.OfSnapshot(SnapshotId id) -> CompletableFuture.completedStage(id);
@@ -169,13 +175,14 @@ final class FileSystemClones {
                             creations.now(),
                             source.origin().bucket(),
                             clone.cacheMode().orElse(source.origin().cacheMode()),
+                            clone.earlyReplies(),
                             clone.retention(),
                             copies.getFirst(),
                             copies.stream().skip(1).findFirst()),
                         clone.name(),
                         quotaBytes,
                         new Phase.Creating(),
-                        source.format(),
+                        Math.max(source.format(), leastFormat),
                         descent(cloneable(id), List.of()))));
           });
     });
@@ -275,6 +282,7 @@ final class FileSystemClones {
                                   was.created(),
                                   was.bucket(),
                                   was.cacheMode(),
+                                  was.earlyReplies(),
                                   was.retention(),
                                   copies.getFirst(),
                                   copies.stream().skip(1).findFirst()),
@@ -379,8 +387,13 @@ final class FileSystemClones {
         requestId,
         wanted.name(),
         made ->
-            made.name().equals(wanted.name()) && made.origin().uuid().equals(adoption.uuid()))) {
+            made.name().equals(wanted.name())
+                && made.origin().uuid().equals(adoption.uuid())
+                && made.origin().earlyReplies() == wanted.earlyReplies())) {
       return Decision.reply(true);
+    }
+    if (wanted.earlyReplies()) {
+      formats.requireEarlyReplySupport(wanted.name());
     }
     int format = formats.ofAdoption();
     creations.requireFree(wanted.name());
@@ -416,6 +429,7 @@ final class FileSystemClones {
                     creations.now(),
                     wanted.bucket(),
                     wanted.cacheMode(),
+                    wanted.earlyReplies(),
                     wanted.retention(),
                     adoption.metadataVolume(),
                     adoption.dataVolume()),

@@ -38,12 +38,28 @@ record FileSystemFormats(LeaderContext context, FileSystemTable table, FileSyste
 
   /** An earlier metaserver could not take an encrypted file system over. */
   void requireEncryptionSupport(String encrypted) {
-    Optional<String> outdated = outdatedMetaserver(SharedFileSystem.FORMAT_WITH_SNAPSHOTS);
+    requireMetaservers(
+        SharedFileSystem.FORMAT_WITH_SNAPSHOTS, "file system " + encrypted + " can't be encrypted");
+  }
+
+  void requireEarlyReplySupport(String name) {
+    String refusal = "file system " + name + " can't have early replies";
+    if (newestAllowed() < SharedFileSystem.FORMAT_WITH_LEASES) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "%s: they need cluster format 4, and this cluster has format %d"
+              .formatted(refusal, context.table(ClusterTable.class).format()),
+          "run `kurve cluster upgrade`; on Kubernetes, set `spec.formatVersion` to 4");
+    }
+    requireMetaservers(SharedFileSystem.FORMAT_WITH_LEASES, refusal);
+  }
+
+  private void requireMetaservers(int format, String refusal) {
+    Optional<String> outdated = outdatedMetaserver(format);
     if (outdated.isPresent()) {
       throw new KurveException(
           ErrorCode.UNSUPPORTED,
-          "file system %s can't be encrypted: metaserver %s is too old"
-              .formatted(encrypted, outdated.get()),
+          "%s: metaserver %s is too old".formatted(refusal, outdated.get()),
           "upgrade all metaservers first");
     }
   }

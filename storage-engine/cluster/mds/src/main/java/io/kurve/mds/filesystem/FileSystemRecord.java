@@ -42,6 +42,7 @@ public record FileSystemRecord(
       Instant created,
       Optional<Bucket> bucket,
       CacheMode cacheMode,
+      boolean earlyReplies,
       Optional<Duration> retention,
       VolumeId metadataVolume,
       Optional<VolumeId> dataVolume) {}
@@ -113,6 +114,7 @@ public record FileSystemRecord(
             .setRequestId(origin.requestId())
             .setCreatedMillis(origin.created().toEpochMilli())
             .setWriteBack(origin.cacheMode() == CacheMode.BACK)
+            .setEarlyReplies(origin.earlyReplies())
             .setMetadataVolume(origin.metadataVolume().value())
             .setName(name)
             .setQuotaBytes(quotaBytes);
@@ -154,6 +156,7 @@ public record FileSystemRecord(
             Instant.ofEpochMilli(in.getCreatedMillis()),
             optional(in.hasBucketUrl(), in.getBucketUrl()).map(FileSystemRecord::bucket),
             in.getWriteBack() ? CacheMode.BACK : CacheMode.THROUGH,
+            in.getEarlyReplies(),
             optional(in.hasRetentionMillis(), in.getRetentionMillis()).map(Duration::ofMillis),
             new VolumeId(in.getMetadataVolume()),
             optional(in.hasDataVolume(), in.getDataVolume()).map(VolumeId::new));

@@ -291,6 +291,9 @@ public final class FileSystemService implements FileSystems {
     if (key.isPresent()) {
       formats.requireEncryptionSupport(wanted.name());
     }
+    if (wanted.earlyReplies()) {
+      formats.requireEarlyReplySupport(wanted.name());
+    }
     boolean onVolume = wanted.bucket().isEmpty();
     if (onVolume) {
       FileSystemSizes.checkQuotaWithoutBucket(wanted.name(), wanted.quotaBytes());
@@ -316,6 +319,7 @@ public final class FileSystemService implements FileSystems {
             creations.now(),
             wanted.bucket(),
             wanted.cacheMode(),
+            wanted.earlyReplies(),
             wanted.retention(),
             metadata,
             data);
@@ -343,6 +347,7 @@ public final class FileSystemService implements FileSystems {
         && made.origin().bucket().equals(wanted.bucket())
         && volumes.poolOf(made.origin().metadataVolume()).equals(wanted.pool())
         && made.origin().cacheMode() == wanted.cacheMode()
+        && made.origin().earlyReplies() == wanted.earlyReplies()
         && volumes
             .keyOf(made.origin().metadataVolume())
             .map(WrappedKey::masterKey)
@@ -518,6 +523,7 @@ public final class FileSystemService implements FileSystems {
             copy.created(),
             copy.bucket(),
             copy.cacheMode(),
+            copy.earlyReplies(),
             Optional.empty(),
             metadata,
             data);

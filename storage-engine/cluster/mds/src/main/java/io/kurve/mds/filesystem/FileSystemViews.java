@@ -35,7 +35,8 @@ public record FileSystemViews(
         volumes.poolOf(origin.metadataVolume()),
         record.format(),
         record.descent().describe(),
-        volumes.keyOf(origin.metadataVolume()));
+        volumes.keyOf(origin.metadataVolume()),
+        origin.earlyReplies());
   }
 
   /**

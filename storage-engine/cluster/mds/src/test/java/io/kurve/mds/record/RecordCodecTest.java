@@ -239,6 +239,7 @@ public class RecordCodecTest {
     return Stream.of(
         fileSystem("creating", true, new Phase.Creating()),
         fileSystem("ready", false, new Phase.Ready()),
+        fileSystem("early-replies", false, new Phase.Ready(), 3, Descent.NONE),
         fileSystem("deleted", false, new Phase.Deleted(new Binned(WHEN, 7, Duration.ofHours(1)))),
         fileSystem(
             "retained",
@@ -282,6 +283,7 @@ public class RecordCodecTest {
             WHEN,
             Optional.of(Bucket.parse("https://s3.example/b/p?region=r")).filter(_ -> onS3),
             onS3 ? SharedFileSystem.CacheMode.BACK : SharedFileSystem.CacheMode.THROUGH,
+            format == SharedFileSystem.FORMAT_WITH_LEASES,
             Optional.of(Duration.ZERO).filter(_ -> onS3),
             new VolumeId(41),
             Optional.of(new VolumeId(42)).filter(_ -> !onS3));

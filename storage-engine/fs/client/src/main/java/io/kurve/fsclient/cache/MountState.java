@@ -44,7 +44,8 @@ public final class MountState {
   /** By their first slices. */
   private final Map<Long, Batched> batches = new LinkedHashMap<>();
 
-  private final LoggedTail tail = new LoggedTail(); private int extentCount;
+  private final LoggedTail tail = new LoggedTail();
+  private int extentCount;
 
   public MountState(List<LogEntry> entries) {
     Arrays.setAll(slots, index -> SlotTaken.newBuilder().setIndex(index).build());
@@ -91,7 +92,8 @@ public final class MountState {
       case BATCHED -> batches.put(entry.getBatched().getMembers(0).getSlice(), entry.getBatched());
       case BATCH_ANSWERED -> answered(entry.getBatchAnswered());
       case TIMES_SET -> slice(entry.getTimesSet().getSlice()).setTimes(entry.getTimesSet());
-      case TAIL -> tail.apply(entry.getTail()); case ENTRY_NOT_SET ->
+      case TAIL -> tail.apply(entry.getTail());
+      case ENTRY_NOT_SET ->
           throw new KurveException(
               ErrorCode.BAD_STORE,
               "the write log of mount " + started.getMountId() + " has an entry of an unknown kind",
@@ -190,7 +192,10 @@ public final class MountState {
     }
     batches.values().forEach(batch -> entries.add(LogEntry.newBuilder().setBatched(batch)));
     writes.values().forEach(write -> entries.add(LogEntry.newBuilder().setProgress(write)));
-    if (tail.epoch() != 0) { entries.add(LogEntry.newBuilder().setTail(tail.snapshot())); } return entries.stream().map(LogEntry.Builder::build).toList();
+    if (tail.epoch() != 0) {
+      entries.add(LogEntry.newBuilder().setTail(tail.snapshot()));
+    }
+    return entries.stream().map(LogEntry.Builder::build).toList();
   }
 
   public MountSettings settings() {
@@ -207,9 +212,11 @@ public final class MountState {
     return started.getSession();
   }
 
-  public LoggedTail tail() { return tail; }
+  public LoggedTail tail() {
+    return tail;
+  }
 
-public long lastSlice() {
+  public long lastSlice() {
     return lastSlice;
   }
 

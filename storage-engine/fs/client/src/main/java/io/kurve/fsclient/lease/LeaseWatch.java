@@ -1,6 +1,5 @@
 package io.kurve.fsclient.lease;
 
-import java.time.Duration;
 import io.kurve.fsclient.ErrnoException;
 import io.kurve.fsclient.Lifetime;
 import io.kurve.fsprotocol.LeaseBudget;
@@ -12,6 +11,7 @@ import io.kurve.fsprotocol.v1.Watch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
@@ -70,9 +70,12 @@ public final class LeaseWatch {
         agreed = notices.isEmpty() ? agreed : notices.getLast().getSequence();
       }
     } catch (IOException e) {
-LOG.warn("A mount works without leases for a minute, because {} cannot be written: {}", marker, e.toString());
-lifetime.pause(Duration.ofMinutes(1));
-} catch (ErrnoException e) {
+      LOG.warn(
+          "A mount works without leases for a minute, because {} cannot be written: {}",
+          marker,
+          e.toString());
+      lifetime.pause(Duration.ofMinutes(1));
+    } catch (ErrnoException e) {
       LOG.debug("The mount in {} works without leases until its next term", marker.getParent(), e);
     } finally {
       cache.end(cache.term());

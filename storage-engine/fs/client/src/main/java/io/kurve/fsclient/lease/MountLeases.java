@@ -153,7 +153,10 @@ public final class MountLeases {
     }
   }
 
-  /** Before the change applies, the kernel may fetch the old ACL again, and keep it for the lifetime. */
+  /**
+   * Before the change applies, the kernel may fetch the old ACL again, and keep it for the
+   * lifetime.
+   */
   private static Item awaitedBy(Notice notice) {
     return notice.getName().equals(PosixAcl.NAME_IN_NOTICES)
         ? Item.of(notice.getInode())

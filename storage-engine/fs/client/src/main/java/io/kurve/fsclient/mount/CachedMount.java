@@ -159,7 +159,8 @@ final class CachedMount implements Mount {
     try {
       uploads.sealOlderThan(Duration.ZERO);
       mount.ledger().await(uploads::isIdle);
-      accessTimes.send(); mount.session().sync();
+      accessTimes.send();
+      mount.session().sync();
       // A renewal that is refused after the close must not count as a fence.
       lifetime.expectFence();
       lifetime.await(Session.close(metadata, mount.session().id()));

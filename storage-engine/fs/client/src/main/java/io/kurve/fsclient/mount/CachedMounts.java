@@ -297,11 +297,13 @@ public final class CachedMounts implements Mounts {
         if (oldSession == 0 && old.bootId().equals(bootId)) {
           oldSession = Session.open(metadata, old.host(), bootId, mountId);
         }
-        boolean keptTail = new Session(oldSession, metadata, ledger, lifetime).syncUnlessFenced(); if (oldSession != 0) {
+        boolean keptTail = new Session(oldSession, metadata, ledger, lifetime).syncUnlessFenced();
+        if (oldSession != 0) {
           Stages.await(Session.close(metadata, oldSession));
         }
         long session = Session.open(metadata, old.host(), bootId, mountId + "/salvage/" + bootId);
-        new Salvage(context(folder, lifetime, ledger, session, keys, metadata, slices), oldSession).run(keptTail ? Long.MAX_VALUE : ledger.state().tail().durablePosition());
+        new Salvage(context(folder, lifetime, ledger, session, keys, metadata, slices), oldSession)
+            .run(keptTail ? Long.MAX_VALUE : ledger.state().tail().durablePosition());
         Stages.await(Session.close(metadata, session));
       } catch (KurveException e) {
         if (!hopeless.contains(e.code())) {

@@ -422,9 +422,12 @@ final class MountedFiles implements FileOperations {
     runOnFile("fsync", inode, file -> sync(file, handle));
   }
 
-  @Override public void syncNames() { run("fsync", mount.session()::sync); }
+  @Override
+  public void syncNames() {
+    run("fsync", mount.session()::sync);
+  }
 
-@Override
+  @Override
   public void release(long handle) {
     handles
         .find(handle)
@@ -485,8 +488,8 @@ final class MountedFiles implements FileOperations {
     switch (mount.settings().mode()) {
       case THROUGH -> uploads.drain(file);
       case BACK -> writes.syncLocally(file);
-}
-mount.session().sync();
+    }
+    mount.session().sync();
     checkEarlierWrites(handle);
   }
 

@@ -134,9 +134,11 @@ public final class Session {
    * The reply may have an errno: EIO if it needs damaged metadata. A call that has no reply fails
    * with EIO.
    */
-  public FileReply call(FileRequest.Builder request) { return call(request, true); }
+  public FileReply call(FileRequest.Builder request) {
+    return call(request, true);
+  }
 
-private FileReply call(FileRequest.Builder request, boolean acceptsEarlyReply) {
+  private FileReply call(FileRequest.Builder request, boolean acceptsEarlyReply) {
     lifetime.check();
     try {
       FileReply reply =
@@ -163,30 +165,34 @@ private FileReply call(FileRequest.Builder request, boolean acceptsEarlyReply) {
   }
 
   private FileRequest.Builder identified(FileRequest.Builder request) {
-return request.setSession(id).clearFeatures().addAllFeatures(DECLARED);
-}
+    return request.setSession(id).clearFeatures().addAllFeatures(DECLARED);
+  }
 
-/** Returns when all answered changes of names and attributes are durable (F43). */
-public void sync() {
-if (!tail.isEmpty()) { ErrnoException.check(call(barrier(), false)); }
-}
+  /** Returns when all answered changes of names and attributes are durable (F43). */
+  public void sync() {
+    if (!tail.isEmpty()) {
+      ErrnoException.check(call(barrier(), false));
+    }
+  }
 
-/** As {@link #sync}, for a mount that has ended. Returns false if changes may have been lost. */
-public boolean syncUnlessFenced() {
-try {
-return tail.isEmpty() || tail.call(identified(barrier()).build(), false).getErrno() == 0;
-} catch (KurveException e) {
-if (e.code() == ErrorCode.FENCED || DAMAGE.contains(e.code())) { return false; }
-throw e;
-}
-}
+  /** As {@link #sync}, for a mount that has ended. Returns false if changes may have been lost. */
+  public boolean syncUnlessFenced() {
+    try {
+      return tail.isEmpty() || tail.call(identified(barrier()).build(), false).getErrno() == 0;
+    } catch (KurveException e) {
+      if (e.code() == ErrorCode.FENCED || DAMAGE.contains(e.code())) {
+        return false;
+      }
+      throw e;
+    }
+  }
 
-/** Any reply that is not early waits for all earlier transactions (F1). */
-private static FileRequest.Builder barrier() {
-return FileRequest.newBuilder().setGetUsage(Empty.getDefaultInstance());
-}
+  /** Any reply that is not early waits for all earlier transactions (F1). */
+  private static FileRequest.Builder barrier() {
+    return FileRequest.newBuilder().setGetUsage(Empty.getDefaultInstance());
+  }
 
-/** A change that the kernel has asked for. A resent request finds its slot again. */
+  /** A change that the kernel has asked for. A resent request finds its slot again. */
   public FileReply change(long request, FileRequest.Builder change) {
     SlotTaken slot;
     synchronized (ledger) {
@@ -260,10 +266,10 @@ return FileRequest.newBuilder().setGetUsage(Empty.getDefaultInstance());
   }
 
   /** Only the kernel's own changes gain from an early reply. */
-private FileReply send(SlotTaken slot, FileRequest.Builder change) {
+  private FileReply send(SlotTaken slot, FileRequest.Builder change) {
     return call(
-        change.setSlot(
-            Slot.newBuilder().setIndex(slot.getIndex()).setSequence(slot.getSequence())), slot.getRequest() != 0);
+        change.setSlot(Slot.newBuilder().setIndex(slot.getIndex()).setSequence(slot.getSequence())),
+        slot.getRequest() != 0);
   }
 
   private SlotTaken freeSlot() {

@@ -47,12 +47,13 @@ public final class Salvage {
   }
 
   /**
- * @param survivingPosition what the mount has seen beyond this position may have been undone
- */
-public void run(long survivingPosition) throws IOException {
+   * @param survivingPosition what the mount has seen beyond this position may have been undone
+   */
+  public void run(long survivingPosition) throws IOException {
     mount.session().forgetInheritedRequests();
     for (LoggedSlice slice : List.copyOf(mount.ledger().state().slices())) {
-      Optional<String> failure = slice.isTentative() ? Optional.empty() : commit(slice, survivingPosition);
+      Optional<String> failure =
+          slice.isTentative() ? Optional.empty() : commit(slice, survivingPosition);
       if (failure.isPresent()) {
         mount.folder().keepAsLost(slice, mount.settings(), failure.get());
       }
@@ -66,9 +67,9 @@ public void run(long survivingPosition) throws IOException {
 
   /** Returns why the slice must be kept as lost. */
   private Optional<String> commit(LoggedSlice slice, long survivingPosition) throws IOException {
-if (slice.origin().getPosition() > survivingPosition) {
-return Optional.of("the data follows unsynced changes that may have been lost");
-}
+    if (slice.origin().getPosition() > survivingPosition) {
+      return Optional.of("the data follows unsynced changes that may have been lost");
+    }
     InodeRef.Builder inode = InodeRef.newBuilder().setInode(slice.origin().getInode());
     FileReply found = mount.session().call(FileRequest.newBuilder().setOpen(inode));
     if (found.getErrno() == Errno.ESTALE.number() || found.getErrno() == Errno.ENOENT.number()) {

@@ -239,8 +239,8 @@ public final class Writes {
     if (unsynced.isEmpty()) {
       return;
     }
-// First, so that the synced log shows a salvage that these slices build on durable state (F44).
-mount.session().sync();
+    // First, so that the synced log shows a salvage that these slices build on durable state (F44).
+    mount.session().sync();
     try {
       lifetime.inFolder(() -> sync(unsynced.keySet()));
     } catch (IOException e) {

@@ -1,7 +1,5 @@
 package io.kurve.fsclient.cache;
 
-import io.kurve.fsprotocol.v1.TailUpdate;
-import io.kurve.fsprotocol.v1.TailTransaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -29,6 +27,8 @@ import io.kurve.fsclient.v1.Written;
 import io.kurve.fsprotocol.v1.Extent;
 import io.kurve.fsprotocol.v1.SetAttributes;
 import io.kurve.fsprotocol.v1.SliceId;
+import io.kurve.fsprotocol.v1.TailTransaction;
+import io.kurve.fsprotocol.v1.TailUpdate;
 import io.kurve.fsprotocol.v1.Time;
 import io.kurve.testkit.golden.GoldenFile;
 import io.kurve.testkit.time.ManualEventLoop;
@@ -272,9 +272,17 @@ final class WriteLogTest {
     return Arrays.copyOf(Files.readAllBytes(folder.resolve(name)), USED_BYTES);
   }
 
-@Test void aTailHasAStableEncodingAndIsPartOfASnapshot() {
-LogEntry tail = entry().setTail(TailUpdate.newBuilder().setEpoch(1).setDurablePosition(2).addTransactions(TailTransaction.newBuilder().setPosition(3))).build();
-new GoldenFile(WriteLogTest.class, "write-log-tail-v1.hex").assertWrites(tail.toByteArray());
-assertThat(new MountState(List.of(tail)).snapshot()).contains(tail);
-}
+  @Test
+  void aTailHasAStableEncodingAndIsPartOfASnapshot() {
+    LogEntry tail =
+        entry()
+            .setTail(
+                TailUpdate.newBuilder()
+                    .setEpoch(1)
+                    .setDurablePosition(2)
+                    .addTransactions(TailTransaction.newBuilder().setPosition(3)))
+            .build();
+    new GoldenFile(WriteLogTest.class, "write-log-tail-v1.hex").assertWrites(tail.toByteArray());
+    assertThat(new MountState(List.of(tail)).snapshot()).contains(tail);
+  }
 }

@@ -223,7 +223,9 @@ final class Attempt {
           OPERATION_NOT_SET ->
           Kind.ADMINISTRATION;
       case RENEW,
-          WATCH, REPORT_TAIL, CLOSE_SESSION,
+          WATCH,
+          REPORT_TAIL,
+          CLOSE_SESSION,
           LOOKUP,
           GET_ATTRIBUTES,
           OPEN,
@@ -268,7 +270,8 @@ final class Attempt {
         yield usage();
       }
       case WATCH -> Optional.of(admission.watch(session));
-      case REPORT_TAIL -> Optional.of(FileReply.newBuilder()); case CLOSE_SESSION -> {
+      case REPORT_TAIL -> Optional.of(FileReply.newBuilder());
+      case CLOSE_SESSION -> {
         new CloneChanges(records).closing(session);
         admission.close(session);
         yield Optional.of(FileReply.newBuilder());

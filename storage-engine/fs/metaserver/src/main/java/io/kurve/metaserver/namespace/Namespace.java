@@ -1,6 +1,5 @@
 package io.kurve.metaserver.namespace;
 
-import java.util.function.UnaryOperator;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kurve.core.failure.Errno;
@@ -31,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * One file system's namespace on its store. {@link #call}, {@link #setQuota} and {@link #close} may
@@ -60,11 +60,11 @@ public final class Namespace implements FileMetadata, AutoCloseable {
   }
 
   /**
- * @param withTail completes a reply
- */
-private record Concluded(Attempt.Outcome outcome, UnaryOperator<FileReply> withTail) {}
+   * @param withTail completes a reply
+   */
+  private record Concluded(Attempt.Outcome outcome, UnaryOperator<FileReply> withTail) {}
 
-private final KeyValueStore store;
+  private final KeyValueStore store;
   private final EventLoop loop;
   private final InstantSource clock;
   private final RandomSource random;
@@ -75,7 +75,8 @@ private final KeyValueStore store;
   private volatile long quotaBytes;
   private volatile boolean closed;
   private Listener listener = new Listener() {};
-  private Optional<EarlyReplies> earlyReplies = Optional.empty(); private boolean deletingOrphans;
+  private Optional<EarlyReplies> earlyReplies = Optional.empty();
+  private boolean deletingOrphans;
   private boolean orphansChanged;
   private Optional<Throwable> orphanFailure = Optional.empty();
 
@@ -125,9 +126,11 @@ private final KeyValueStore store;
     return transact(records -> new CloneChanges(records).isUnchanged());
   }
 
-  void replyEarly(EarlyReplies replies) { earlyReplies = Optional.of(replies); }
+  void replyEarly(EarlyReplies replies) {
+    earlyReplies = Optional.of(replies);
+  }
 
-public void listen(Listener listener) {
+  public void listen(Listener listener) {
     this.listener = listener;
   }
 
@@ -182,9 +185,14 @@ public void listen(Listener listener) {
     TransactionLeases leases = new TransactionLeases(leaseTerms, request);
     var _ =
         transact(records -> conclude(records, request, run(records, request, space), leases))
-.whenComplete((concluded, failure) -> {
-if (failure == null) {
-proceed(request, since, concluded.outcome(), concluded.withTail().compose(leases::complete), answer);
+            .whenComplete((concluded, failure) -> {
+              if (failure == null) {
+                proceed(
+                    request,
+                    since,
+                    concluded.outcome(),
+                    concluded.withTail().compose(leases::complete),
+                    answer);
               } else if (Stages.cause(failure) instanceof LeaseConflict conflict) {
                 leaseTerms.recall(conflict, answer, () -> attempt(request, since, space, answer));
               } else if (hasCode(failure, ErrorCode.NO_SPACE)
@@ -196,29 +204,34 @@ proceed(request, since, concluded.outcome(), concluded.withTail().compose(leases
             });
   }
 
-  private Concluded conclude(Records records, FileRequest request, Attempt.Outcome outcome, TransactionLeases leases) {
-Optional<FileReply> reply = outcome instanceof Attempt.Answered answered ? Optional.of(answered.reply()) : Optional.empty();
-leases.conclude(records, reply);
-return new Concluded(outcome, earlyReplies.isPresent() && reply.isPresent() ? earlyReplies.get().conclude(records, request, reply.get()) : UnaryOperator.identity());
-}
+  private Concluded conclude(
+      Records records, FileRequest request, Attempt.Outcome outcome, TransactionLeases leases) {
+    Optional<FileReply> reply =
+        outcome instanceof Attempt.Answered answered
+            ? Optional.of(answered.reply())
+            : Optional.empty();
+    leases.conclude(records, reply);
+    return new Concluded(
+        outcome,
+        earlyReplies.isPresent() && reply.isPresent()
+            ? earlyReplies.get().conclude(records, request, reply.get())
+            : UnaryOperator.identity());
+  }
 
-private Attempt.Outcome run(Records records, FileRequest request, Attempt.Space space) {
+  private Attempt.Outcome run(Records records, FileRequest request, Attempt.Space space) {
     Features features = new Features(records);
     features.admit(request);
-Admission admission = new Admission(records, liveness, this::orphansMayGo);
-Optional<FileReply> refusal = earlyReplies.flatMap(early -> early.refusal(admission, request));
-if (refusal.isPresent()) { return new Attempt.Answered(refusal.get()); }
+    Admission admission = new Admission(records, liveness, this::orphansMayGo);
+    Optional<FileReply> refusal = earlyReplies.flatMap(early -> early.refusal(admission, request));
+    if (refusal.isPresent()) {
+      return new Attempt.Answered(refusal.get());
+    }
     if (absences.update(records, request)) {
       return Attempt.Unanswered.PARTLY_DONE;
     }
     Attempt.Outcome outcome =
         new Attempt(
-                request,
-                space,
-                new Quota(records, quotaBytes),
-                admission, mode,
-                random,
-                listener)
+                request, space, new Quota(records, quotaBytes), admission, mode, random, listener)
             .run();
     if (!(outcome instanceof Attempt.Answered(FileReply reply))) {
       return outcome;
@@ -231,7 +244,8 @@ if (refusal.isPresent()) { return new Attempt.Answered(refusal.get()); }
       FileRequest request,
       long since,
       Attempt.Outcome outcome,
-      Function<FileReply, FileReply> completed, CompletableFuture<FileReply> answer) {
+      Function<FileReply, FileReply> completed,
+      CompletableFuture<FileReply> answer) {
     boolean waitedEnough = loop.nanoTime() - since >= LONGEST_WAIT_NANOS;
     Attempt.Space space = waitedEnough ? Attempt.Space.WAITED_ENOUGH : Attempt.Space.MAY_WAIT;
     Runnable again = () -> attempt(request, since, space, answer);

@@ -23,8 +23,8 @@ public enum Table {
   LINEAGE(0x08),
   /** No numbers: the key that seals the slices, split. */
   SLICE_KEY(0x09),
-/** No numbers: EpochRecord. */
-EPOCH(0x0a),
+  /** No numbers: EpochRecord. */
+  EPOCH(0x0a),
   /** Inode: InodeRecord. */
   INODES(0x10),
   /** Directory, name: EntryRecord without the name. */

@@ -40,7 +40,9 @@ public final class PointKeeper implements ReleaseGuard, AutoCloseable {
   private static final Set<FileRequest.OperationCase> UNCHANGING =
       Set.of(
           FileRequest.OperationCase.OPEN_SESSION,
-          FileRequest.OperationCase.RENEW, FileRequest.OperationCase.WATCH, FileRequest.OperationCase.REPORT_TAIL,
+          FileRequest.OperationCase.RENEW,
+          FileRequest.OperationCase.WATCH,
+          FileRequest.OperationCase.REPORT_TAIL,
           FileRequest.OperationCase.CLOSE_SESSION,
           FileRequest.OperationCase.LOOKUP,
           FileRequest.OperationCase.GET_ATTRIBUTES,

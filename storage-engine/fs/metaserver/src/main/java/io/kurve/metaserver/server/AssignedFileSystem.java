@@ -1,6 +1,5 @@
 package io.kurve.metaserver.server;
 
-import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.MetaserverRegistry.Assignment;
@@ -8,6 +7,7 @@ import io.kurve.core.metadata.MetaserverRegistry.AssignmentId;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.metadata.SharedFileSystem.Report;
 import io.kurve.core.metadata.SharedFileSystem.State;
+import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.objectstore.S3ObjectStore;
 import java.time.Duration;
 import java.util.Optional;
@@ -45,7 +45,8 @@ final class AssignedFileSystem {
   private volatile CompletableFuture<Boolean> attemptOver = new CompletableFuture<>();
 
   private volatile Optional<OpenFileSystem> served = Optional.empty();
-  private volatile Optional<FileMetadata> whileOpening = Optional.empty(); private volatile Report unserved = Report.notServing(Optional.empty());
+  private volatile Optional<FileMetadata> whileOpening = Optional.empty();
+  private volatile Report unserved = Report.notServing(Optional.empty());
 
   private AssignedFileSystem(Resources resources, Assignment assignment) {
     this.resources = resources;
@@ -70,9 +71,11 @@ final class AssignedFileSystem {
     return served.filter(_ -> record.state() != State.RETAINED);
   }
 
-  Optional<FileMetadata> metadata() { return served().map(OpenFileSystem::metadata).or(() -> whileOpening); }
+  Optional<FileMetadata> metadata() {
+    return served().map(OpenFileSystem::metadata).or(() -> whileOpening);
+  }
 
-void update(Assignment assignment) {
+  void update(Assignment assignment) {
     SharedFileSystem latest = assignment.fileSystem();
     boolean purgeBegins = latest.state() == State.PURGING && record.state() != State.PURGING;
     record = latest;
@@ -175,12 +178,15 @@ void update(Assignment assignment) {
   }
 
   private OpenFileSystem open(SharedFileSystem opening, Attempt attempt) {
-try {
-return OpenFileSystem.open(resources, id, opening, attempt, admission, calls -> whileOpening = Optional.of(calls));
-} finally { whileOpening = Optional.empty(); }
-}
+    try {
+      return OpenFileSystem.open(
+          resources, id, opening, attempt, admission, calls -> whileOpening = Optional.of(calls));
+    } finally {
+      whileOpening = Optional.empty();
+    }
+  }
 
-/** So that the creator sees them. A heartbeat has ended when the next one asks for a report. */
+  /** So that the creator sees them. A heartbeat has ended when the next one asks for a report. */
   private void awaitNoticesReported(Attempt attempt) {
     if (!notices.known().isEmpty()) {
       var _ = attempt.await(nextReport.get().thenCompose(_ -> nextReport.get()));

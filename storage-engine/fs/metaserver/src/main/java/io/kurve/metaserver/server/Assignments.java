@@ -1,6 +1,5 @@
 package io.kurve.metaserver.server;
 
-import java.util.function.Function;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.MetaserverRegistry.Assignment;
@@ -19,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 
 /** The file systems that the MDS has assigned to this metaserver. One thread changes the set. */
 final class Assignments implements MetaserverEndpoint.Served {

@@ -1,8 +1,5 @@
 package io.kurve.metaserver.server;
 
-import java.util.function.Consumer;
-import java.util.Set;
-import io.kurve.metaserver.namespace.TailRecovery;
 import io.kurve.backup.RecoveryPoints;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
@@ -29,6 +26,7 @@ import io.kurve.metaserver.maintenance.Maintenance;
 import io.kurve.metaserver.maintenance.Ownership;
 import io.kurve.metaserver.maintenance.SnapshotChores;
 import io.kurve.metaserver.namespace.Namespace;
+import io.kurve.metaserver.namespace.TailRecovery;
 import io.kurve.metaserver.records.Records;
 import io.kurve.metaserver.records.SliceKey;
 import io.kurve.metaserver.recovery.PointKeeper;
@@ -39,8 +37,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -101,15 +101,17 @@ final class OpenFileSystem implements AutoCloseable {
   }
 
   /**
- * Formats a blank metadata volume only while a file system that is no clone is being created.
- *
- * @param whileOpening gets what must receive the mounts' calls until this returns
- */
+   * Formats a blank metadata volume only while a file system that is no clone is being created.
+   *
+   * @param whileOpening gets what must receive the mounts' calls until this returns
+   */
   static OpenFileSystem open(
       Resources resources,
       AssignmentId id,
       SharedFileSystem record,
-      Attempt attempt, MountAdmission admission, Consumer<FileMetadata> whileOpening) {
+      Attempt attempt,
+      MountAdmission admission,
+      Consumer<FileMetadata> whileOpening) {
     Deque<Runnable> closers = new ArrayDeque<>();
     try {
       Parts parts = new Opening(resources, id, record, attempt, closers).parts(whileOpening);
@@ -153,11 +155,12 @@ final class OpenFileSystem implements AutoCloseable {
       TreeStore tree = tree(metadata);
       Namespace namespace = namespace(tree);
       if (record.earlyReplies()) {
-TailRecovery recovery = new TailRecovery(namespace, tree, loop, record.uuid());
-whileOpening.accept(metadata.dataKey().map(key -> MountKeys.serve(recovery, key)).orElse(recovery));
-recoverTails(recovery);
-}
-prepare(namespace);
+        TailRecovery recovery = new TailRecovery(namespace, tree, loop, record.uuid());
+        whileOpening.accept(
+            metadata.dataKey().map(key -> MountKeys.serve(recovery, key)).orElse(recovery));
+        recoverTails(recovery);
+      }
+      prepare(namespace);
       Optional<DataKey> volumeKey = metadata.dataKey();
       Optional<DataKey> sliceKey = sliceKey(namespace, volumeKey.isPresent());
       if (data.isPresent()) {
@@ -223,14 +226,17 @@ prepare(namespace);
     }
 
     private void recoverTails(TailRecovery recovery) {
-DataKey key = randomKey();
-Set<Long> missing = attempt.await(onLoop(resources.loop(), () -> recovery.run(key.bytes())));
-if (!missing.isEmpty()) {
-LOG.warn("file system {}: the sessions {} have not reported in time, so their last unsynced changes may be lost", record.name(), missing);
-}
-}
+      DataKey key = randomKey();
+      Set<Long> missing = attempt.await(onLoop(resources.loop(), () -> recovery.run(key.bytes())));
+      if (!missing.isEmpty()) {
+        LOG.warn(
+            "file system {}: the sessions {} have not reported in time, so their last unsynced changes may be lost",
+            record.name(),
+            missing);
+      }
+    }
 
-private boolean isCloning() {
+    private boolean isCloning() {
       return record.ancestry().cloned() && record.state() == SharedFileSystem.State.CREATING;
     }
 

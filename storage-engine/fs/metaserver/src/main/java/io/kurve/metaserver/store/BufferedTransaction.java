@@ -16,7 +16,8 @@ public final class BufferedTransaction implements Transaction {
       new TreeMap<>(Arrays::compareUnsigned);
   private final List<Runnable> effects = new ArrayList<>();
   private int bytes;
-  private boolean neededByReaders; private boolean earlyAnswer;
+  private boolean neededByReaders;
+  private boolean earlyAnswer;
   private ReserveUse reserveUse = ReserveUse.NONE;
 
   public BufferedTransaction(SortedView base, long position) {
@@ -99,9 +100,14 @@ public final class BufferedTransaction implements Transaction {
     return neededByReaders;
   }
 
-@Override public void allowEarlyAnswer() { earlyAnswer = true; }
+  @Override
+  public void allowEarlyAnswer() {
+    earlyAnswer = true;
+  }
 
-public boolean allowsEarlyAnswer() { return earlyAnswer; }
+  public boolean allowsEarlyAnswer() {
+    return earlyAnswer;
+  }
 
   @Override
   public void whenApplied(Runnable effect) {

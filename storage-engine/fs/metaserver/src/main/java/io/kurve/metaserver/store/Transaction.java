@@ -26,8 +26,8 @@ public interface Transaction {
   /** Lets this transaction write while damage keeps the store read-only. */
   void markNeededByReaders();
 
-/** Lets a {@link JournaledStore} answer before this transaction and earlier ones are durable. */
-void allowEarlyAnswer();
+  /** Lets a {@link JournaledStore} answer before this transaction and earlier ones are durable. */
+  void allowEarlyAnswer();
 
   /** Runs once, when this transaction has taken effect and before any other operation runs. */
   void whenApplied(Runnable effect);

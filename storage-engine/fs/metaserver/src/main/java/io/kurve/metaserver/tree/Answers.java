@@ -23,7 +23,8 @@ final class Answers {
   private final LoopVolume volume;
   private final Lifetime lifetime;
   private final Deque<Held> held = new ArrayDeque<>();
-  private final Deque<Runnable> early = new ArrayDeque<>(); private long durablePosition = -1;
+  private final Deque<Runnable> early = new ArrayDeque<>();
+  private long durablePosition = -1;
   private long provenNanos;
   private boolean probing;
 
@@ -34,7 +35,8 @@ final class Answers {
     this.volume = volume;
     this.lifetime = lifetime;
     this.provenNanos = loop.nanoTime() - LEASE.toNanos();
-    lifetime.atEnd(held::clear); lifetime.atEnd(early::clear);
+    lifetime.atEnd(held::clear);
+    lifetime.atEnd(early::clear);
   }
 
   /** Answers are given in the order in which they are added. */
@@ -43,9 +45,12 @@ final class Answers {
     release();
   }
 
-  void addEarly(Runnable answer) { early.add(answer); release(); }
+  void addEarly(Runnable answer) {
+    early.add(answer);
+    release();
+  }
 
-void durable(long position, long writeBegunNanos) {
+  void durable(long position, long writeBegunNanos) {
     durablePosition = position;
     proven(writeBegunNanos);
   }
@@ -67,9 +72,14 @@ void durable(long position, long writeBegunNanos) {
       if (ageNanos >= LEASE.toNanos()) {
         return;
       }
-      Runnable next = early.isEmpty() ? held.remove().answer() : early.remove(); next.run(); } }
+      Runnable next = early.isEmpty() ? held.remove().answer() : early.remove();
+      next.run();
+    }
+  }
 
-private boolean hasDurableAnswer() { return !held.isEmpty() && held.getFirst().position() <= durablePosition; }
+  private boolean hasDurableAnswer() {
+    return !held.isEmpty() && held.getFirst().position() <= durablePosition;
+  }
 
   private void probe() {
     if (!probing) {

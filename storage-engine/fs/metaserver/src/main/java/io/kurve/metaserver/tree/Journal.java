@@ -1,12 +1,12 @@
 package io.kurve.metaserver.tree;
 
-import java.util.ArrayList;
-import java.time.Duration;
 import io.kurve.core.time.EventLoop;
 import io.kurve.metaserver.volume.LoopVolume;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +22,8 @@ import java.util.concurrent.CompletionStage;
  * </pre>
  */
 final class Journal {
-  private static final int FRAME_BYTES = 1 << 20; private static final Duration MAX_GATHER_TIME = Duration.ofMillis(10);
+  private static final int FRAME_BYTES = 1 << 20;
+  private static final Duration MAX_GATHER_TIME = Duration.ofMillis(10);
 
   private final EventLoop loop;
   private final LoopVolume volume;
@@ -35,13 +36,13 @@ final class Journal {
   private JournalMark sealed;
   private long position;
   private boolean busy;
-private long flushedPosition;
-private boolean flushIsScheduled;
+  private long flushedPosition;
+  private boolean flushIsScheduled;
 
-/** The transactions that are not durable, oldest first. */
-private final List<byte[]> tail = new ArrayList<>();
+  /** The transactions that are not durable, oldest first. */
+  private final List<byte[]> tail = new ArrayList<>();
 
-private long tailBytes;
+  private long tailBytes;
 
   private record Queued(Frame frame, CompletableFuture<Void> written) {}
 
@@ -79,33 +80,50 @@ private long tailBytes;
     return sealed.block() - start + (gathering.size() == 0 ? 0 : Frame.blocksFor(gathering.size()));
   }
 
-  long durablePosition() { return position - tail.size(); }
+  long durablePosition() {
+    return position - tail.size();
+  }
 
-byte[] tailAt(long at) { return tail.get(Math.toIntExact(at - durablePosition() - 1)); }
+  byte[] tailAt(long at) {
+    return tail.get(Math.toIntExact(at - durablePosition() - 1));
+  }
 
-long tailBytes() { return tailBytes; }
+  long tailBytes() {
+    return tailBytes;
+  }
 
-/** A flush must follow. */
-void append(byte[] transaction) {
-gathering.writeBytes(transaction);
-tail.add(transaction);
-tailBytes += transaction.length;
-position++;
-if (gathering.size() >= FRAME_BYTES) { sealGathered(); }
-}
+  /** A flush must follow. */
+  void append(byte[] transaction) {
+    gathering.writeBytes(transaction);
+    tail.add(transaction);
+    tailBytes += transaction.length;
+    position++;
+    if (gathering.size() >= FRAME_BYTES) {
+      sealGathered();
+    }
+  }
 
-/** Writes all transactions so far without delay. */
-void flush() {
-if (!tail.isEmpty()) { flushedPosition = position; wake(); }
-}
+  /** Writes all transactions so far without delay. */
+  void flush() {
+    if (!tail.isEmpty()) {
+      flushedPosition = position;
+      wake();
+    }
+  }
 
-/** Nobody waits, so later transactions may share the frame. */
-void flushSoon() {
-if (!flushIsScheduled && !tail.isEmpty()) {
-flushIsScheduled = true;
-var _ = loop.schedule(MAX_GATHER_TIME, () -> { flushIsScheduled = false; flush(); });
-}
-}
+  /** Nobody waits, so later transactions may share the frame. */
+  void flushSoon() {
+    if (!flushIsScheduled && !tail.isEmpty()) {
+      flushIsScheduled = true;
+      var _ =
+          loop.schedule(
+              MAX_GATHER_TIME,
+              () -> {
+                flushIsScheduled = false;
+                flush();
+              });
+    }
+  }
 
   CompletionStage<Void> append(Frame.Kind kind) {
     sealGathered();
@@ -166,7 +184,8 @@ var _ = loop.schedule(MAX_GATHER_TIME, () -> { flushIsScheduled = false; flush()
     lifetime.after(
         write(next.frame()),
         () -> {
-          queue.remove(); dropTailUpTo(next.frame().header().position());
+          queue.remove();
+          dropTailUpTo(next.frame().header().position());
           busy = false;
           wake();
           answers.durable(next.frame().header().position(), begunNanos);
@@ -175,12 +194,12 @@ var _ = loop.schedule(MAX_GATHER_TIME, () -> { flushIsScheduled = false; flush()
   }
 
   private void dropTailUpTo(long durable) {
-List<byte[]> written = tail.subList(0, Math.toIntExact(durable - durablePosition()));
-tailBytes -= written.stream().mapToLong(transaction -> transaction.length).sum();
-written.clear();
-}
+    List<byte[]> written = tail.subList(0, Math.toIntExact(durable - durablePosition()));
+    tailBytes -= written.stream().mapToLong(transaction -> transaction.length).sum();
+    written.clear();
+  }
 
-private CompletionStage<Void> write(Frame frame) {
+  private CompletionStage<Void> write(Frame frame) {
     byte[] blocks = frame.encode();
     long offset = layout.blockOffset(frame.header().firstBlock());
     int beforeWrap = (int) Math.min(blocks.length, layout.pageOffset(0) - offset);

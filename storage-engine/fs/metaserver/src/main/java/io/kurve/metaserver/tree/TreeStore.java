@@ -1,13 +1,12 @@
 package io.kurve.metaserver.tree;
 
-import io.kurve.metaserver.store.JournaledStore;
 import io.kurve.client.BlockVolume;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.time.EventLoop;
 import io.kurve.metaserver.memory.TaskLimit;
 import io.kurve.metaserver.store.BufferedTransaction;
-import io.kurve.metaserver.store.KeyValueStore;
+import io.kurve.metaserver.store.JournaledStore;
 import io.kurve.metaserver.store.Transaction;
 import io.kurve.metaserver.volume.LoopVolume;
 import java.time.Duration;
@@ -266,22 +265,32 @@ public final class TreeStore implements JournaledStore {
     return call.answer;
   }
 
-  @Override public long durablePosition() { return journal.durablePosition(); }
+  @Override
+  public long durablePosition() {
+    return journal.durablePosition();
+  }
 
-@Override public byte[] tailAt(long position) { return journal.tailAt(position); }
+  @Override
+  public byte[] tailAt(long position) {
+    return journal.tailAt(position);
+  }
 
-@Override public void redo(byte[] encoded, Transaction into) {
-Memtable decoded = new Memtable();
-decoded.replay(encoded);
-decoded.writes().forEach((key, value) -> value.ifPresentOrElse(bytes -> into.put(key, bytes), () -> into.delete(key)));
-}
+  @Override
+  public void redo(byte[] encoded, Transaction into) {
+    Memtable decoded = new Memtable();
+    decoded.replay(encoded);
+    decoded
+        .writes()
+        .forEach((key, value) ->
+            value.ifPresentOrElse(bytes -> into.put(key, bytes), () -> into.delete(key)));
+  }
 
-private void whenDurable(Runnable answer) {
-journal.flush();
-answers.add(journal.position(), answer);
-}
+  private void whenDurable(Runnable answer) {
+    journal.flush();
+    answers.add(journal.position(), answer);
+  }
 
-private void retryWaitingForSpace() {
+  private void retryWaitingForSpace() {
     for (int count = waitingForSpace.size(); count > 0 && !waitingForSpace.isEmpty(); count--) {
       waitingForSpace.remove().attempt();
     }
@@ -378,12 +387,12 @@ private void retryWaitingForSpace() {
       }
       transaction.runEffects();
       Runnable success = answering(() -> answer.complete(result));
-if (transaction.allowsEarlyAnswer() && journal.tailBytes() <= MAX_TAIL_BYTES) {
-journal.flushSoon();
-answers.addEarly(success);
-} else {
-whenDurable(success);
-}
+      if (transaction.allowsEarlyAnswer() && journal.tailBytes() <= MAX_TAIL_BYTES) {
+        journal.flushSoon();
+        answers.addEarly(success);
+      } else {
+        whenDurable(success);
+      }
     }
 
     /** If this returns false, the operation waits or has failed. */
@@ -415,7 +424,11 @@ whenDurable(success);
       whenDurable(answering(() -> answer.completeExceptionally(failure)));
     }
 
-    private Runnable answering(Runnable completion) { return () -> { unanswered.remove(this); completion.run(); };
+    private Runnable answering(Runnable completion) {
+      return () -> {
+        unanswered.remove(this);
+        completion.run();
+      };
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.kurve.metaserver.records;
 
-import io.kurve.metaserver.records.v1.EpochRecord;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -14,6 +13,7 @@ import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.SliceId;
 import io.kurve.metaserver.namespace.Namespace;
 import io.kurve.metaserver.records.v1.DeadSlice;
+import io.kurve.metaserver.records.v1.EpochRecord;
 import io.kurve.metaserver.records.v1.OwnerRecord;
 import io.kurve.metaserver.records.v1.SessionRecord;
 import io.kurve.metaserver.records.v1.SlotRecord;
@@ -136,13 +136,26 @@ final class RecordsGoldenTest {
         .assertWrites(SessionRecord.newBuilder().setUsesLeases(true).build().toByteArray());
   }
 
-  @Test void theRecordsOfAnEpochAreStable() {
-EpochRecord epoch = EpochRecord.newBuilder().setEpoch(1).setKey(ByteString.copyFromUtf8("k")).setUuid("u").build();
-SessionRecord session = SessionRecord.newBuilder().setTailEpoch(2).setTailCut(3).build();
-new GoldenFile(RecordsGoldenTest.class, "epoch-records-v3.hex").assertWrites(Table.EPOCH.key().content().concat(epoch.toByteString()).concat(session.toByteString()).toByteArray());
-}
+  @Test
+  void theRecordsOfAnEpochAreStable() {
+    EpochRecord epoch =
+        EpochRecord.newBuilder()
+            .setEpoch(1)
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setUuid("u")
+            .build();
+    SessionRecord session = SessionRecord.newBuilder().setTailEpoch(2).setTailCut(3).build();
+    new GoldenFile(RecordsGoldenTest.class, "epoch-records-v3.hex")
+        .assertWrites(
+            Table.EPOCH
+                .key()
+                .content()
+                .concat(epoch.toByteString())
+                .concat(session.toByteString())
+                .toByteArray());
+  }
 
-private void load(GoldenFile file) {
+  private void load(GoldenFile file) {
     await(
         store.run(transaction -> {
           for (ByteBuffer image = ByteBuffer.wrap(file.read()); image.hasRemaining(); ) {

@@ -1,6 +1,5 @@
 package io.kurve.metaserver.recovery;
 
-import io.kurve.fsprotocol.v1.Watch;
 import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,6 +20,7 @@ import io.kurve.fsprotocol.v1.Commit;
 import io.kurve.fsprotocol.v1.Empty;
 import io.kurve.fsprotocol.v1.FileReply;
 import io.kurve.fsprotocol.v1.FileRequest;
+import io.kurve.fsprotocol.v1.Watch;
 import io.kurve.testkit.object.InMemoryObjectStore;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -142,7 +142,8 @@ final class PointKeeperTest {
     assertThat(made).isEqualTo(1);
 
     var _ = finish(call(FileRequest.newBuilder().setGetUsage(Empty.getDefaultInstance())));
-    var _ = finish(call(FileRequest.newBuilder().setWatch(Watch.getDefaultInstance()))); heartbeatAfter(180, 2);
+    var _ = finish(call(FileRequest.newBuilder().setWatch(Watch.getDefaultInstance())));
+    heartbeatAfter(180, 2);
     assertThat(made).isEqualTo(1);
     assertThat(keeper.overdue()).isEmpty();
 

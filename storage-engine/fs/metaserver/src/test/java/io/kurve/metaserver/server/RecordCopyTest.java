@@ -40,7 +40,9 @@ final class RecordCopyTest {
             Optional.empty(),
             Pool.DEFAULT,
             SharedFileSystem.NEWEST_FORMAT,
-            ancestry);
+            ancestry,
+            Optional.empty(),
+            /* earlyReplies= */ true);
     rig.open().updateRecord(RecordCopy.of(record));
     rig.settle();
     return record;

@@ -1,6 +1,5 @@
 package io.kurve.fsprotocol.net;
 
-import io.kurve.fsprotocol.FileLimits;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
@@ -8,6 +7,7 @@ import com.google.protobuf.WireFormat;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.HostAndPort;
+import io.kurve.fsprotocol.FileLimits;
 import io.kurve.fsprotocol.FileMetadata;
 import io.kurve.fsprotocol.SliceStore;
 import io.kurve.fsprotocol.v1.FileReply;
@@ -77,24 +77,24 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
 
   @Override
   public CompletionStage<FileReply> call(FileRequest request) {
-    return send(
-            metadata,
-            MetaserverRequest.newBuilder().setFile(request),
-            attemptTime(request)).thenApply(MetaserverReply::getFile); }
+    return send(metadata, MetaserverRequest.newBuilder().setFile(request), attemptTime(request))
+        .thenApply(MetaserverReply::getFile);
+  }
 
-private static Duration attemptTime(FileRequest request) {
-return switch (request.getOperationCase()) {
-case CHECK, CHECK_DATA -> CHECK_TIME;
-// So that the mount finds a successor, which waits only 5 s for its tail.
-case WATCH, REPORT_TAIL -> FileLimits.LEASE_TIME;
-default -> ATTEMPT_TIME;
-};
-}
+  private static Duration attemptTime(FileRequest request) {
+    return switch (request.getOperationCase()) {
+      case CHECK, CHECK_DATA -> CHECK_TIME;
+      // So that the mount finds a successor, which waits only 5 s for its tail.
+      case WATCH, REPORT_TAIL -> FileLimits.LEASE_TIME;
+      default -> ATTEMPT_TIME;
+    };
+  }
 
   @Override
   public CompletionStage<Void> put(SliceId slice, ByteBuffer content) {
     ByteString request =
-        SliceMessages.encode(fileSystem, slice, UnsafeByteOperations.unsafeWrap(content.duplicate()));
+        SliceMessages.encode(
+            fileSystem, slice, UnsafeByteOperations.unsafeWrap(content.duplicate()));
     return send(slices, request, ATTEMPT_TIME).thenAccept(_ -> {});
   }
 

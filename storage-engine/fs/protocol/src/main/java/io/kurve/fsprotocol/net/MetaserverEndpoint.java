@@ -1,6 +1,5 @@
 package io.kurve.fsprotocol.net;
 
-import java.util.List;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -20,6 +19,7 @@ import io.kurve.protocol.data.CallHandler;
 import io.kurve.protocol.handshake.Peer;
 import io.kurve.protocol.handshake.Rights;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

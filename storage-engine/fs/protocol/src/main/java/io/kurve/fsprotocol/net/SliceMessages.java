@@ -27,10 +27,12 @@ final class SliceMessages {
   }
 
   static ByteString encode(MetaserverReply reply) {
-return reply.hasContent() ? withField(ByteString.EMPTY, MetaserverReply.CONTENT_FIELD_NUMBER, reply.getContent()) : reply.toByteString();
-}
+    return reply.hasContent()
+        ? withField(ByteString.EMPTY, MetaserverReply.CONTENT_FIELD_NUMBER, reply.getContent())
+        : reply.toByteString();
+  }
 
-private static ByteString withField(ByteString message, int field, ByteString value) {
+  private static ByteString withField(ByteString message, int field, ByteString value) {
     byte[] prefix =
         new byte
             [CodedOutputStream.computeTagSize(field)

@@ -1,9 +1,9 @@
 package io.kurve.fsprotocol.net;
 
-import com.google.protobuf.ByteString;
 import static io.kurve.core.failure.Stages.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kurve.core.security.CertificateRole;
@@ -103,7 +103,12 @@ final class MetaserverRightsTest {
     List<String> served = new ArrayList<>();
     for (Map.Entry<String, MetaserverRequest> operation : operations().entrySet()) {
       ByteBuffer request = ByteBuffer.wrap(operation.getValue().toByteArray());
-      MetaserverReply reply = MetaserverReply.parseFrom(ByteString.copyFrom(await(endpoint.handle(caller, request)).stream().map(ByteString::copyFrom).toList()));
+      MetaserverReply reply =
+          MetaserverReply.parseFrom(
+              ByteString.copyFrom(
+                  await(endpoint.handle(caller, request)).stream()
+                      .map(ByteString::copyFrom)
+                      .toList()));
       if (!List.of("REFUSED", "FENCED").contains(reply.getFailure().getCode())) {
         served.add(operation.getKey());
       }

@@ -26,8 +26,8 @@ final class SliceMessagesTest {
             .build();
 
     assertThat(SliceMessages.encode(3, SLICE, content).equals(request.toByteString())).isTrue();
-MetaserverReply reply = MetaserverReply.newBuilder().setContent(content).build();
-assertThat(SliceMessages.encode(reply).equals(reply.toByteString())).isTrue();
+    MetaserverReply reply = MetaserverReply.newBuilder().setContent(content).build();
+    assertThat(SliceMessages.encode(reply).equals(reply.toByteString())).isTrue();
   }
 
   @Test

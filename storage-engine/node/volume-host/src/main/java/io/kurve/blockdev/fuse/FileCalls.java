@@ -166,7 +166,8 @@ final class FileCalls {
       case FuseWire.OPENDIR -> FileAnswer.of(FileReplies.openedDirectory(number));
       case FuseWire.RELEASEDIR -> done(() -> listings.release(request.u64(0)));
       case FuseWire.READDIRPLUS -> readDirectory(request);
-      case FuseWire.FSYNCDIR -> done(files::syncNames); case FuseWire.DESTROY -> FileAnswer.of(FileReplies.empty());
+      case FuseWire.FSYNCDIR -> done(files::syncNames);
+      case FuseWire.DESTROY -> FileAnswer.of(FileReplies.empty());
       case FuseWire.STATFS -> FileAnswer.of(FileReplies.statistics(files.usage()));
       case FuseWire.GETXATTR -> FileAnswer.of(xattrs.get(request));
       case FuseWire.LISTXATTR ->

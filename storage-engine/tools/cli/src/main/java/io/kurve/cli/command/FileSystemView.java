@@ -39,7 +39,8 @@ record FileSystemView(
     @Nullable String origin,
     boolean flattening,
     @Nullable Long heldBytes,
-    @Nullable String masterKey) {
+    @Nullable String masterKey,
+    boolean earlyReplies) {
   record SessionView(long id, String host, long unresponsiveSeconds) {}
 
   static FileSystemView of(SharedFileSystem fileSystem) {
@@ -74,7 +75,8 @@ record FileSystemView(
             .filter(_ -> fileSystem.bucket().isPresent())
             .map(report -> report.pins().heldBytes())
             .orElse(null),
-        fileSystem.masterKey().map(MasterKeyName::value).orElse(null));
+        fileSystem.masterKey().map(MasterKeyName::value).orElse(null),
+        fileSystem.earlyReplies());
   }
 
   static String table(List<FileSystemView> all) {
@@ -100,6 +102,7 @@ record FileSystemView(
     data        %s
     pool        %s
     cache mode  %s
+    replies     %s
     master key  %s
     format      %d
     origin      %s
@@ -116,6 +119,7 @@ record FileSystemView(
                 data(),
                 pool,
                 cacheMode,
+                earlyReplies ? "early" : "when durable",
                 Objects.requireNonNullElse(masterKey, "-"),
                 format,
                 Objects.requireNonNullElse(origin, "-") + (flattening ? " (being flattened)" : ""),

@@ -117,6 +117,8 @@ final class FsBackupCommand {
               description =
                   "the master key of the new file system; required exactly if the original was encrypted")
           @Nullable String masterKey,
+      @Option(names = "--early-replies", description = FsCommand.RESTORED_EARLY_REPLIES_HELP)
+          boolean earlyReplies,
       @Mixin PoolOption pool,
       @Mixin EncryptionOption key,
       @Mixin BackupOptions options)
@@ -128,7 +130,8 @@ final class FsBackupCommand {
             name,
             pool.existing(() -> session.servers(options.cluster)),
             Optional.ofNullable(dataUrl).map(Bucket::parse),
-            Optional.ofNullable(masterKey).map(MasterKeyName::parse));
+            Optional.ofNullable(masterKey).map(MasterKeyName::parse),
+            earlyReplies);
     try (BackupBucket bucket = options.bucket();
         FileSystemConnection connection = new FileSystemConnection(session, options.cluster)) {
       FileSystemBackups.Restored restored =

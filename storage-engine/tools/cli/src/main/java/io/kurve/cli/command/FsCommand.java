@@ -45,6 +45,11 @@ import picocli.CommandLine.Parameters;
     synopsisSubcommandLabel = "COMMAND",
     mixinStandardHelpOptions = true)
 public final class FsCommand {
+  private static final String EARLY_REPLIES_HELP =
+      "answer changes of names and attributes before they are durable, which is faster, but a crash can undo those that nobody has synced; can't be changed later";
+  static final String RESTORED_EARLY_REPLIES_HELP =
+      EARLY_REPLIES_HELP + " (default: off, even if the original had it)";
+
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final Duration CHECK_LIMIT = Duration.ofDays(1);
   private static final String DESTROYED =
@@ -107,6 +112,12 @@ public final class FsCommand {
                   "through (default, unless a clone's source has back): closing a file uploads it; back: uploads happen later, and a lost node loses even synced data")
           @Nullable String cacheMode,
       @Option(
+              names = "--early-replies",
+              description =
+                  EARLY_REPLIES_HELP
+                      + " (default: off; a clone is like its source, unless you give --early-replies=false)")
+          @Nullable Boolean earlyReplies,
+      @Option(
               names = "--master-key",
               paramLabel = "NAME",
               description =
@@ -134,7 +145,8 @@ public final class FsCommand {
               mode.orElse(CacheMode.THROUGH),
               Optional.empty(),
               pool.existing(() -> session.servers(cluster)),
-              encryption);
+              encryption,
+              Objects.requireNonNullElse(earlyReplies, false));
       attempt = request -> fileSystems(cluster).createFileSystem(request, wanted);
     } else {
       if (s3 != null || pool.given().isPresent()) {
@@ -157,11 +169,15 @@ public final class FsCommand {
           snapshot.isPresent()
               ? new Source.OfSnapshot(snapshot.get().id())
               : new Source.OfFileSystem(original.id());
-      attempt =
-          request ->
-              fileSystems(cluster)
-                  .cloneFileSystem(
-                      request, new NewClone(name, source, quota, mode, Optional.empty()));
+      NewClone clone =
+          new NewClone(
+              name,
+              source,
+              quota,
+              mode,
+              Optional.empty(),
+              Objects.requireNonNullElse(earlyReplies, original.earlyReplies()));
+      attempt = request -> fileSystems(cluster).cloneFileSystem(request, clone);
     }
     SharedFileSystem created =
         new FileSystemCreation(fileSystems(cluster), session.console()).await(name, attempt);

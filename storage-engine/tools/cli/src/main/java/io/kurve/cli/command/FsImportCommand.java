@@ -51,6 +51,9 @@ final class FsImportCommand implements Callable<Integer> {
           "for an encrypted file system: the master key that it gets (default: the original's, which the MDS needs in any case)")
   @Nullable String masterKey;
 
+  @Option(names = "--early-replies", description = FsCommand.RESTORED_EARLY_REPLIES_HELP)
+  boolean earlyReplies;
+
   @Mixin PoolOption pool = new PoolOption();
   @Mixin EncryptionOption key = new EncryptionOption();
   @Mixin BackupOptions options = new BackupOptions();
@@ -81,6 +84,7 @@ final class FsImportCommand implements Callable<Integer> {
                   target,
                   key.read(),
                   Optional.ofNullable(masterKey).map(MasterKeyName::parse),
+                  earlyReplies,
                   output.progress("importing " + name));
       BackupView point = BackupView.of(imported.backup());
       return output.show(
