@@ -1,5 +1,6 @@
 package io.kurve.fsprotocol.net;
 
+import io.kurve.fsprotocol.v1.MetaserverReply;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.kurve.fsprotocol.v1.MetaserverRequest;

@@ -1,5 +1,6 @@
 package io.kurve.fsprotocol.net;
 
+import io.kurve.fsprotocol.v1.MetaserverReply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
