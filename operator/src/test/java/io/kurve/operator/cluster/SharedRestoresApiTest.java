@@ -1,10 +1,12 @@
 package io.kurve.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.client.ResourceNotFoundException;
 import io.kurve.operator.kubernetes.JobManifests;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -77,6 +79,20 @@ class SharedRestoresApiTest extends RestoreFixture {
     assertThat(volume.getSpec().getCsi().getFsType()).isEqualTo("kurvefs");
     assertThat(volume.getSpec().getAccessModes()).containsExactly("ReadWriteMany");
     assertThat(volume.getSpec().getCapacity()).containsValue(new Quantity("1G"));
+  }
+
+  @Test
+  void aClassWithEarlyRepliesAsksForThemAndBindsNoFileSystemWithout() {
+    world.create(
+        "{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: %s-early}, provisioner: csi.kurve.io, parameters: {cacheMode: through, earlyReplies: 'true'}}"
+            .formatted(sharedClass));
+    create(
+        tenant,
+        "source: {claim: data}, target: {storageClassName: %s-early}".formatted(sharedClass));
+    findBothKinds("2030-01-31T02:00:00Z");
+    assertThat(arguments(copy())).contains("--early-replies");
+
+    assertThatThrownBy(this::finishCopy).isInstanceOf(ResourceNotFoundException.class);
   }
 
   @Test
