@@ -2,128 +2,227 @@ package io.kurve.dist.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.metadata.HostAndPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One host deploys releases, and two hosts that only read must never see an earlier one. */
+/**
+ * One host runs git, rsync and a deployment by rename, and two hosts that only read must never see
+ * an earlier state. {@code -Dkurve.leases.minutes=60} repeats the round of faults for an hour.
+ *
+ * <p>This JVM opens no file in a mount. A new child process would close its copy of the descriptor,
+ * and so wait for the very host that it is meant to resume.
+ */
 @Tag("long")
 final class LeaseFaultsIT {
-  private static final String LOOKUPS = "operation=\"lookup\"";
+  private static final Path PROGRAMS = Shell.ROOT.resolve("dist/src/test/workloads/site");
+  private static final List<String> FILE_SYSTEMS = List.of("plain", "early");
+  private static final int WRITER = 1;
 
-  private final AtomicInteger deployed = new AtomicInteger();
-  private final AtomicBoolean finished = new AtomicBoolean();
+  private final List<Shell.Running> followers = new ArrayList<>();
 
   @TempDir private Path folder;
 
   @Test
-  void f37f40ReadersStayCurrentWhileHoldersArePausedAndKilled() throws Exception {
+  @Timeout(value = 1, unit = TimeUnit.DAYS)
+  void f37f40ReadersStayCurrentWhileHoldersArePausedCutOffAndKilled() throws Exception {
+    Duration duration = Duration.ofMinutes(Long.getLong("kurve.leases.minutes", 0));
     try (TestPlayground playground =
-            TestPlayground.up(folder, "--size", "16MiB", "--disk-size", "2GiB", "--hosts", "3");
-        ExecutorService threads = Executors.newCachedThreadPool()) {
-      playground.json("fs", "create", "site", "--size", "64MiB");
-      for (int host = 1; host <= 3; host++) {
-        playground.json("fs", "mount", "site", mount(host).toString(), "--host", "host-" + host);
+        TestPlayground.up(folder, "--size", "16MiB", "--disk-size", "2GiB", "--hosts", "3")) {
+      createAndMount(playground);
+      await(start("change", WRITER));
+      followers.addAll(start("follow", 2, 3));
+      awaitReaders(start("verify", 2, 3));
+      List<String> sessions = sessions(playground);
+
+      long begin = System.nanoTime();
+      for (int round = 1; round == 1 || Deadline.since(begin).compareTo(duration) < 0; round++) {
+        changeUnderEachFault(playground, 2 + round % 2, 3 - round % 2);
+        // `playground up` would replace a fenced mount.
+        assertThat(sessions(playground)).as("no mount was fenced").isEqualTo(sessions);
+        System.out.printf(
+            "round %d ended after %d s: release %s is verified%n",
+            round, Deadline.since(begin).toSeconds(), note("early", "deployed").strip());
       }
-      deploy();
-      List<Future<Integer>> readers = List.of(threads.submit(reader(2)), threads.submit(reader(3)));
-      try {
-        for (int round = 0; round < Integer.getInteger("kurve.leases.rounds", 1); round++) {
-          deployUnderEachFault(playground);
-        }
-      } finally {
-        finished.set(true);
+
+      createNotes("finished");
+      await(followers);
+      assertThat(playground.lostFiles("host-" + WRITER)).isEmpty();
+      for (String name : FILE_SYSTEMS) {
+        playground.json("fs", "check", name, "--data");
       }
-      for (Future<Integer> reader : readers) {
-        assertThat(reader.get()).as("the last release that was verified").isEqualTo(deployed.get());
-      }
-      playground.json("fs", "check", "site");
     }
   }
 
-  private void deployUnderEachFault(TestPlayground playground) throws Exception {
-    awaitCachedNames(playground);
-    deploy();
+  private void createAndMount(TestPlayground playground) throws Exception {
+    playground.json("fs", "create", "plain", "--size", "64MiB");
+    playground.json("fs", "create", "early", "--size", "64MiB", "--early-replies");
+    for (String name : FILE_SYSTEMS) {
+      Files.createDirectory(folder.resolve(name));
+      for (int host = 1; host <= 3; host++) {
+        String path = mount(name, host).toString();
+        playground.json("fs", "mount", name, path, "--host", "host-" + host);
+      }
+    }
+  }
 
-    ProcessHandle holder = playground.handle("host-2");
-    awaitCachedNames(playground);
-    TestPlayground.signal(holder, "STOP");
-    try {
-      deploy();
-    } finally {
-      TestPlayground.signal(holder, "CONT");
+  private void changeUnderEachFault(TestPlayground playground, int holder, int healthy)
+      throws Exception {
+    ProcessHandle process = playground.handle("host-" + holder);
+    HostAndPort metaserver =
+        HostAndPort.parse(playground.process("metaserver-1").get("address").asText());
+    List<Callable<AutoCloseable>> holderFaults =
+        List.of(
+            () -> pause(process),
+            () -> new NetworkCut(process, metaserver),
+            () -> killAndRestart(playground, process));
+    for (Callable<AutoCloseable> fault : holderFaults) {
+      awaitLeases(playground, holder);
+      List<Shell.Running> onTheHolder;
+      try (AutoCloseable _ = fault.call()) {
+        await(start("change", WRITER));
+        // These must wait for the fault's end, and not use what their host has cached.
+        onTheHolder = start("verify", holder);
+        await(start("verify", healthy));
+      }
+      awaitReaders(onTheHolder);
     }
 
-    for (String victim : List.of("host-2", "metaserver-1")) {
-      ProcessHandle process = playground.handle(victim);
-      awaitCachedNames(playground);
-      TestPlayground.kill9(process);
-      Shell.Running restart = playground.start("playground", "up");
-      deploy();
-      Shell.await(restart).ok();
+    for (String name : List.of("host-" + WRITER, "metaserver-1")) {
+      ProcessHandle victim = playground.handle(name);
+      awaitLeases(playground, holder);
+      killDuringChanges(playground, victim);
+      awaitReaders(start("verify", holder, healthy));
     }
-    awaitCachedNames(playground);
+  }
+
+  private void killDuringChanges(TestPlayground playground, ProcessHandle victim) throws Exception {
+    List<Shell.Running> streams = start("stream", WRITER);
+    List<Shell.Running> changes = start("change", WRITER);
+    for (String name : FILE_SYSTEMS) {
+      awaitProgress(
+          streams,
+          "creates and renames are acknowledged in " + name,
+          () -> Files.exists(folder.resolve(name, "streaming")));
+    }
+    try (AutoCloseable _ = killAndRestart(playground, victim)) {
+      createNotes("killed");
+    }
+    await(streams);
+    await(changes);
+  }
+
+  private static AutoCloseable pause(ProcessHandle process) throws Exception {
+    TestPlayground.signal(process, "STOP");
+    return () -> TestPlayground.signal(process, "CONT");
+  }
+
+  /** Closing the result waits for the restart. */
+  private static AutoCloseable killAndRestart(TestPlayground playground, ProcessHandle process)
+      throws Exception {
+    TestPlayground.kill9(process);
+    Shell.Running restart = playground.start("playground", "up");
+    return () -> Shell.await(restart).ok();
   }
 
   /** Otherwise the next fault would meet a host without leases. */
-  private void awaitCachedNames(TestPlayground playground) throws Exception {
+  private void awaitLeases(TestPlayground playground, int host) throws Exception {
+    String metrics = playground.process("host-" + host).get("metrics").asText();
     Deadline.await(
         "the kernel caches names",
         () -> {
-          double before = lookups(playground);
-          for (int i = 0; i < 1000; i++) {
-            assertThat(mount(2).resolve("current/version")).exists();
+          double before = lookups(metrics);
+          for (String name : FILE_SYSTEMS) {
+            for (int i = 0; i < 50; i++) {
+              assertThat(mount(name, host).resolve("current/version")).exists();
+            }
           }
-          return lookups(playground) - before < 100;
+          return lookups(metrics) - before < 50;
+        });
+    await(start("list", host));
+  }
+
+  private static double lookups(String metrics) throws Exception {
+    return TestPlayground.metricAt(
+        metrics, "kurve_fsclient_operation_seconds_count", "operation=\"lookup\"");
+  }
+
+  private static List<String> sessions(TestPlayground playground) throws Exception {
+    List<String> ids = new ArrayList<>();
+    Deadline.await(
+        "the MDS knows a session of each mount",
+        () -> {
+          ids.clear();
+          for (String name : FILE_SYSTEMS) {
+            ids.addAll(playground.json("fs", "info", name).get("sessions").findValuesAsText("id"));
+          }
+          return ids.size() >= 3 * FILE_SYSTEMS.size();
+        });
+    return ids;
+  }
+
+  private void awaitReaders(List<Shell.Running> verifiers) throws Exception {
+    await(verifiers);
+    for (String name : FILE_SYSTEMS) {
+      String release = note(name, "deployed");
+      awaitProgress(
+          followers,
+          "the followers have read the latest release in " + name,
+          () ->
+              note(name, "followed-2").equals(release) && note(name, "followed-3").equals(release));
+    }
+  }
+
+  /** Fails at once if one of the programs has failed. */
+  private static void awaitProgress(
+      List<Shell.Running> programs, String what, Deadline.Condition condition) throws Exception {
+    Deadline.await(
+        what,
+        () -> {
+          await(programs.stream().filter(program -> !program.process().isAlive()).toList());
+          return condition.holds();
         });
   }
 
-  private static double lookups(TestPlayground playground) throws Exception {
-    return playground.metric("host-2", "kurve_fsclient_operation_seconds_count", LOOKUPS);
-  }
-
-  private Path mount(int host) {
-    return folder.resolve("mount-" + host);
-  }
-
-  private void deploy() throws Exception {
-    int next = deployed.get() + 1;
-    Path release = Files.createDirectory(mount(1).resolve("release-" + next));
-    Files.writeString(release.resolve("version"), Integer.toString(next));
-    Path link = Files.createSymbolicLink(mount(1).resolve("next"), release.getFileName());
-    Files.move(link, mount(1).resolve("current"), StandardCopyOption.ATOMIC_MOVE);
-    Files.write(
-        mount(1).resolve("log"), new byte[1], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-    deployed.set(next);
-  }
-
-  private Callable<Integer> reader(int host) {
-    Path root = mount(host);
-    return () -> {
-      int known = 0;
-      while (!finished.get()) {
-        known = deployed.get();
-        assertThat(Files.size(root.resolve("log"))).isGreaterThanOrEqualTo(known);
-        assertThat(root.resolve("release-" + known)).isDirectory();
-        int read = Integer.parseInt(Files.readString(root.resolve("current/version")));
-        assertThat(read).isGreaterThanOrEqualTo(known);
-        // Also leaves the next release's name in the kernel as absent.
-        if (!Files.exists(root.resolve("release-" + (known + 1)))) {
-          assertThat(read).isEqualTo(known);
-        }
+  /** Starts the action in both file systems on each of the hosts. */
+  private List<Shell.Running> start(String action, int... hosts) throws Exception {
+    List<Shell.Running> programs = new ArrayList<>();
+    for (String name : FILE_SYSTEMS) {
+      String notes = folder.resolve(name).toString();
+      for (int host : hosts) {
+        programs.add(Shell.start(PROGRAMS.toString(), notes, Integer.toString(host), action));
       }
-      return known;
-    };
+    }
+    return programs;
+  }
+
+  private static void await(List<Shell.Running> programs) throws Exception {
+    for (Shell.Running program : programs) {
+      Shell.await(program).ok();
+    }
+  }
+
+  private Path mount(String fileSystem, int host) {
+    return folder.resolve(fileSystem, "mount-" + host);
+  }
+
+  private String note(String fileSystem, String note) throws Exception {
+    Path file = folder.resolve(fileSystem, note);
+    return Files.exists(file) ? Files.readString(file) : "";
+  }
+
+  private void createNotes(String note) throws Exception {
+    for (String name : FILE_SYSTEMS) {
+      Files.createFile(folder.resolve(name, note));
+    }
   }
 }
