@@ -11,6 +11,7 @@ import io.kurve.fsprotocol.v1.FileRequest;
 import io.kurve.fsprotocol.v1.Notice;
 import io.kurve.fsprotocol.v1.Watch;
 import io.kurve.metaserver.namespace.Namespace;
+import io.kurve.metaserver.records.Records;
 import io.kurve.metaserver.store.MemoryStore;
 import io.kurve.testkit.time.ManualEventLoop;
 import io.kurve.testkit.time.SeededRandom;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The real namespace and lease caches in simulated time, with a network that delays messages. */
@@ -27,12 +29,20 @@ final class LeaseRig {
   final ManualEventLoop loop = new ManualEventLoop();
   Supplier<Duration> delay = () -> Duration.ZERO;
 
-  private final MemoryStore store = MemoryStore.rerunning(loop);
+  private final MemoryStore store;
   private final SeededRandom random = new SeededRandom(1);
-  private Namespace namespace = newNamespace();
+  private final int leaseCapacity;
+  private Namespace namespace;
   private int mounts;
 
   LeaseRig() {
+    this(MemoryStore::rerunning, 10_000);
+  }
+
+  LeaseRig(Function<ManualEventLoop, MemoryStore> newStore, int leaseCapacity) {
+    this.store = newStore.apply(loop);
+    this.leaseCapacity = leaseCapacity;
+    this.namespace = newNamespace();
     await(namespace.upgrade(3));
   }
 
@@ -44,13 +54,18 @@ final class LeaseRig {
         random,
         1L << 30,
         SharedFileSystem.CacheMode.THROUGH,
-        new LeaseBudget(10_000));
+        new LeaseBudget(leaseCapacity));
   }
 
   void failOver() {
     loop.runUntilIdle();
     namespace.close();
     namespace = newNamespace();
+  }
+
+  /** Changes the records without recalling any lease. */
+  <T> T transact(Function<Records, T> operation) {
+    return await(namespace.transact(operation));
   }
 
   <T> T await(CompletionStage<T> stage) {

@@ -34,8 +34,12 @@ final class LeasedMountTest {
   private static TestHost withLeases(TestFileSystem fs, String name) {
     fs.allowLeases();
     TestHost host = fs.mount(name);
-    await("a term", () -> host.sent.stream().anyMatch(request -> request.getLeaseTerm() != 0));
+    awaitTerm(host);
     return host;
+  }
+
+  private static void awaitTerm(TestHost host) {
+    await("a term", () -> host.sent.stream().anyMatch(request -> request.getLeaseTerm() != 0));
   }
 
   private static List<String> use(TestHost host) {
@@ -74,6 +78,30 @@ final class LeasedMountTest {
       assertThat(use(reader)).containsExactly("f 3", "g 2");
       writer.rename("g", "h");
       assertThat(use(reader)).containsExactly("f 3", "h 2");
+    }
+  }
+
+  @Test
+  void anUpgradeFromFormat2GivesLeasesToAnExistingMount() {
+    try (TestFileSystem fs = new TestFileSystem(root)) {
+      fs.upgrade();
+      TestHost writer = fs.mount("writer");
+      writer.save("f", new byte[1]);
+      TestHost reader = fs.mount("reader");
+      assertThat(use(reader)).containsExactly("f 1");
+      assertThat(reader.sent).noneMatch(FileRequest::hasWatch);
+
+      fs.allowLeases();
+
+      // Any reply announces the leases.
+      assertThat(use(reader)).containsExactly("f 1");
+      awaitTerm(reader);
+      assertThat(use(reader)).containsExactly("f 1");
+      reader.sent.clear();
+      assertThat(use(reader)).containsExactly("f 1");
+      assertThat(reader.sent).allMatch(request -> request.hasWatch() || request.hasRenew());
+      writer.rename("f", "g");
+      assertThat(use(reader)).containsExactly("g 1");
     }
   }
 

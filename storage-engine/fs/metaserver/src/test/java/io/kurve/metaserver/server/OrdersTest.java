@@ -105,6 +105,7 @@ final class OrdersTest {
     assertThat(follow(1, Ancestry.NONE).format()).isEqualTo(1);
     assertThat(follow(2, Ancestry.NONE).format()).isEqualTo(2);
     assertThat(follow(1, Ancestry.NONE).format()).isEqualTo(2);
+    assertThat(follow(3, Ancestry.NONE).format()).isEqualTo(3);
   }
 
   @Test
