@@ -1,8 +1,8 @@
 package io.kurve.fsprotocol.net;
 
-import io.kurve.fsprotocol.v1.MetaserverReply;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import io.kurve.fsprotocol.v1.MetaserverReply;
 import io.kurve.fsprotocol.v1.MetaserverRequest;
 import io.kurve.fsprotocol.v1.PutSlice;
 import io.kurve.fsprotocol.v1.SliceId;

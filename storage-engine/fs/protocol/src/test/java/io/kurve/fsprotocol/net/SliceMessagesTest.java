@@ -1,11 +1,11 @@
 package io.kurve.fsprotocol.net;
 
-import io.kurve.fsprotocol.v1.MetaserverReply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kurve.fsprotocol.FileLimits;
+import io.kurve.fsprotocol.v1.MetaserverReply;
 import io.kurve.fsprotocol.v1.MetaserverRequest;
 import io.kurve.fsprotocol.v1.PutSlice;
 import io.kurve.fsprotocol.v1.SliceId;
