@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * The live heap that leases take. A folder is stored only while it is read, so no record counts.
  */
 @Tag("long")
+@SuppressWarnings("ReachabilityFenceUsage") // After a failure, no measurement needs the objects.
 final class LeaseHeapTest {
   private static final int FILES_IN_A_FOLDER = 500;
 
