@@ -146,6 +146,22 @@ final class EtcdContainerTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"3.5", "3.6"})
+  void aLearnerCatchesUpWithTheVersionOfItsOldestPeer(String version) throws Exception {
+    etcdVersion = "3.6";
+    etcdctl =
+        """
+        case "$*" in
+          *"endpoint status") echo "address, a1, %s.9, 3.5.0" ;;
+          *"member promote"*) exit 1 ;;
+        esac
+        """
+            .formatted(version);
+
+    assertThat(startOn("xfs").output()).startsWith("started " + version);
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"etcd", "etcd-3.5"})
   void theTestsBuildTheVersionThatTheImageShips(String module) throws IOException {
     String version =
