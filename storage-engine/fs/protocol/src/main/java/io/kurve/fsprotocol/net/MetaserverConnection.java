@@ -48,6 +48,9 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
   /** A check reads the whole file system, and would start again with each attempt. */
   private static final Duration CHECK_TIME = Duration.ofDays(1);
 
+  /** An MDS that is down takes much longer to fail, and the last address is usually still right. */
+  private static final long MAX_RELOCATION_MILLIS = 1000;
+
   private static final long FIRST_BACK_OFF_MILLIS = 10;
   private static final long LONGEST_BACK_OFF_MILLIS = 500;
 
@@ -211,6 +214,13 @@ public final class MetaserverConnection implements FileMetadata, SliceStore, Aut
   private synchronized CompletableFuture<HostAndPort> location() {
     if (location == null) {
       location = locate.get().handle(this::located).toCompletableFuture();
+      if (lastAddress != null) {
+        // On a copy, so that a late answer still corrects the last address.
+        location =
+            location
+                .copy()
+                .completeOnTimeout(lastAddress, MAX_RELOCATION_MILLIS, TimeUnit.MILLISECONDS);
+      }
     }
     return location;
   }

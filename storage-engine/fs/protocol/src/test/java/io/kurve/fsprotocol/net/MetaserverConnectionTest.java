@@ -40,6 +40,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A client and servers on loopback. */
 final class MetaserverConnectionTest {
@@ -111,13 +113,14 @@ final class MetaserverConnectionTest {
     return parsed;
   }
 
-  @Test
-  void callsGoOnWhileTheMdsIsDown() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void callsGoOnWhileTheMdsIsDown(boolean unresponsive) {
     AtomicInteger calls = new AtomicInteger();
     serve(_ -> calls.incrementAndGet() == 2 ? failure(ErrorCode.UNAVAILABLE) : reply(calls.get()));
     assertThat(await(connection.call(USAGE)).getPosition()).isEqualTo(1);
 
-    located.set(failure(ErrorCode.UNAVAILABLE));
+    located.set(unresponsive ? new CompletableFuture<>() : failure(ErrorCode.UNAVAILABLE));
 
     assertThat(await(connection.call(USAGE)).getPosition()).isEqualTo(3);
   }
