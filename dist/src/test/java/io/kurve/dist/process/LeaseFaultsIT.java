@@ -95,17 +95,15 @@ final class LeaseFaultsIT {
         await(start("verify", healthy));
       }
       awaitReaders(onTheHolder);
+      killDuringChanges(playground, "metaserver-1", holder);
     }
-
-    for (String name : List.of("host-" + WRITER, "metaserver-1")) {
-      ProcessHandle victim = playground.handle(name);
-      awaitLeases(playground, holder);
-      killDuringChanges(playground, victim);
-      awaitReaders(start("verify", holder, healthy));
-    }
+    killDuringChanges(playground, "host-" + WRITER, holder);
   }
 
-  private void killDuringChanges(TestPlayground playground, ProcessHandle victim) throws Exception {
+  private void killDuringChanges(TestPlayground playground, String process, int holder)
+      throws Exception {
+    ProcessHandle victim = playground.handle(process);
+    awaitLeases(playground, holder);
     List<Shell.Running> streams = start("stream", WRITER);
     List<Shell.Running> changes = start("change", WRITER);
     for (String name : FILE_SYSTEMS) {
@@ -119,6 +117,7 @@ final class LeaseFaultsIT {
     }
     await(streams);
     await(changes);
+    awaitReaders(start("verify", 2, 3));
   }
 
   private static AutoCloseable pause(ProcessHandle process) throws Exception {
