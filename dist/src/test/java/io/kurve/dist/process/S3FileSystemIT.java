@@ -306,8 +306,18 @@ class S3FileSystemIT {
       assertHolds(files.one().resolve("answered"), answered);
       awaitReason("CACHE_DISK_FULL");
       proxy.heal();
-      assertThatThrownBy(() -> write(files.one().resolve("refused"), 100_000))
-          .hasMessageContaining("No space left");
+      // Each of its writes of 8 KiB fits into the space that the uploads before it free.
+      byte[] piecewise = write(files.one().resolve("piecewise"), 100_000);
+      assertThat(
+              Shell.run(
+                      "dd",
+                      "if=/dev/zero",
+                      "bs=1M",
+                      "count=1",
+                      "of=" + files.one().resolve("refused"))
+                  .err())
+          .contains("No space left");
+      assertHolds(files.two().resolve("piecewise"), piecewise);
       assertHolds(files.two().resolve("answered"), answered);
       assertHolds(files.one().resolve("large"), large);
 

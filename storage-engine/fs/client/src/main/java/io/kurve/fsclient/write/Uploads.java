@@ -61,6 +61,7 @@ public final class Uploads {
   private final SequencedMap<PendingSlice, String> failing = new LinkedHashMap<>();
   private int windowBytes;
   private long storedBytes;
+  private int settledFilesToDelete;
   // Written under the ledger.
   private final AtomicLong pendingBytes = new AtomicLong();
   private volatile Optional<String> problem = Optional.empty();
@@ -104,6 +105,11 @@ public final class Uploads {
     synchronized (ledger) {
       return files.isEmpty();
     }
+  }
+
+  /** Returns when nothing is pending, and the settled slices have left the disk. */
+  void awaitEmptyFolder() {
+    await(() -> files.isEmpty() && settledFilesToDelete == 0);
   }
 
   /** Queues a slice that the log has. The caller holds the ledger. */
@@ -289,15 +295,22 @@ public final class Uploads {
       slices.forEach(slice -> dequeue(file, slice));
       waitingForWindow.add(file);
       startWaiting();
+      settledFilesToDelete += slices.size();
       ledger.wake();
     }
-    for (PendingSlice slice : slices) {
-      close(slice);
-      try {
-        lifetime.inFolder(() -> Files.deleteIfExists(mount.folder().slice(slice.logged.number())));
-      } catch (IOException e) {
-        LOG.warn("{}", Folders.failure(mount.folder().path(), e).oneLine());
-      }
+    slices.forEach(this::deleteFile);
+    synchronized (ledger) {
+      settledFilesToDelete -= slices.size();
+      ledger.wake();
+    }
+  }
+
+  private void deleteFile(PendingSlice slice) {
+    close(slice);
+    try {
+      lifetime.inFolder(() -> Files.deleteIfExists(mount.folder().slice(slice.logged.number())));
+    } catch (IOException e) {
+      LOG.warn("{}", Folders.failure(mount.folder().path(), e).oneLine());
     }
   }
 

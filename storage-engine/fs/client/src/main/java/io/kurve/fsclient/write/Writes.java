@@ -209,7 +209,7 @@ public final class Writes {
       // Others may have filled the disk. Give back all the space that the cache can.
       mount.cache().clear();
       uploads.sealOlderThan(Duration.ZERO);
-      uploads.await(uploads::isIdle);
+      uploads.awaitEmptyFolder();
       try {
         append(file, piece);
       } catch (IOException second) {
