@@ -109,6 +109,8 @@ final class LeasedMountTest {
   void aFileThatIsBeingWrittenHasNoLifetimeInTheKernel() {
     try (TestFileSystem fs = new TestFileSystem(root)) {
       TestHost host = withLeases(fs, "a");
+      // A change that overtakes the second watch waits for it, and then leases no folder.
+      host.save("first", new byte[0]);
       KernelCache kernel = host.mount().files().kernelCache();
       Open file = host.create("f");
       host.write(file, 0, new byte[5]);
