@@ -72,7 +72,7 @@ final class FsSnapshotCommand {
       name = "create",
       description = {
         "Takes a snapshot of a file system, mounted or not.",
-        "It holds everything that was closed or synced before; in cache mode back, only what was also uploaded.",
+        "It holds everything that was closed or synced before; in cache mode back, only what was also uploaded. With early replies, the latest names and attributes need `sync FOLDER` first.",
         "Several arguments with the same SNAPSHOT form a group: all of its snapshots show the same instant."
       },
       mixinStandardHelpOptions = true)
