@@ -121,6 +121,20 @@ final class LeaseRecallTest {
   }
 
   @Test
+  void f41ASuccessorWaitsForAHolderThatWasFencedJustBefore() {
+    reader.connected = new CompletableFuture<>();
+    rig.evict(reader);
+
+    rig.failOver();
+    assertThat(reader.cache.attributes(ROOT_INODE)).isPresent();
+    writer.ask(CHANGE_ROOT);
+    assertThat(reader.cache.attributes(ROOT_INODE)).as("the fenced holder's lease").isEmpty();
+
+    rig.failOver();
+    assertThat(rig.time(writer, make("a"))).as("after the lease has ended").isZero();
+  }
+
+  @Test
   void aRepeatedChangeEndsTheTermBecauseItsReplyLacksTheChanges() {
     FileRequest change = reader.request(make("a"));
     rig.await(reader.send(change));

@@ -63,6 +63,11 @@ final class LeaseRig {
     namespace = newNamespace();
   }
 
+  void evict(Holder holder) {
+    FileRequest.Builder request = parse("evict { session: %d }".formatted(holder.session));
+    assertThat(await(namespace.call(request.build())).getErrno()).isZero();
+  }
+
   /** Changes the records without recalling any lease. */
   <T> T transact(Function<Records, T> operation) {
     return await(namespace.transact(operation));

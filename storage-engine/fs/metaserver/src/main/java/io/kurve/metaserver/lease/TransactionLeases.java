@@ -27,6 +27,11 @@ public final class TransactionLeases {
   /** Programs remove a tree in the order of its listings. */
   private static final int REMOVALS_AHEAD = 128;
 
+  /**
+   * No session has this id, so none reports under it: a successor waits for the full time (F41).
+   */
+  private static final long FENCED_SESSION = 0;
+
   private final LeaseTerms terms;
   private final FileRequest request;
   private Optional<FileReply> withLeases = Optional.empty();
@@ -64,6 +69,9 @@ public final class TransactionLeases {
       if (terms.mustWait(change)) {
         throw new LeaseConflict(change, following(records));
       }
+      if (records.header().getFencedLeaseHolder() && !mayHaveFencedHolder(records)) {
+        records.header().clearFencedLeaseHolder();
+      }
     }
     if (own.isPresent()) {
       Optional<Attributes> directory = directoryRead(records, reply.orElseThrow());
@@ -87,12 +95,20 @@ public final class TransactionLeases {
   }
 
   private List<Long> inherited(Records records) {
-    return terms.mayHaveInheritedLeases()
-        ? records.sessions().stream()
-            .filter(SessionRecord::getUsesLeases)
-            .map(SessionRecord::getId)
-            .toList()
-        : List.of();
+    if (!terms.mayHaveInheritedLeases()) {
+      return List.of();
+    }
+    if (records.header().getFencedLeaseHolder()) {
+      return List.of(FENCED_SESSION);
+    }
+    return records.sessions().stream()
+        .filter(SessionRecord::getUsesLeases)
+        .map(SessionRecord::getId)
+        .toList();
+  }
+
+  private boolean mayHaveFencedHolder(Records records) {
+    return terms.all().stream().anyMatch(term -> records.session(term.session).isEmpty());
   }
 
   private List<Long> following(Records records) {

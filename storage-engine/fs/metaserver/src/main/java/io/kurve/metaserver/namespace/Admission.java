@@ -123,6 +123,9 @@ record Admission(Records records, Liveness liveness, Runnable orphansMayGo) {
     if (session.getHasSliceIds()) {
       records.header().setSweepWanted(true);
     }
+    if (session.getUsesLeases()) {
+      records.header().setFencedLeaseHolder(true);
+    }
   }
 
   FileReply.Builder evict(Evict evict) {
