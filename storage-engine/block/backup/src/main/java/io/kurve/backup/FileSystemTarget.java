@@ -10,6 +10,8 @@ import java.util.List;
 public interface FileSystemTarget {
   ClusterAccess cluster();
 
+  int clusterFormat();
+
   /** In all states. */
   List<SharedFileSystem> fileSystems();
 

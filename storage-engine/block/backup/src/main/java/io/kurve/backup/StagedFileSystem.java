@@ -7,6 +7,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Ancestry;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.SharedFileSystem;
@@ -76,6 +77,10 @@ final class StagedFileSystem {
       BiFunction<FileSystemPrefix, Volume, Optional<VolumeId>> prepare,
       Consumer<FileSystemPrefix> undo) {
     requireFreeName();
+    if (wanted.earlyReplies()) {
+      // The MDS would refuse only after the copy.
+      ClusterFormat.requireEarlyReplySupport(target.clusterFormat(), wanted.name());
+    }
     Volume volume = restore(repository, metadata, "metadata");
     String identity = cluster.id() + " " + volume.id() + " " + volume.created();
     FileSystemPrefix prefix =

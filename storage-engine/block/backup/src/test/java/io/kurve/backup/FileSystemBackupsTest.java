@@ -403,6 +403,21 @@ final class FileSystemBackupsTest {
   }
 
   @Test
+  void earlyRepliesAreRefusedBeforeTheCopyIfTheClusterFormatLacksThem() {
+    earlyReplies = true;
+    target.clusterFormat = 3;
+    snapshot("a", 100);
+    create(rig.bucket, "a");
+
+    Rig.assertFails(
+        ErrorCode.UNSUPPORTED,
+        "need cluster format 4",
+        () -> resume(rig.bucket, "a", Optional.empty()));
+
+    assertThat(target.cluster.volumeNames()).isEmpty();
+  }
+
+  @Test
   void aBackupOfVolumesIsNotRestoredIntoABucket() {
     useVolumes(true);
     snapshot("a");

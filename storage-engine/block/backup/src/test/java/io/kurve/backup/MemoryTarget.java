@@ -3,6 +3,7 @@ package io.kurve.backup;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Ancestry;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.SharedFileSystem;
 import io.kurve.core.security.DataKey;
@@ -18,11 +19,17 @@ final class MemoryTarget implements FileSystemTarget {
   final MemoryCluster cluster = new MemoryCluster(2);
   final List<FileSystemSnapshots.Adoption> adoptions = new ArrayList<>();
   final Map<WrappedKey, DataKey> knownKeys = new HashMap<>();
+  int clusterFormat = ClusterFormat.NEWEST;
   Optional<ErrorCode> refusal = Optional.empty();
 
   @Override
   public ClusterAccess cluster() {
     return cluster;
+  }
+
+  @Override
+  public int clusterFormat() {
+    return clusterFormat;
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.kurve.backup.FileSystemPrefix;
 import io.kurve.backup.FileSystemTarget;
 import io.kurve.backup.Repository;
 import io.kurve.backup.Slices;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.FileSystemSnapshots;
 import io.kurve.core.metadata.FileSystems;
 import io.kurve.core.metadata.HostAndPort;
@@ -127,6 +128,11 @@ final class FileSystemSite implements FileSystemTarget, FileSystemBackups.Bucket
   @Override
   public SimClient cluster() {
     return client;
+  }
+
+  @Override
+  public int clusterFormat() {
+    return ClusterFormat.NEWEST;
   }
 
   @Override

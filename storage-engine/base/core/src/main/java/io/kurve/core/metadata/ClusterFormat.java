@@ -1,5 +1,8 @@
 package io.kurve.core.metadata;
 
+import io.kurve.core.failure.ErrorCode;
+import io.kurve.core.failure.KurveException;
+
 /**
  * The format in which a cluster stores its data. Software reads every format up to {@link #NEWEST},
  * and writes the cluster's format, so that older software can be put back until the format rises.
@@ -47,4 +50,17 @@ public record ClusterFormat(int version, int supported) {
   public static final int WITH_FILE_SYSTEM_LEASES = 4;
 
   public static final int NEWEST = WITH_METADATA_COPIES;
+
+  /**
+   * @throws KurveException UNSUPPORTED if a cluster of that format can't have early replies
+   */
+  public static void requireEarlyReplySupport(int version, String fileSystem) {
+    if (version < WITH_FILE_SYSTEM_LEASES) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "file system %s can't have early replies: they need cluster format 4, and this cluster has format %d"
+              .formatted(fileSystem, version),
+          "run `kurve cluster upgrade`; on Kubernetes, set `spec.formatVersion` to 4");
+    }
+  }
 }

@@ -43,15 +43,9 @@ record FileSystemFormats(LeaderContext context, FileSystemTable table, FileSyste
   }
 
   void requireEarlyReplySupport(String name) {
-    String refusal = "file system " + name + " can't have early replies";
-    if (newestAllowed() < SharedFileSystem.FORMAT_WITH_LEASES) {
-      throw new KurveException(
-          ErrorCode.UNSUPPORTED,
-          "%s: they need cluster format 4, and this cluster has format %d"
-              .formatted(refusal, context.table(ClusterTable.class).format()),
-          "run `kurve cluster upgrade`; on Kubernetes, set `spec.formatVersion` to 4");
-    }
-    requireMetaservers(SharedFileSystem.FORMAT_WITH_LEASES, refusal);
+    ClusterFormat.requireEarlyReplySupport(context.table(ClusterTable.class).format(), name);
+    requireMetaservers(
+        SharedFileSystem.FORMAT_WITH_LEASES, "file system " + name + " can't have early replies");
   }
 
   private void requireMetaservers(int format, String refusal) {

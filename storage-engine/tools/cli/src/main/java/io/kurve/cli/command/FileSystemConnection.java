@@ -47,6 +47,11 @@ final class FileSystemConnection
   }
 
   @Override
+  public int clusterFormat() {
+    return await(session.servers(options).formatUpgrade().format()).version();
+  }
+
+  @Override
   public List<SharedFileSystem> fileSystems() {
     return await(mds().listFileSystems());
   }
