@@ -37,12 +37,18 @@ final class ChunkserverContainerTest {
     assertThat(launch("--store", folder.resolve("none").toString())).contains(" -Xmx640m ");
   }
 
+  @Test
+  void theNodesVolumeHostReadsFromTheDisk() throws Exception {
+    assertThat(launch("--store", folder.resolve("none").toString())).contains(" --host node-1");
+  }
+
   private String launch(String... arguments) throws IOException, InterruptedException {
     Path java = Files.writeString(folder.resolve("java"), "#!/bin/sh\necho \"$@\"\n");
     Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
     ProcessBuilder builder = new ProcessBuilder("src/image/kurve", "chunkserver");
     builder.command().addAll(List.of(arguments));
     builder.environment().put("PATH", folder + ":" + System.getenv("PATH"));
+    builder.environment().put("NODE_NAME", "node-1");
     Process process = builder.redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as(output).isZero();

@@ -220,6 +220,7 @@ final class Cluster implements AutoCloseable {
             "--store", drive(server).mount().file().toString(),
             "--mds", at(PROXY, CONTROL).toString(),
             "--failure-domain", server.name(),
+            "--host", Users.takingHost(number),
             "--disk-name", drive(server).name(),
             "--bind", at(number, DATA).host(),
             "--data-port", Integer.toString(DATA),

@@ -48,7 +48,7 @@ final class Harness implements AutoCloseable {
   private final Set<VolumeId> lasting = new HashSet<>();
 
   /** What all rounds together came to. */
-  record Tally(int rounds, long requests) {}
+  record Tally(int rounds, long requests, long localReadBytes) {}
 
   /**
    * @param bug that is to be found: only what brings it to light goes wrong then
@@ -101,7 +101,7 @@ final class Harness implements AutoCloseable {
       shared = shared.next();
       exclusive = exclusive.next();
     } while (!over);
-    return new Tally(rounds, users.requests());
+    return new Tally(rounds, users.requests(), users.localReadBytes());
   }
 
   private void compareReplicas() throws InterruptedException {

@@ -35,10 +35,11 @@ final class HarnessIT {
     try (Harness harness = new Harness(folder, seed, Optional.empty())) {
       tally = harness.run(time);
     }
+    assertThat(tally.localReadBytes()).as("bytes read on the host's own machine").isPositive();
     Folders.remove(folder);
     System.out.printf(
-        "harness: seed %d, %d min, %d rounds, %d requests, all explained%n",
-        seed, time.toMinutes(), tally.rounds(), tally.requests());
+        "harness: seed %d, %d min, %d rounds, %d requests, %d MiB of local reads, all explained%n",
+        seed, time.toMinutes(), tally.rounds(), tally.requests(), tally.localReadBytes() >> 20);
   }
 
   /** Else it would find nothing, whatever there is. */

@@ -22,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 final class Host implements AutoCloseable {
   private final String name;
   private final MdsClient mds;
+  private final CollectorRegistry metrics = new CollectorRegistry();
   private final KurveClient client;
 
   Host(Cluster cluster, String name) {
@@ -36,7 +37,7 @@ final class Host implements AutoCloseable {
             Identity.of(cluster.id(), cluster.key(), Role.CLIENT),
             name,
             mds.metadata(),
-            new CollectorRegistry(),
+            metrics,
             (what, cause) -> new AssertionError(what, cause));
   }
 
@@ -50,6 +51,13 @@ final class Host implements AutoCloseable {
 
   KurveClient client() {
     return client;
+  }
+
+  long localReadBytes() {
+    return metrics
+        .getSampleValue(
+            "kurve_client_read_bytes_total", new String[] {"replica"}, new String[] {"local"})
+        .longValue();
   }
 
   void create(NewVolume volume) throws InterruptedException {

@@ -21,7 +21,7 @@ public enum PlantedBug {
   /** Who led before answers reads as if it still did. */
   READ_WITHOUT_LEASE(
       "chunkserver",
-      "service/LeaderReads",
+      "service/ReplicaReads",
       "finish(read, Replies.notLeader(refused.leader(), refused.why()));",
       "queue(read);",
       EnumSet.of(Nemesis.Kind.CUT, Nemesis.Kind.TRANSFER),

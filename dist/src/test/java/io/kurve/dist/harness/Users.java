@@ -38,8 +38,17 @@ final class Users implements AutoCloseable {
       sharing.add(new Host(cluster, "sharing-" + i));
     }
     for (int i = 1; i <= 2; i++) {
-      taking.add(new Host(cluster, "taking-" + i));
+      taking.add(new Host(cluster, takingHost(i)));
     }
+  }
+
+  /** Counts as being on the machine of that chunkserver, and so reads from its followers. */
+  static String takingHost(int number) {
+    return "taking-" + number;
+  }
+
+  long localReadBytes() {
+    return taking.stream().mapToLong(Host::localReadBytes).sum();
   }
 
   Host admin() {

@@ -217,7 +217,7 @@ final class LeaderServices {
             leases,
             grants,
             behind,
-            new Attachments.Ground(spaces, detector::placement),
+            new Attachments.Ground(spaces, detector::placement, detector::disksOn),
             syncs);
     BackingVolumes backing = new BackingVolumes(context, volumes, fencing);
     this.assignments =

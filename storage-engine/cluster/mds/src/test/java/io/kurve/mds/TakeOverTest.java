@@ -180,7 +180,8 @@ class TakeOverTest {
         .isEqualTo(ErrorCode.ATTACHED_ELSEWHERE);
     long before = cluster.loop.nanoTime();
     Opened second = cluster.await(open("host-2", "r2", TakeOver.FROM_THE_SILENT));
-    assertThat(cluster.loop.nanoTime() - before).isLessThan(Duration.ofSeconds(1).toNanos());
+    // The new leader does not know whether the holder reads locally, and waits 2 s (rule D29).
+    assertThat(cluster.loop.nanoTime() - before).isLessThan(Duration.ofSeconds(3).toNanos());
     nobodyAdmits(first.attachment());
     assertThat(
             cluster.await(

@@ -421,7 +421,8 @@ final class TestCluster {
         reports,
         disk.outOfService,
         disk.rebuiltBytes,
-        disk.writeLatency);
+        disk.writeLatency,
+        Optional.of(disk.server));
   }
 
   private ChunkserverReport.Seen seenBy(Disk disk) {

@@ -3,6 +3,7 @@ package io.kurve.simulation;
 import io.kurve.chunkserver.copyset.CommandReply;
 import io.kurve.chunkserver.copyset.CopysetStateMachine.ControlWriter;
 import io.kurve.chunkserver.store.SlotStore;
+import io.kurve.core.data.DataRequest;
 import io.kurve.core.disk.Disk;
 import io.kurve.core.log.ReplicatedLog;
 import io.kurve.core.log.ReplicatedStateMachine;
@@ -103,6 +104,15 @@ enum PlantedBug {
         }
       }),
 
+  /** A follower serves a read whatever it has applied. */
+  FOLLOWER_LAG_IGNORED(() ->
+      new Adapters() {
+        @Override
+        public DataHandler data(DataHandler data) {
+          return (request, responder) -> data.handle(withoutMinIndex(request), responder);
+        }
+      }),
+
   /** Each arrival of a request counts as a request of its own. */
   RETRY_APPLIED_TWICE(() ->
       new Adapters() {
@@ -121,5 +131,16 @@ enum PlantedBug {
   /** New for each life of each chunkserver. */
   Supplier<Adapters> adapters() {
     return adapters;
+  }
+
+  private static DataRequest withoutMinIndex(DataRequest request) {
+    return request.operation()
+            instanceof DataRequest.Read(int offset, int length, DataRequest.AnyReplica wanted)
+        ? new DataRequest(
+            request.context(),
+            request.address(),
+            new DataRequest.Read(
+                offset, length, new DataRequest.AnyReplica(wanted.incarnation(), 0)))
+        : request;
   }
 }

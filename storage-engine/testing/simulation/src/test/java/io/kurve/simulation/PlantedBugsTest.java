@@ -19,13 +19,24 @@ class PlantedBugsTest {
   @ParameterizedTest
   @EnumSource(
       mode = EXCLUDE,
-      names = {"FSYNC_SKIPPED", "BLOCK_CHECKSUM_NOT_VERIFIED", "FENCE_BEFORE_DATA"})
+      names = {
+        "FOLLOWER_LAG_IGNORED",
+        "FSYNC_SKIPPED",
+        "BLOCK_CHECKSUM_NOT_VERIFIED",
+        "FENCE_BEFORE_DATA"
+      })
   void aBugThatShowsInFewSeedsIsCaught(PlantedBug bug) {
     assertCaught(bug);
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"FSYNC_SKIPPED", "BLOCK_CHECKSUM_NOT_VERIFIED", "FENCE_BEFORE_DATA"})
+  @EnumSource(
+      names = {
+        "FOLLOWER_LAG_IGNORED",
+        "FSYNC_SKIPPED",
+        "BLOCK_CHECKSUM_NOT_VERIFIED",
+        "FENCE_BEFORE_DATA"
+      })
   @Tag("long")
   void aBugThatNeedsManySeedsIsCaught(PlantedBug bug) {
     assertCaught(bug);
@@ -54,6 +65,7 @@ class PlantedBugsTest {
       case ANSWER_BEFORE_COMMIT,
           ATTACHMENT_NOT_CHECKED,
           BLOCK_CHECKSUM_NOT_VERIFIED,
+          FOLLOWER_LAG_IGNORED,
           RETRY_APPLIED_TWICE ->
           "can't be explained";
       case GRANT_BEFORE_COMMIT -> "a last read failed";

@@ -62,6 +62,7 @@ final class SimChunkserver {
 
   private final SimCluster cluster;
   private final SimProcess process;
+  private final String host;
   private final VolatileDisk disk;
   private final FormattedDisks.Size size;
   private final Set<StoreId> stores = new TreeSet<>();
@@ -91,6 +92,7 @@ final class SimChunkserver {
     this.cluster = cluster;
     this.process = cluster.world().process("cs-" + number);
     this.disk = cluster.disks().copy(number, size, disks);
+    this.host = "host-" + number;
     this.size = size;
     this.storeId = FormattedDisks.storeId(number);
     this.random = cluster.world().fork();
@@ -358,7 +360,8 @@ final class SimChunkserver {
       for (CopysetKey copyset : simLogs.members()) {
         var _ = opened.open(copyset, Membership.ofVoters(List.of()));
       }
-      Reporter reporter = new Reporter(self, start, slots, logs::space, Optional::empty, opened);
+      Reporter reporter =
+          new Reporter(self, host, start, slots, logs::space, Optional::empty, opened);
       beat(reporter, opened);
       checkpointSoon(opened);
     }

@@ -45,6 +45,7 @@ final class SimHost {
   private final SimProcess process;
   private final List<Runnable> atStart = new ArrayList<>();
   private int flips;
+  private long localReads;
   private @Nullable Life life;
 
   /** What a life of the process has. */
@@ -69,6 +70,11 @@ final class SimHost {
     if (life != null) {
       task.run();
     }
+  }
+
+  /** The reads that have bypassed a leader. */
+  long localReads() {
+    return localReads;
   }
 
   /** So many of the next writes arrive with a bit of their payload flipped. */
@@ -131,14 +137,23 @@ final class SimHost {
                         .handle(arrived, answer::complete);
                     return answer;
                   })
-              .whenComplete((answer, error) ->
-                  reply.accept(
-                      error == null
-                          ? answer
-                          : new DataReply.Failed(
-                              ErrorCode.UNAVAILABLE,
-                              Optional.empty(),
-                              String.valueOf(error.getMessage()))));
+              .whenComplete((answer, error) -> {
+                if (answer instanceof DataReply.Data && isLocalRead(sent)) {
+                  localReads++;
+                }
+                reply.accept(
+                    error == null
+                        ? answer
+                        : new DataReply.Failed(
+                            ErrorCode.UNAVAILABLE,
+                            Optional.empty(),
+                            String.valueOf(error.getMessage())));
+              });
+    }
+
+    private static boolean isLocalRead(DataRequest.Operation operation) {
+      return operation instanceof DataRequest.Read read
+          && read.source() instanceof DataRequest.AnyReplica;
     }
 
     private static DataRequest.Operation copy(DataRequest.Operation operation, boolean flip) {

@@ -71,7 +71,8 @@ final class Simulation {
       long installs,
       MoveCounts.Counts moves,
       long migrations,
-      long repacks) {}
+      long repacks,
+      long localReads) {}
 
   private Simulation(
       long seed, FormattedDisks disks, Supplier<Adapters> planted, boolean withSnapshots) {
@@ -231,7 +232,8 @@ final class Simulation {
         cluster.raft().installs(),
         cluster.moves().counts(),
         cluster.dense().migrations(),
-        cluster.dense().repacks());
+        cluster.dense().repacks(),
+        cluster.hosts().stream().mapToLong(SimHost::localReads).sum());
   }
 
   /** Once none comes late that says otherwise. */

@@ -105,13 +105,17 @@ class SimulationTest {
         moves = moves.plus(trace.moves());
       }
     }
+    long localReads = traces.stream().mapToLong(Simulation.Trace::localReads).sum();
+    if (count >= CHECK_SEEDS) {
+      assertThat(localReads).as("reads from local followers").isPositive();
+    }
     if (count >= LONG_SEEDS) {
       assertThat(moves.back()).as("steps back").isPositive();
       assertThat(moves.removed()).as("replicas that their disks removed").isPositive();
     }
     System.out.printf(
-        "simulation: %d seeds twice, %d events, %d entries, %d installs, %s each%n",
-        count, events, entries, installs, moves);
+        "simulation: %d seeds twice, %d events, %d entries, %d installs, %d local reads, %s each%n",
+        count, events, entries, installs, localReads, moves);
     return traces;
   }
 

@@ -1,6 +1,8 @@
 package io.kurve.simulation;
 
 import io.kurve.client.BlockVolume;
+import io.kurve.client.Flight;
+import io.kurve.client.Resumption;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.metadata.Attachment;
@@ -11,9 +13,11 @@ import io.kurve.testkit.history.VolumeModel;
 import io.kurve.testkit.time.SeededRandom;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *    │                      └──> wait until its lease runs out, some time; then one of the others
  *    │
  *   random requests, several at once ──enough──> close, or go on writing while the next host opens
- *    │
+ *    │                                    and now and then, hand the attachment over to a new client
  *   host killed ──> opens again when it lives
  * </pre>
  */
@@ -95,6 +99,8 @@ final class VolumeUser {
     private int patience = random.chance(3) ? random.nextInt(30) : 0;
 
     private int lingering = random.chance(2) ? writes ? 6 : 60 : 0;
+    private final List<NotedChange> unanswered = new ArrayList<>();
+    private long highestNumber;
     private int inFlight;
     private boolean handedOver;
     private boolean fenced;
@@ -159,7 +165,9 @@ final class VolumeUser {
       if (fenced) {
         return;
       }
-      if (requestsLeft > 0) {
+      if (requestsLeft > 0 && random.chance(25)) {
+        replaceClient();
+      } else if (requestsLeft > 0) {
         requestsLeft--;
         if (inFlight < MAX_IN_FLIGHT) {
           request();
@@ -182,6 +190,70 @@ final class VolumeUser {
           request();
         }
         pause(this::step);
+      }
+    }
+
+    /** As a new volume host does. The messages of the old client are still on their way. */
+    private void replaceClient() {
+      BlockVolume old = held();
+      List<Long> numbers =
+          unanswered.stream()
+              .map(change -> change.firstNumber)
+              .filter(first -> first != 0)
+              .toList();
+      volume = null;
+      old.abort("its process is replaced");
+      inFlight = unanswered.size();
+      cluster.world().trace(old.attachment() + " is resumed with " + numbers);
+      cluster
+          .world()
+          .hear(
+              life.opener()
+                  .resume(new Resumption(old.volume(), old.attachment(), highestNumber, numbers)),
+              (resumed, _) -> {
+                volume = resumed;
+                List.copyOf(unanswered).forEach(NotedChange::send);
+                resumed.allAskedAgain();
+                step();
+              });
+    }
+
+    /** A change that a later client sends again under the same number. */
+    private final class NotedChange implements Flight {
+      private final Function<Flight, CompletionStage<Void>> submit;
+      private final Runnable done;
+      private long firstNumber;
+      private long earlierNumber;
+
+      NotedChange(Function<Flight, CompletionStage<Void>> submit, Runnable done) {
+        this.submit = submit;
+        this.done = done;
+      }
+
+      void begin() {
+        unanswered.add(this);
+        send();
+      }
+
+      void send() {
+        earlierNumber = firstNumber;
+        end(submit.apply(this), () -> unanswered.remove(this), done);
+      }
+
+      @Override
+      public long earlierNumber() {
+        return earlierNumber;
+      }
+
+      @Override
+      public void takes(long number) {
+        firstNumber = firstNumber == 0 ? number : firstNumber;
+        highestNumber = Math.max(highestNumber, number);
+      }
+
+      @Override
+      public boolean isOver() {
+        return !unanswered.contains(this);
       }
     }
 
@@ -261,21 +333,26 @@ final class VolumeUser {
       String what = "write " + stamps + " of " + held().attachment();
       VolumeModel.Request request = model.write(held().attachment(), offset, bytes, what);
       cluster.world().trace(what + " at " + offset + " of " + model.name() + ": " + length);
-      end(
-          held().write(offset, ByteBuffer.wrap(bytes)),
-          () -> {
-            hasSpace = true;
-            request.wrote();
-          });
+      new NotedChange(
+              flight -> held().write(offset, ByteBuffer.wrap(bytes), flight),
+              () -> {
+                hasSpace = true;
+                request.wrote();
+              })
+          .begin();
     }
 
     private void erase(long offset, int length, boolean discard) {
       String what = (discard ? "discard " : "zeroes ") + ++stamps + " of " + held().attachment();
       VolumeModel.Request request = model.erase(held().attachment(), offset, length, what);
       cluster.world().trace(what + " at " + offset + " of " + model.name() + ": " + length);
-      end(
-          discard ? held().discard(offset, length) : held().writeZeroes(offset, length),
-          request::wrote);
+      new NotedChange(
+              flight ->
+                  discard
+                      ? held().discard(offset, length, flight)
+                      : held().writeZeroes(offset, length, flight),
+              request::wrote)
+          .begin();
     }
 
     private void read(long offset, int length) {
@@ -286,13 +363,22 @@ final class VolumeUser {
     }
 
     private void end(CompletionStage<Void> stage, Runnable done) {
+      end(stage, () -> {}, done);
+    }
+
+    private void end(CompletionStage<Void> stage, Runnable answered, Runnable done) {
       boolean hadRoom = hasSpace;
+      BlockVolume asked = held();
       cluster
           .world()
           .hear(
               stage,
               (nothing, failure) -> {
+                if (!asked.equals(volume)) {
+                  return;
+                }
                 inFlight--;
+                answered.run();
                 if (failure == null) {
                   done.run();
                   return;

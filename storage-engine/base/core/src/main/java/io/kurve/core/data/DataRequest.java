@@ -37,7 +37,29 @@ public record DataRequest(Context context, ChunkAddress address, Operation opera
     int length();
   }
 
-  public record Read(int offset, int length) implements Operation {}
+  public record Read(int offset, int length, Source source) implements Operation {
+    /** From the leader. */
+    public Read(int offset, int length) {
+      this(offset, length, Leader.DATA_ONLY);
+    }
+  }
+
+  /** Which replica may serve a read. */
+  public sealed interface Source {}
+
+  /**
+   * @param wantsFloor whether the reply is to carry {@link DataReply.Data#floor}
+   */
+  public record Leader(boolean wantsFloor) implements Source {
+    public static final Leader DATA_ONLY = new Leader(false);
+    public static final Leader WITH_FLOOR = new Leader(true);
+  }
+
+  /**
+   * The replica that gets the request, if it still has this incarnation and has applied this log
+   * index (ADR 209).
+   */
+  public record AnyReplica(long incarnation, long minIndex) implements Source {}
 
   /**
    * Writes whole blocks.

@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param outOfService replicas that are here and can't run
  * @param rebuiltBytes how much this start of the chunkserver has received for new replicas
  * @param writeLatency how long durable writes have taken for half a minute; zero if unknown
+ * @param host the volume host on the chunkserver's machine; empty if unknown
  */
 public record ChunkserverReport(
     ReplicaId replica,
@@ -27,7 +28,32 @@ public record ChunkserverReport(
     List<CopysetReport> copysets,
     List<OutOfService> outOfService,
     long rebuiltBytes,
-    Duration writeLatency) {
+    Duration writeLatency,
+    Optional<String> host) {
+
+  /** Without a host. Released clients link against this form. */
+  public ChunkserverReport(
+      ReplicaId replica,
+      StoreStart start,
+      Seen seen,
+      Capacity capacity,
+      Optional<String> diskFailure,
+      List<CopysetReport> copysets,
+      List<OutOfService> outOfService,
+      long rebuiltBytes,
+      Duration writeLatency) {
+    this(
+        replica,
+        start,
+        seen,
+        capacity,
+        diskFailure,
+        copysets,
+        outOfService,
+        rebuiltBytes,
+        writeLatency,
+        Optional.empty());
+  }
 
   /** Of a chunkserver that has received no new replica. */
   public ChunkserverReport(
@@ -43,12 +69,44 @@ public record ChunkserverReport(
 
   public ChunkserverReport withRebuiltBytes(long bytes) {
     return new ChunkserverReport(
-        replica, start, seen, capacity, diskFailure, copysets, outOfService, bytes, writeLatency);
+        replica,
+        start,
+        seen,
+        capacity,
+        diskFailure,
+        copysets,
+        outOfService,
+        bytes,
+        writeLatency,
+        host);
   }
 
   public ChunkserverReport withWriteLatency(Duration latency) {
     return new ChunkserverReport(
-        replica, start, seen, capacity, diskFailure, copysets, outOfService, rebuiltBytes, latency);
+        replica,
+        start,
+        seen,
+        capacity,
+        diskFailure,
+        copysets,
+        outOfService,
+        rebuiltBytes,
+        latency,
+        host);
+  }
+
+  public ChunkserverReport withHost(String name) {
+    return new ChunkserverReport(
+        replica,
+        start,
+        seen,
+        capacity,
+        diskFailure,
+        copysets,
+        outOfService,
+        rebuiltBytes,
+        writeLatency,
+        Optional.of(name));
   }
 
   /** The same, of a disk that fails. */
@@ -62,7 +120,8 @@ public record ChunkserverReport(
         copysets,
         outOfService,
         rebuiltBytes,
-        writeLatency);
+        writeLatency,
+        host);
   }
 
   /**

@@ -49,6 +49,9 @@ public record ClusterFormat(int version, int supported) {
   /** Also adds file systems of format 3. */
   public static final int WITH_FILE_SYSTEM_LEASES = 4;
 
+  /** Also lets exclusive attachments read from followers. An earlier MDS would not wait for them. */
+  public static final int WITH_LOCAL_READS = 4;
+
   public static final int NEWEST = WITH_METADATA_COPIES;
 
   /**

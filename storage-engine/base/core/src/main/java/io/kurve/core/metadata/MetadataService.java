@@ -27,6 +27,13 @@ public interface MetadataService {
   Duration NOT_MAPPED_HOLDS = Duration.ofSeconds(1);
 
   /**
+   * How long an exclusive attachment may read from a follower, from when it sent a read that the
+   * copyset's leader then served. A forced fence takes longer, because a follower may not know of
+   * it.
+   */
+  Duration LOCAL_READ_LEASE = Duration.ofSeconds(1);
+
+  /**
    * Opens a volume for a host. Ends when nobody from whom it was taken over can do anything more.
    *
    * @param requestId the caller's; a retry with the same one gets the same attachment

@@ -1,8 +1,10 @@
 package io.kurve.core.metadata;
 
 import io.kurve.core.id.AttachmentId;
+import io.kurve.core.id.ChunkserverId;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * A host's request to extend the leases of its attachments.
@@ -21,6 +23,14 @@ public record Renewal(
 
   /**
    * @param limits omits the attachments that have none
+   * @param localDisks the disks on the host's machine, from which exclusive attachments may read
    */
-  public record Reply(List<AttachmentId> fenced, Map<AttachmentId, RateLimits> limits) {}
+  public record Reply(
+      List<AttachmentId> fenced,
+      Map<AttachmentId, RateLimits> limits,
+      Set<ChunkserverId> localDisks) {
+    public Reply(List<AttachmentId> fenced, Map<AttachmentId, RateLimits> limits) {
+      this(fenced, limits, Set.of());
+    }
+  }
 }

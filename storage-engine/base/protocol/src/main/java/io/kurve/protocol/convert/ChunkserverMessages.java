@@ -225,6 +225,7 @@ public final class ChunkserverMessages {
             report.outOfService().stream().map(ChunkserverMessages::outOfService).toList())
         .setRebuiltBytes(report.rebuiltBytes())
         .setWriteLatencyNanos(report.writeLatency().toNanos())
+        .setHost(report.host().orElse(""))
         .build();
   }
 
@@ -245,7 +246,8 @@ public final class ChunkserverMessages {
                         record.getNeedsMove()))
                 .toList(),
             request.getRebuiltBytes(),
-            Duration.ofNanos(request.getWriteLatencyNanos())));
+            Duration.ofNanos(request.getWriteLatencyNanos()),
+            Optional.of(request.getHost()).filter(name -> !name.isEmpty())));
   }
 
   private static OutOfServiceRecord outOfService(OutOfService replica) {

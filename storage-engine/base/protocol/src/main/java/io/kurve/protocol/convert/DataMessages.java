@@ -51,7 +51,14 @@ public final class DataMessages {
             .setOffset(operation.offset())
             .setLength(operation.length());
     switch (operation) {
-      case DataRequest.Read _ -> header.setOperation(Operation.READ);
+      case DataRequest.Read read -> {
+        header.setOperation(Operation.READ);
+        switch (read.source()) {
+          case DataRequest.Leader(boolean wantsFloor) -> header.setWantsFloor(wantsFloor);
+          case DataRequest.AnyReplica(long incarnation, long minIndex) ->
+              header.getAnyReplicaBuilder().setIncarnation(incarnation).setMinIndex(minIndex);
+        }
+      }
       case DataRequest.Write write -> {
         header.setOperation(Operation.WRITE);
         for (int checksum : write.checksums()) {
@@ -142,12 +149,27 @@ public final class DataMessages {
           kind + " of " + length + " bytes came with " + payload.remaining() + " bytes of data");
     }
     return switch (kind) {
-      case READ -> new DataRequest.Read(offset, length);
+      case READ -> new DataRequest.Read(offset, length, source(header));
       case WRITE -> write(header, offset, payload);
       case WRITE_ZEROES -> new DataRequest.WriteZeroes(offset, length);
       case DISCARD -> new DataRequest.Discard(offset, length);
       case OPERATION_UNSPECIFIED, UNRECOGNIZED -> throw new BadMessage("unknown operation");
     };
+  }
+
+  private static DataRequest.Source source(DataRequestHeader header) {
+    if (!header.hasAnyReplica()) {
+      return header.getWantsFloor() ? DataRequest.Leader.WITH_FLOOR : DataRequest.Leader.DATA_ONLY;
+    }
+    DataRequestHeader.AnyReplica wanted = header.getAnyReplica();
+    return new DataRequest.AnyReplica(wanted.getIncarnation(), logIndex(wanted.getMinIndex()));
+  }
+
+  private static long logIndex(long index) {
+    if (index < 0) {
+      throw new BadMessage("log index " + Long.toUnsignedString(index));
+    }
+    return index;
   }
 
   private static DataRequest.Write write(DataRequestHeader header, int offset, ByteBuffer payload) {
@@ -169,13 +191,15 @@ public final class DataMessages {
   public static byte[] header(DataReply reply) {
     DataReplyHeader.Builder header = DataReplyHeader.newBuilder();
     switch (reply) {
-      case DataReply.Done _ -> header.setDone(DataReplyHeader.Done.getDefaultInstance());
+      case DataReply.Done(long index) ->
+          header.setDone(DataReplyHeader.Done.newBuilder().setIndex(index));
+      case DataReply.NewIncarnation(long incarnation) -> header.setNewIncarnation(incarnation);
       case DataReply.Data data -> {
         DataReplyHeader.Data.Builder message = DataReplyHeader.Data.newBuilder();
         for (int checksum : data.checksums()) {
           message.addBlockCrc32C(checksum);
         }
-        header.setData(message);
+        header.setData(message.setFloor(data.floor()));
       }
       case DataReply.Mismatch mismatch ->
           header.setMismatch(
@@ -212,14 +236,15 @@ public final class DataMessages {
       throw new BadMessage("a data reply's header can't be read", garbage);
     }
     return switch (header.getOutcomeCase()) {
-      case DONE -> new DataReply.Done();
+      case DONE -> new DataReply.Done(logIndex(header.getDone().getIndex()));
+      case NEW_INCARNATION -> new DataReply.NewIncarnation(header.getNewIncarnation());
       case DATA -> {
         List<Integer> checksums = header.getData().getBlockCrc32CList();
         if ((long) checksums.size() * Geometry.BLOCK_BYTES != payload.remaining()) {
           throw new BadMessage(
               payload.remaining() + " bytes came with " + checksums.size() + " checksums");
         }
-        yield new DataReply.Data(payload, checksums(checksums));
+        yield new DataReply.Data(payload, checksums(checksums), logIndex(header.getData().getFloor()));
       }
       case MISMATCH -> new DataReply.Mismatch(header.getMismatch().getPresentCrc32C());
       case FAILED -> failed(header.getFailed());

@@ -2,6 +2,7 @@ package io.kurve.protocol.convert;
 
 import static io.kurve.protocol.convert.Ids.checked;
 
+import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.log.Membership;
@@ -20,6 +21,8 @@ import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Where things are: addresses, replicas, memberships, placements; and when. */
 public final class PlaceMessages {
@@ -88,6 +91,15 @@ public final class PlaceMessages {
 
   static List<ReplicaId> replicas(List<Replica> replicas) {
     return replicas.stream().map(PlaceMessages::replica).toList();
+  }
+
+  static List<Long> diskIds(Set<ChunkserverId> disks) {
+    return disks.stream().map(ChunkserverId::value).sorted().toList();
+  }
+
+  static Set<ChunkserverId> disks(List<Long> ids) {
+    return checked(
+        () -> ids.stream().map(ChunkserverId::new).collect(Collectors.toUnmodifiableSet()));
   }
 
   public static Members members(Membership membership) {

@@ -43,12 +43,15 @@ public final class RateLimitMessages {
     AttachmentIds.Builder message = AttachmentIds.newBuilder();
     reply.fenced().forEach(id -> message.addIds(id.value()));
     reply.limits().forEach((id, limits) -> message.putLimits(id.value(), limits(limits)));
-    return message.build();
+    return message.addAllLocalDiskIds(PlaceMessages.diskIds(reply.localDisks())).build();
   }
 
   public static Renewal.Reply renewed(AttachmentIds message) {
     Map<AttachmentId, RateLimits> limits = new TreeMap<>();
     message.getLimitsMap().forEach((id, record) -> limits.put(Ids.attachment(id), limits(record)));
-    return new Renewal.Reply(message.getIdsList().stream().map(Ids::attachment).toList(), limits);
+    return new Renewal.Reply(
+        message.getIdsList().stream().map(Ids::attachment).toList(),
+        limits,
+        PlaceMessages.disks(message.getLocalDiskIdsList()));
   }
 }

@@ -271,14 +271,15 @@ public final class VolumeMessages {
                     .setFirstChunkId(segment.firstChunk().value())
                     .addAllCopysetIds(segment.copysets().stream().map(CopysetId::value).toList())));
     mapping.placements().forEach(place -> reply.addPlacements(PlaceMessages.placement(place)));
-    return reply.build();
+    return reply.addAllLocalDiskIds(PlaceMessages.diskIds(mapping.localDisks())).build();
   }
 
   public static SegmentMapping segment(SegmentReply reply) {
     return checked(() ->
         new SegmentMapping(
             reply.hasSegment() ? Optional.of(map(reply.getSegment())) : Optional.empty(),
-            reply.getPlacementsList().stream().map(PlaceMessages::placement).toList()));
+            reply.getPlacementsList().stream().map(PlaceMessages::placement).toList(),
+            PlaceMessages.disks(reply.getLocalDiskIdsList())));
   }
 
   private static SegmentMap map(SegmentRecord record) {

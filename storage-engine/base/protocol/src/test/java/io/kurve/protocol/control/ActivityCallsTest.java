@@ -28,6 +28,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -72,7 +73,9 @@ class ActivityCallsTest {
   @Test
   void limitsAndThrottlingCrossTheWire() {
     RateLimits limits = new RateLimits(500, 1 << 20);
-    Renewal.Reply reply = new Renewal.Reply(List.of(), Map.of(Samples.ATTACHMENT_ID, limits));
+    Renewal.Reply reply =
+        new Renewal.Reply(
+            List.of(), Map.of(Samples.ATTACHMENT_ID, limits), Set.of(new ChunkserverId(3)));
     RateLimits.Update update = new RateLimits.Update(Optional.of(0L), Optional.empty());
     VolumeUse use =
         new VolumeUse(

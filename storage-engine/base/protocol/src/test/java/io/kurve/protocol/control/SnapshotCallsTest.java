@@ -295,7 +295,7 @@ class SnapshotCallsTest extends ControlFixture {
     assertThat(ChunkserverMessages.report(ChunkserverMessages.report(REPORT))).isEqualTo(REPORT);
     assertThat(ChunkserverMessages.report(ChunkserverMessages.report(WITH_LAYERS)))
         .isEqualTo(WITH_LAYERS);
-    ChunkserverReport slow = REPORT.withWriteLatency(Duration.ofMillis(250));
+    ChunkserverReport slow = REPORT.withHost("node-1").withWriteLatency(Duration.ofMillis(250));
     assertThat(ChunkserverMessages.report(ChunkserverMessages.report(slow))).isEqualTo(slow);
     assertThat(ChunkserverMessages.answer(ChunkserverMessages.answer(HEARTBEAT)))
         .isEqualTo(HEARTBEAT);

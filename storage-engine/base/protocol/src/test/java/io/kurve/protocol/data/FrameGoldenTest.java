@@ -185,6 +185,8 @@ class FrameGoldenTest {
     DataRequest.Write write = DataPlane.write(Geometry.BLOCK_BYTES, Geometry.BLOCK_BYTES);
     frames.put("read", request(new DataRequest.Read(4096, 8192)));
     frames.put("read-again", request(DataPlane.again(new DataRequest.Read(4096, 8192))));
+    frames.put("read-floor", request(new DataRequest.Read(0, 4096, DataRequest.Leader.WITH_FLOOR)));
+    frames.put("read-any-replica", request(new DataRequest.Read(0, 4096, new DataRequest.AnyReplica(-5, 77))));
     frames.put("write", request(write));
     frames.put(
         "compare-and-write",
@@ -196,6 +198,9 @@ class FrameGoldenTest {
     frames.put("done", reply(new DataReply.Done()));
     ByteBuffer data = DataPlane.bytes(Geometry.BLOCK_BYTES, 2);
     frames.put("data", reply(new DataReply.Data(data, BlockChecksum.ofBlocks(data))));
+    frames.put("done-at-index", reply(new DataReply.Done(77)));
+    frames.put("data-floor", reply(new DataReply.Data(data, BlockChecksum.ofBlocks(data), 77)));
+    frames.put("new-incarnation", reply(new DataReply.NewIncarnation(-5)));
     frames.put("mismatch", reply(new DataReply.Mismatch(-9)));
     frames.put(
         "failed",

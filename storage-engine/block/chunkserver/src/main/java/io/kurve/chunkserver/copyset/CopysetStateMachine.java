@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.copyset;
 
+import java.util.concurrent.atomic.AtomicLong;
 import static io.kurve.chunkserver.copyset.Locks.lock;
 
 import io.kurve.chunkserver.copyset.Command.Barrier;
@@ -91,6 +92,11 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
 
   private volatile LogPosition position;
 
+  /** An entry's effects can be seen before the position includes the entry. */
+  private volatile long begunIndex;
+
+  private final AtomicLong installs = new AtomicLong();
+
   /** As of position; nobody before the group's first entry. */
   private volatile Membership membership;
 
@@ -155,6 +161,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
       }
       skipNothing();
       installer.caughtUp();
+      begunIndex = at.index();
       CommandReply reply =
           switch (decode(at, bytes)) {
             case BlockChange change -> applyBlockChange(at, change);
@@ -441,6 +448,7 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
       restore(whole);
       position = whole.at();
       membership = whole.membership();
+      installs.incrementAndGet();
       durable.setInstalling(false);
     } finally {
       applying.unlock();
@@ -534,6 +542,16 @@ public final class CopysetStateMachine implements ReplicatedStateMachine<Command
 
   public LogPosition applied() {
     return position;
+  }
+
+  /** A committed log index that covers every effect that this replica has shown so far. */
+  public long visibleIndex() {
+    return Math.max(begunIndex, position.index());
+  }
+
+  /** The installs since this replica's start. An install counts before its blocks can be read. */
+  public long completedInstalls() {
+    return installs.get();
   }
 
   /** What applying the change now would say; empty when it would take effect. */

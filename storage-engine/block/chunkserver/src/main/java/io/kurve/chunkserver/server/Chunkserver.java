@@ -271,7 +271,14 @@ public final class Chunkserver implements AutoCloseable {
         new RunningChunkserver(
             self,
             new RunningChunkserver.Parts(
-                store, memory, pools, transport, serviceMetrics, faults, config.diskName()),
+                store,
+                memory,
+                pools,
+                transport,
+                serviceMetrics,
+                faults,
+                config.diskName(),
+                config.host()),
             client,
             mds.chunkservers(),
             this::newcomer,

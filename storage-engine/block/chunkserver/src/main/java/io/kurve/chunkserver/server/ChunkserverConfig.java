@@ -19,6 +19,7 @@ import java.util.Optional;
  * The command line of {@code kurve chunkserver}.
  *
  * @param failureDomain the server's name; the replicas of a copyset are in different domains
+ * @param host the volume host on the same machine
  * @param diskName the name under which users see the disk
  * @param reads how a leader confirms its leadership before a read
  * @param expected the store that the disk must hold
@@ -30,6 +31,7 @@ public record ChunkserverConfig(
     List<HostAndPort> mds,
     Ports ports,
     String failureDomain,
+    String host,
     String diskName,
     DiskLabels labels,
     ReadMode reads,
@@ -60,6 +62,13 @@ public record ChunkserverConfig(
               "the server's name; the replicas of a copyset are placed on different servers")
           .notBlank()
           .required();
+  private static final Option<String> HOST =
+      Option.text(
+              "--host",
+              "NAME",
+              "the --host of this machine's volume host, which then reads from this disk; the"
+                  + " --failure-domain if omitted")
+          .notBlank();
   private static final Option<String> DISK_NAME =
       Option.text(
               "--disk-name",
@@ -125,6 +134,7 @@ public record ChunkserverConfig(
               CredentialFiles.TLS_DIR,
               MDS,
               FAILURE_DOMAIN,
+              HOST,
               DISK_NAME,
               POOL,
               ZONE,
@@ -156,6 +166,7 @@ public record ChunkserverConfig(
             line.find(ADVERTISE),
             line.find(READY_FILE)),
         line.get(FAILURE_DOMAIN),
+        line.find(HOST).orElse(line.get(FAILURE_DOMAIN)),
         line.find(DISK_NAME).orElse(String.valueOf(store.getFileName())),
         new DiskLabels(line.get(POOL), line.find(ZONE)),
         line.get(READS),

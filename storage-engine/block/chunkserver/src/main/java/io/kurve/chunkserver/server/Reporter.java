@@ -29,6 +29,7 @@ public final class Reporter {
   private static final long CAUGHT_UP_ENTRIES = 512;
 
   private final ReplicaId self;
+  private final String host;
   private final StoreStart start;
   private final SlotStore store;
   private final Supplier<LogSpace> logSpace;
@@ -37,12 +38,14 @@ public final class Reporter {
 
   public Reporter(
       ReplicaId self,
+      String host,
       StoreStart start,
       SlotStore store,
       Supplier<LogSpace> logSpace,
       Supplier<Optional<String>> diskFailure,
       Copysets copysets) {
     this.self = self;
+    this.host = host;
     this.start = start;
     this.store = store;
     this.logSpace = logSpace;
@@ -52,13 +55,14 @@ public final class Reporter {
 
   public ChunkserverReport report(ChunkserverReport.Seen seen) {
     return new ChunkserverReport(
-        self,
-        start,
-        seen,
-        capacity(store, logSpace.get(), copysets.extents().measure()),
-        diskFailure.get(),
-        copysets.all().stream().map(this::report).toList(),
-        copysets.outOfService());
+            self,
+            start,
+            seen,
+            capacity(store, logSpace.get(), copysets.extents().measure()),
+            diskFailure.get(),
+            copysets.all().stream().map(this::report).toList(),
+            copysets.outOfService())
+        .withHost(host);
   }
 
   /** Before the replicas run. */

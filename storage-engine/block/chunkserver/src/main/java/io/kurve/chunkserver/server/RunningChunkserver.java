@@ -72,7 +72,8 @@ final class RunningChunkserver {
       PeerTransport transport,
       ServiceMetrics metrics,
       FaultHandler faults,
-      String diskName) {}
+      String diskName,
+      String host) {}
 
   RunningChunkserver(
       ReplicaId self,
@@ -147,6 +148,7 @@ final class RunningChunkserver {
             newcomer,
             new Reporter(
                 self,
+                parts.host(),
                 parts.store().start(),
                 parts.store().chunks(),
                 logs::space,

@@ -18,7 +18,7 @@ public final class CopysetReplica {
   private final ReplicatedLog<CommandReply> log;
   private final LeaderProof proof;
   private final LeaderChanges changes;
-  private final LeaderReads reads;
+  private final ReplicaReads reads;
 
   private final LeaderCopies copies;
   private final ReplicaScrub scrub;
@@ -34,7 +34,7 @@ public final class CopysetReplica {
       ReplicatedLog<CommandReply> log,
       LeaderProof proof,
       LeaderChanges changes,
-      LeaderReads reads,
+      ReplicaReads reads,
       LeaderCopies copies,
       ReplicaScrub scrub,
       OutgoingCheckpoint outgoing) {
@@ -134,7 +134,7 @@ public final class CopysetReplica {
     return scrub;
   }
 
-  LeaderReads reads() {
+  ReplicaReads reads() {
     return reads;
   }
 }

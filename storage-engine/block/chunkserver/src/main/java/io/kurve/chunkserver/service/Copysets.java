@@ -168,7 +168,9 @@ public final class Copysets {
     observed.hadAtStart(replicated.status().indexes().durable().index());
     LeaderProof proof = proof(machine, replicated);
     BlockRepair repair = repair(machine, replicated);
-    LeaderReads reads = new LeaderReads(machine, proof, shared, repair, pools.repairs());
+    LocalReadGate gate =
+        new LocalReadGate(machine, replicated, peers.reads(), shared.nanoTime().getAsLong());
+    ReplicaReads reads = new ReplicaReads(machine, proof, gate, shared, repair, pools.repairs());
     CopysetReplica replica =
         new CopysetReplica(
             machine,

@@ -110,7 +110,7 @@ public final class DataService implements DataHandler {
     Optional<Integer> expected = Optional.empty();
     switch (request.operation()) {
       case DataRequest.Read read -> {
-        replica.reads().submit(request, arrival, responder);
+        replica.reads().submit(request, read.source(), arrival, responder);
         return;
       }
       case DataRequest.Write write -> {

@@ -44,7 +44,7 @@ final class LeaderChanges {
   private final CopysetStateMachine machine;
   private final ReplicatedLog<CommandReply> log;
   private final LeaderProof proof;
-  private final LeaderReads reads;
+  private final ReplicaReads reads;
   private final AdmissionContext shared;
   private final Consumer<SlowWrite> followers;
   private final HoldExpiry holds;
@@ -61,7 +61,7 @@ final class LeaderChanges {
       CopysetStateMachine machine,
       ReplicatedLog<CommandReply> log,
       LeaderProof proof,
-      LeaderReads reads,
+      ReplicaReads reads,
       AdmissionContext shared,
       Consumer<SlowWrite> followers) {
     this.machine = machine;
@@ -75,10 +75,11 @@ final class LeaderChanges {
 
   /**
    * @param expected the checksum that the block must have, if any
-   * @param answer told exactly once
+   * @param client told exactly once
    */
   void submit(
-      BlockChange change, Optional<Integer> expected, Arrival arrival, Consumer<DataReply> answer) {
+      BlockChange change, Optional<Integer> expected, Arrival arrival, Consumer<DataReply> client) {
+    Consumer<DataReply> answer = reply -> client.accept(withIndex(reply));
     OptionalLong term = machine.leadingTerm();
     if (term.isEmpty()) {
       answer.accept(notLeader());
@@ -86,6 +87,11 @@ final class LeaderChanges {
     }
     PendingChange.Asked asked = new PendingChange.Asked(change, expected, arrival, answer);
     judge(change, answer, () -> admit(asked, term.getAsLong()));
+  }
+
+  /** Also for a duplicate, which even a deposed leader may answer: its index is committed. */
+  private DataReply withIndex(DataReply reply) {
+    return reply instanceof DataReply.Done ? new DataReply.Done(machine.visibleIndex()) : reply;
   }
 
   private void admit(PendingChange.Asked asked, long term) {

@@ -44,7 +44,7 @@ final class LeaderCopies {
 
   private final CopysetStateMachine machine;
   private final ReplicatedLog<CommandReply> log;
-  private final LeaderReads reads;
+  private final ReplicaReads reads;
   private final AdmissionContext shared;
 
   /** When each was found damaged. */
@@ -56,7 +56,7 @@ final class LeaderCopies {
   LeaderCopies(
       CopysetStateMachine machine,
       ReplicatedLog<CommandReply> log,
-      LeaderReads reads,
+      ReplicaReads reads,
       AdmissionContext shared) {
     this.machine = machine;
     this.log = log;

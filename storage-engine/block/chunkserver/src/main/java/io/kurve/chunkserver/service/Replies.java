@@ -83,6 +83,7 @@ final class Replies {
       case DataReply.Done done -> DONE;
       case DataReply.Data data -> DONE;
       case DataReply.Mismatch mismatch -> "mismatch";
+      case DataReply.NewIncarnation _ -> "not_leader";
       case DataReply.Failed failed -> failed.code().name().toLowerCase(Locale.ROOT);
     };
   }

@@ -367,7 +367,7 @@ final class ChunkserverWorld implements AutoCloseable {
                     data,
                     BlockChecksum.ofBlocks(data),
                     Optional.empty())))
-        .isEqualTo(new DataReply.Done());
+        .isInstanceOf(DataReply.Done.class);
   }
 
   void assertReads(CopysetKey copyset, long chunk, int block, ByteBuffer expected) {

@@ -107,6 +107,7 @@ class HeartbeatTest {
           () -> newcomer(store),
           new Reporter(
               SELF,
+              "host-1",
               new StoreStart(new StoreGeneration(1), 5),
               slots,
               logs::space,

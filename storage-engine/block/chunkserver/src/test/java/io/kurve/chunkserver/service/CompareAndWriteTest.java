@@ -29,7 +29,7 @@ class CompareAndWriteTest {
   void rule21ItWritesOnlyOverTheExpectedBlock() {
     Answer first = world.compareAndWrite(1, 0, 5, BlockChecksum.ZERO_BLOCK);
     settle();
-    assertThat(first.get()).isEqualTo(new DataReply.Done());
+    assertThat(first.get()).isInstanceOf(DataReply.Done.class);
     Answer second = world.compareAndWrite(2, 0, 6, BlockChecksum.ZERO_BLOCK);
     settle();
     assertThat(second.get()).isEqualTo(new DataReply.Mismatch(ServiceWorld.crc(5)));
@@ -53,11 +53,11 @@ class CompareAndWriteTest {
     world.loop.runUntilIdle();
     assertThat(world.log.waiting()).isEqualTo(2);
     world.log.applyNext();
-    assertThat(earlier.get()).isEqualTo(new DataReply.Done());
+    assertThat(earlier.get()).isInstanceOf(DataReply.Done.class);
     settle();
-    assertThat(compare.get()).isEqualTo(new DataReply.Done());
-    assertThat(later.get()).isEqualTo(new DataReply.Done());
-    assertThat(other.get()).isEqualTo(new DataReply.Done());
+    assertThat(compare.get()).isInstanceOf(DataReply.Done.class);
+    assertThat(later.get()).isInstanceOf(DataReply.Done.class);
+    assertThat(other.get()).isInstanceOf(DataReply.Done.class);
     assertThat(((DataReply.Data) world.read(101, 0).get()).data()).isEqualTo(Samples.filled(1, 3));
   }
 
@@ -66,10 +66,10 @@ class CompareAndWriteTest {
     Answer first = world.compareAndWrite(1, 0, 5, BlockChecksum.ZERO_BLOCK);
     Answer retry = world.compareAndWrite(1, 0, 5, BlockChecksum.ZERO_BLOCK);
     settle();
-    assertThat(first.get()).isEqualTo(new DataReply.Done());
-    assertThat(retry.get()).isEqualTo(new DataReply.Done());
+    assertThat(first.get()).isInstanceOf(DataReply.Done.class);
+    assertThat(retry.get()).isInstanceOf(DataReply.Done.class);
     assertThat(world.compareAndWrite(1, 0, 5, BlockChecksum.ZERO_BLOCK).get())
-        .isEqualTo(new DataReply.Done());
+        .isInstanceOf(DataReply.Done.class);
   }
 
   @Test
@@ -86,13 +86,13 @@ class CompareAndWriteTest {
         .isEqualTo("UNAVAILABLE");
     Answer plain = world.write(5, 101, 0, 5);
     world.log.applyAll();
-    assertThat(plain.get()).isEqualTo(new DataReply.Done());
+    assertThat(plain.get()).isInstanceOf(DataReply.Done.class);
     world.log.follow(Optional.empty());
     world.log.applyInDoubt();
     world.log.lead();
     Answer again = world.compareAndWrite(2, 0, 2, ServiceWorld.crc(1));
     settle();
-    assertThat(again.get()).isEqualTo(new DataReply.Done());
+    assertThat(again.get()).isInstanceOf(DataReply.Done.class);
   }
 
   @Test
@@ -243,7 +243,7 @@ class CompareAndWriteTest {
     settle();
 
     assertThat(first.code()).isEqualTo("UNAVAILABLE");
-    assertThat(again.get()).isEqualTo(new DataReply.Done());
+    assertThat(again.get()).isInstanceOf(DataReply.Done.class);
     assertThat(hopeless.code()).isEqualTo("DATA_LOST");
   }
 }

@@ -49,7 +49,7 @@ class DataServiceTest {
     Answer write = world.write(1, 101, 3, 7);
     assertThat(write.pending()).isTrue();
     world.log.applyAll();
-    assertThat(write.get()).isEqualTo(new DataReply.Done());
+    assertThat(write.get()).isInstanceOf(DataReply.Done.class);
     DataReply.Data read = (DataReply.Data) world.read(101, 3).get();
     assertThat(read.data()).isEqualTo(Samples.filled(1, 7));
     assertThat(read.checksums()).containsExactly(ServiceWorld.crc(7));
@@ -152,8 +152,8 @@ class DataServiceTest {
     world.log.lead();
     Answer newer = world.write(2, 101, 0, 2);
     world.log.applyAll();
-    assertThat(newer.get()).isEqualTo(new DataReply.Done());
-    assertThat(world.write(1, 101, 0, 1).get()).isEqualTo(new DataReply.Done());
+    assertThat(newer.get()).isInstanceOf(DataReply.Done.class);
+    assertThat(world.write(1, 101, 0, 1).get()).isInstanceOf(DataReply.Done.class);
     assertThat(((DataReply.Data) world.read(101, 0).get()).data()).isEqualTo(Samples.filled(1, 2));
   }
 
@@ -197,7 +197,7 @@ class DataServiceTest {
     assertThat(world.write(21, 121, 0, 1).code()).isEqualTo("NO_SPACE");
     Answer overwrite = world.write(22, 101, 0, 2);
     world.log.applyAll();
-    assertThat(overwrite.get()).isEqualTo(new DataReply.Done());
+    assertThat(overwrite.get()).isInstanceOf(DataReply.Done.class);
   }
 
   @Test
@@ -209,8 +209,8 @@ class DataServiceTest {
     Answer two = small.write(2, 101, 1, 1);
     assertThat(small.write(3, 101, 2, 1).code()).isEqualTo("OVERLOAD");
     small.log.applyAll();
-    assertThat(one.get()).isEqualTo(new DataReply.Done());
-    assertThat(two.get()).isEqualTo(new DataReply.Done());
+    assertThat(one.get()).isInstanceOf(DataReply.Done.class);
+    assertThat(two.get()).isInstanceOf(DataReply.Done.class);
     assertThat(small.write(3, 101, 2, 1).pending()).isTrue();
   }
 
@@ -260,7 +260,7 @@ class DataServiceTest {
         world.send(ServiceWorld.id(9999), 101, new DataRequest.Read(0, 4096), Duration.ZERO);
     world.log.applyAll();
     world.loop.runUntilIdle();
-    assertThat(first.get()).as("it was proposed in time").isEqualTo(new DataReply.Done());
+    assertThat(first.get()).as("it was proposed in time").isInstanceOf(DataReply.Done.class);
     assertThat(behind.code()).isEqualTo("DEADLINE_EXCEEDED");
     assertThat(read.code()).isEqualTo("DEADLINE_EXCEEDED");
     assertThat(world.log.waiting()).isZero();
@@ -269,7 +269,7 @@ class DataServiceTest {
     Answer again = world.compareAndWrite(3, 0, 2, ServiceWorld.crc(1));
     world.loop.runUntilIdle();
     world.log.applyAll();
-    assertThat(again.get()).isEqualTo(new DataReply.Done());
+    assertThat(again.get()).isInstanceOf(DataReply.Done.class);
   }
 
   /** Another server had led, say, and hung. */
@@ -298,7 +298,7 @@ class DataServiceTest {
     try (LogLines lines = LogLines.ofSlowRequests()) {
       Answer answer = world.send(late);
       world.log.applyAll();
-      assertThat(answer.get()).isEqualTo(new DataReply.Done());
+      assertThat(answer.get()).isInstanceOf(DataReply.Done.class);
       assertThat(lines.all())
           .singleElement()
           .asString()
@@ -322,7 +322,7 @@ class DataServiceTest {
       assertThat(lines.all()).filteredOn(line -> line.contains("150 ms at the leader")).hasSize(2);
     }
     assertThat(follower.metric("kurve_chunkserver_slow_requests_total")).isEqualTo(1);
-    assertThat(write.get()).isEqualTo(new DataReply.Done());
+    assertThat(write.get()).isInstanceOf(DataReply.Done.class);
     assertThat(world.metric("kurve_chunkserver_slow_requests_total")).isEqualTo(1);
     assertThat(world.metric("kurve_chunkserver_stage_seconds_sum", "stage", "replicate"))
         .isGreaterThanOrEqualTo(0.15);

@@ -232,7 +232,7 @@ class LeaderSnapshotsTest {
     world.copysets.extents().allow(Map.of(Samples.COPYSET, 0));
     ServiceWorld.Answer answer = world.send(ServiceWorld.id(++requests), 101, discard);
     settle();
-    assertThat(answer.get()).isEqualTo(new DataReply.Done());
+    assertThat(answer.get()).isInstanceOf(DataReply.Done.class);
   }
 
   /** The snapshots of other volumes take the place of 46 GiB of extents. */
@@ -269,7 +269,7 @@ class LeaderSnapshotsTest {
     assertThat(stale.get()).isEqualTo(new DataReply.Mismatch(ServiceWorld.crc(2)));
     ServiceWorld.Answer fresh = world.compareAndWrite(++requests, 0, 3, ServiceWorld.crc(2));
     settle();
-    assertThat(fresh.get()).isEqualTo(new DataReply.Done());
+    assertThat(fresh.get()).isInstanceOf(DataReply.Done.class);
     assertReads(0, 3);
   }
 

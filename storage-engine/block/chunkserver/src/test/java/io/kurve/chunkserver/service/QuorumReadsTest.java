@@ -23,7 +23,7 @@ class QuorumReadsTest {
   void writeOneBlock() {
     Answer written = world.write(1, 101, 0, 5);
     world.log.applyAll();
-    assertThat(written.get()).isEqualTo(new DataReply.Done());
+    assertThat(written.get()).isInstanceOf(DataReply.Done.class);
   }
 
   private void settle() {

@@ -131,7 +131,10 @@ final class Call {
   private void send(
       Route.Target to, DataRequest.Operation what, Duration remaining, Consumer<DataReply> reply) {
     DataRequest request =
-        new DataRequest(calls.context(this, to, remaining), subject.place().address(), what);
+        new DataRequest(
+            calls.context(subject.id(), startedNanos, to, remaining),
+            subject.place().address(),
+            what);
     calls.ports().transport().send(to.member(), request, reply);
   }
 
@@ -188,7 +191,7 @@ final class Call {
     switch (reply) {
       case DataReply.Done done -> end(done);
       case DataReply.Data data -> {
-        @Nullable String damage = damageOf(data);
+        @Nullable String damage = damageOf(data, subject.operation().length());
         if (damage == null) {
           end(data);
         } else if (isLatest) {
@@ -197,9 +200,9 @@ final class Call {
           tryAgainLater();
         }
       }
-      case DataReply.Mismatch mismatch -> {
+      case DataReply.Mismatch _, DataReply.NewIncarnation _ -> {
         if (isLatest) {
-          end(mismatch);
+          end(reply);
         }
       }
       case DataReply.Failed failed -> {
@@ -212,8 +215,7 @@ final class Call {
     }
   }
 
-  private @Nullable String damageOf(DataReply.Data data) {
-    int length = subject.operation().length();
+  static @Nullable String damageOf(DataReply.Data data, int length) {
     if (data.data().remaining() != length
         || data.checksums().length != length / Geometry.BLOCK_BYTES) {
       return "a reply of the wrong length";

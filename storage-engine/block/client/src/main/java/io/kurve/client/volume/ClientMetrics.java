@@ -29,6 +29,8 @@ public final class ClientMetrics {
   private final Map<Operation, Histogram.Child> seconds = new EnumMap<>(Operation.class);
   private final Map<Operation, Counter.Child> errors = new EnumMap<>(Operation.class);
   private final Map<Retry, Counter.Child> retries = new EnumMap<>(Retry.class);
+  private final Counter.Child localReadBytes;
+  private final Counter.Child remoteReadBytes;
   private final Gauge stalled;
   private final Counter fenced;
 
@@ -54,6 +56,12 @@ public final class ClientMetrics {
     for (Retry retry : Retry.values()) {
       retries.put(retry, retryCounter.labels(retry.name().toLowerCase(Locale.ROOT)));
     }
+    Counter readBytes =
+        Counter.build("kurve_client_read_bytes", "Bytes read, by the place of the replica.")
+            .labelNames("replica")
+            .register(registry);
+    localReadBytes = readBytes.labels("local");
+    remoteReadBytes = readBytes.labels("remote");
     stalled =
         Gauge.build("kurve_client_stalled_calls", "Calls without an answer for five seconds.")
             .register(registry);
@@ -72,6 +80,10 @@ public final class ClientMetrics {
 
   void retried(Retry why) {
     child(retries, why).inc();
+  }
+
+  void read(int bytes, boolean local) {
+    (local ? localReadBytes : remoteReadBytes).inc(bytes);
   }
 
   void stalled(int change) {

@@ -1,11 +1,14 @@
 package io.kurve.client.volume;
 
+import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.metadata.CopysetPlacement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.slf4j.Logger;
@@ -26,6 +29,7 @@ final class Copysets {
   private final Map<CopysetId, Route> routes = new TreeMap<>();
   private final TreeSet<CopysetId> wanted = new TreeSet<>();
   private final Map<ReplicaId, CopysetPlacement.Member> members = new TreeMap<>();
+  private Set<ChunkserverId> localDisks = Set.of();
   private boolean refreshing;
 
   Copysets(VolumePorts ports, Session session, MetadataCalls metadata) {
@@ -36,6 +40,22 @@ final class Copysets {
 
   Route route(CopysetId copyset) {
     return routes.computeIfAbsent(copyset, Route::new);
+  }
+
+  /** The disks on this host's machine. */
+  void learnLocalDisks(Set<ChunkserverId> disks) {
+    localDisks = disks;
+  }
+
+  Optional<Route.Target> localMember(Route route) {
+    return route.memberOn(localDisks);
+  }
+
+  boolean hasLocalLeader(Route route) {
+    return route
+        .target()
+        .filter(leader -> localDisks.contains(leader.member().replica().chunkserver()))
+        .isPresent();
   }
 
   void learn(List<CopysetPlacement> placements) {

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 final class DataCalls {
   private static final Logger LOG = LoggerFactory.getLogger(DataCalls.class);
-  private static final Duration SWEEP = Duration.ofMillis(250);
+  static final Duration SWEEP = Duration.ofMillis(250);
   private static final long STALL_NANOS = Duration.ofSeconds(5).toNanos();
 
   /** The usual election timeout: a leader that is gone has no successor sooner. */
@@ -36,6 +36,8 @@ final class DataCalls {
   private final NumberWindow window;
   private final Turn turn;
   private final RequestReports reports;
+  private final ReadFloors floors = new ReadFloors();
+  private final LocalReads localReads;
   private final Set<Call> unanswered = new LinkedHashSet<>();
   private final Map<Route, WriteWindow> writeWindows = new HashMap<>();
   private boolean sweeping;
@@ -55,6 +57,7 @@ final class DataCalls {
     this.window = window;
     this.turn = turn;
     this.reports = new RequestReports(ports, session, limits.slow());
+    this.localReads = new LocalReads(this, floors, window);
     session.onFenced(this::forgetAll);
   }
 
@@ -66,11 +69,26 @@ final class DataCalls {
    */
   void call(
       RequestId id, Place place, DataRequest.Operation operation, Consumer<DataReply> answer) {
-    Call call = new Call(this, new Call.Subject(id, place, operation), answer);
+    Call.Subject subject = new Call.Subject(id, place, operation);
+    if (operation instanceof DataRequest.Read) {
+      localReads.read(subject, answer);
+    } else {
+      callLeader(
+          subject,
+          reply -> {
+            floors.changed(place, operation, reply);
+            answer.accept(reply);
+          });
+    }
+  }
+
+  /** As {@link #call}, but never asks a follower. */
+  void callLeader(Call.Subject subject, Consumer<DataReply> answer) {
+    Call call = new Call(this, subject, answer);
     unanswered.add(call);
-    if (operation instanceof DataRequest.Write) {
+    if (subject.operation() instanceof DataRequest.Write) {
       writeWindows
-          .computeIfAbsent(place.route(), _ -> new WriteWindow(limits.bytesToCopyset()))
+          .computeIfAbsent(call.route(), _ -> new WriteWindow(limits.bytesToCopyset()))
           .enter(call);
     } else {
       call.attempt();
@@ -105,17 +123,18 @@ final class DataCalls {
     return turn;
   }
 
-  DataRequest.Context context(Call call, Route.Target target, Duration remaining) {
+  DataRequest.Context context(
+      RequestId id, long startedNanos, Route.Target target, Duration remaining) {
     Volume volume = session.volume();
     return new DataRequest.Context(
         session.cluster(),
         target.member().replica().store(),
         target.copyset(),
-        call.subject().id(),
+        id,
         window.answeredBelow(),
         volume.sequence(),
         remaining,
-        Duration.ofNanos(ports.loop().nanoTime() - call.startedNanos()));
+        Duration.ofNanos(ports.loop().nanoTime() - startedNanos));
   }
 
   void ended(Call call) {

@@ -93,6 +93,7 @@ final class Lease {
       return;
     }
     admission.limit(reply.limits().getOrDefault(session.attachment(), RateLimits.NONE));
+    admission.engine().copysets().learnLocalDisks(reply.localDisks());
     if (failing) {
       failing = false;
       LOG.info("volume '{}': lease renewal works again", session.volume().name());

@@ -59,6 +59,11 @@ final class NumberWindow {
     open.add(number);
   }
 
+  /** Whether a change of an earlier process may still take effect, at a place that is unknown. */
+  boolean hasUnclaimed() {
+    return !unclaimed.isEmpty();
+  }
+
   /** Nobody will claim any more. */
   void closeUnclaimed() {
     open.removeAll(unclaimed);

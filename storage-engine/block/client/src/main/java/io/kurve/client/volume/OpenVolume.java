@@ -26,6 +26,7 @@ import org.slf4j.event.Level;
  *   user --> OpenVolume --> Admission --> Request --> Segments (where?)      --> MDS
  *            bounds         window,       pieces  --> Call / ReadModifyWrite --> DataTransport
  *                           overlaps      BlockCipher retries, leaders (Copysets, Route)
+ *                                                 --> LocalReads             --> DataTransport
  * </pre>
  *
  * Callbacks of the stages run on the loop and must not block it.

@@ -254,11 +254,11 @@ final class Request {
             place.address(), piece.blockOffset(), data.data(), piece.skip(), part(piece));
         pieceEnded();
       }
-      case DataReply.Mismatch mismatch ->
+      case DataReply.Mismatch _, DataReply.NewIncarnation _ ->
           fail(
               new KurveException(
                   ErrorCode.INTERNAL,
-                  "a chunkserver compared checksums without being asked: " + mismatch,
+                  "a chunkserver's reply does not fit the request: " + reply,
                   "report this with the log"));
       case DataReply.Failed failed -> fail(asError(piece, failed));
     }

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,14 +44,20 @@ final class RequestReports {
   }
 
   void ended(Call call, DataReply reply) {
-    if (!ports.tracer().isOn()) {
-      return;
-    }
-    RequestId id = call.subject().id();
-    long tookNanos = ports.loop().nanoTime() - call.startedNanos();
-    if (ports.tracer().wants(id.attachment(), id.number(), tookNanos)) {
-      trace(call, reply, tookNanos);
-    }
+    traceCall(
+        call.subject(),
+        call.startedNanos(),
+        reply,
+        tags -> {
+          tags.put("kurve.tries", Integer.toString(call.tries()));
+          if (call.tries() > 1) {
+            tags.put("kurve.last_error", call.lastTrouble());
+          }
+        });
+  }
+
+  void servedLocally(Call.Subject read, long startedNanos, DataReply reply) {
+    traceCall(read, startedNanos, reply, tags -> tags.put("kurve.replica", "local"));
   }
 
   private void log(Request request, long tookNanos) {
@@ -99,19 +106,28 @@ final class RequestReports {
                 request.failure().map(KurveException::text)));
   }
 
-  private void trace(Call call, DataReply reply, long tookNanos) {
-    Map<String, String> tags = new HashMap<>();
-    tags.put("kurve.copyset", call.route().copyset().toString());
-    tags.put("kurve.tries", Integer.toString(call.tries()));
-    if (call.tries() > 1) {
-      tags.put("kurve.last_error", call.lastTrouble());
+  private void traceCall(
+      Call.Subject subject,
+      long startedNanos,
+      DataReply reply,
+      Consumer<Map<String, String>> addTags) {
+    if (!ports.tracer().isOn()) {
+      return;
     }
+    RequestId id = subject.id();
+    long tookNanos = ports.loop().nanoTime() - startedNanos;
+    if (!ports.tracer().wants(id.attachment(), id.number(), tookNanos)) {
+      return;
+    }
+    Map<String, String> tags = new HashMap<>();
+    tags.put("kurve.copyset", subject.place().route().copyset().toString());
+    addTags.accept(tags);
     ports
         .tracer()
         .record(
             new IoSpan(
                 session.cluster(),
-                call.subject().id(),
+                id,
                 IoSpan.Layer.CALL,
                 "call chunkserver",
                 tookNanos,

@@ -1,5 +1,6 @@
 package io.kurve.client.volume;
 
+import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;
@@ -7,6 +8,7 @@ import io.kurve.core.metadata.CopysetPlacement;
 import io.kurve.core.metadata.CopysetPlacement.Member;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** The members of one copyset and the one that we believe to lead it. */
 final class Route {
@@ -74,6 +76,16 @@ final class Route {
         .flatMap(known -> known.members().stream().map(one -> new Target(known.copyset(), one)))
         .filter(target -> !target.member().replica().equals(member.replica()))
         .toList();
+  }
+
+  /** The first member that is on one of these disks. */
+  Optional<Target> memberOn(Set<ChunkserverId> disks) {
+    for (Member member : members()) {
+      if (disks.contains(member.replica().chunkserver())) {
+        return placement.map(known -> new Target(known.copyset(), member));
+      }
+    }
+    return Optional.empty();
   }
 
   /** Believes that the replica leads; false if it is no member that we know. */

@@ -116,6 +116,7 @@ final class Segments {
       }
       copysets.learn(mapping.placements());
       if (mapping.segment().isPresent()) {
+        copysets.learnLocalDisks(mapping.localDisks());
         mapped.put(index, mapping.segment().get());
         unmappedAtNanos.remove(index);
         endAll(caller -> caller.found(mapping.segment()));

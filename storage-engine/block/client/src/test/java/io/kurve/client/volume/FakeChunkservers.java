@@ -1,5 +1,6 @@
 package io.kurve.client.volume;
 
+import java.util.NavigableMap;
 import io.kurve.client.DataTransport;
 import io.kurve.core.checksum.BlockChecksum;
 import io.kurve.core.data.DataReply;
@@ -83,8 +84,16 @@ public final class FakeChunkservers implements DataTransport {
   Script script = GOOD;
   int duplicatesRefused;
   long generation = 1;
+  long incarnation = 7;
+
+  /** All copysets share one log, in which each change is an entry. */
+  long committed = 1;
+
+  /** Followers have applied the log up to here, and show garbage where later entries write. */
+  long followersStopAt = Long.MAX_VALUE;
 
   private final EventLoop loop;
+  private final NavigableMap<Long, DataRequest> log = new TreeMap<>();
   private final List<Held> held = new ArrayList<>();
   private final Map<CopysetId, Integer> leaders = new TreeMap<>();
   private final Map<ChunkId, SparseImage> chunks = new TreeMap<>();
@@ -195,6 +204,9 @@ public final class FakeChunkservers implements DataTransport {
 
   /** As this member, now. */
   public DataReply answer(Member target, DataRequest request) {
+    if (request.operation() instanceof DataRequest.Read(_, _, DataRequest.AnyReplica wanted)) {
+      return readAsFollower(request, wanted);
+    }
     CopysetId copyset = request.context().copyset().id();
     Member leader = member(leader(copyset));
     if (!leader.replica().equals(target.replica())) {
@@ -206,6 +218,27 @@ public final class FakeChunkservers implements DataTransport {
     return apply(request);
   }
 
+  private DataReply readAsFollower(DataRequest request, DataRequest.AnyReplica wanted) {
+    if (wanted.incarnation() != incarnation) {
+      return new DataReply.NewIncarnation(incarnation);
+    }
+    if (wanted.minIndex() > Math.min(committed, followersStopAt)) {
+      return failed(ErrorCode.NOT_LEADER, Optional.empty());
+    }
+    DataRequest.Operation read = request.operation();
+    byte[] bytes = image(request.address().chunk()).read(read.offset(), read.length());
+    for (DataRequest later : log.tailMap(followersStopAt, false).values()) {
+      DataRequest.Operation change = later.operation();
+      if (later.address().equals(request.address())
+          && change.offset() < read.offset() + read.length()
+          && read.offset() < change.offset() + change.length()) {
+        Arrays.fill(bytes, (byte) 0x33);
+      }
+    }
+    ByteBuffer data = ByteBuffer.wrap(bytes);
+    return new DataReply.Data(data, BlockChecksum.ofBlocks(data));
+  }
+
   private DataReply apply(DataRequest request) {
     RequestId id = request.context().id();
     if (!admitted.contains(id.attachment())) {
@@ -215,7 +248,8 @@ public final class FakeChunkservers implements DataTransport {
     if (request.operation() instanceof DataRequest.Read read) {
       ByteBuffer data =
           ByteBuffer.wrap(image(request.address().chunk()).read(read.offset(), read.length()));
-      return new DataReply.Data(data, BlockChecksum.ofBlocks(data));
+      boolean wantsFloor = read.source().equals(DataRequest.Leader.WITH_FLOOR);
+      return new DataReply.Data(data, BlockChecksum.ofBlocks(data), wantsFloor ? committed : 0);
     }
     if (id.number() < marks.getOrDefault(sender, 0L)) {
       duplicatesRefused++;
@@ -248,7 +282,8 @@ public final class FakeChunkservers implements DataTransport {
       case DataRequest.Discard discard -> image.zero(discard.offset(), discard.length());
       case DataRequest.Read read -> throw new AssertionError(read);
     }
-    return new DataReply.Done();
+    log.put(++committed, request);
+    return new DataReply.Done(committed);
   }
 
   private SparseImage image(ChunkId chunk) {

@@ -4,6 +4,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkId;
+import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.CopysetPlacement;
@@ -48,6 +49,7 @@ public final class FakeMds implements MetadataService {
   Duration latency = Duration.ofMillis(1);
   long sizeBytes;
   boolean shared;
+  Set<ChunkserverId> localDisks = Set.of();
   RateLimits limits = RateLimits.NONE;
   Optional<MasterKeyName> masterKey = Optional.empty();
   Optional<DataKey> dataKey = Optional.empty();
@@ -112,7 +114,8 @@ public final class FakeMds implements MetadataService {
   @Override
   public CompletionStage<Renewal.Reply> renew(Renewal renewal) {
     return renew(renewal.host(), renewal.attachments(), renewal.loads())
-        .thenApply(ids -> new Renewal.Reply(ids, Map.of(renewal.attachments().getFirst(), limits)));
+        .thenApply(ids ->
+            new Renewal.Reply(ids, Map.of(renewal.attachments().getFirst(), limits), localDisks));
   }
 
   @Override
@@ -143,7 +146,8 @@ public final class FakeMds implements MetadataService {
               segment.stream()
                   .flatMap(map -> map.copysets().stream().distinct())
                   .map(chunkservers::placement)
-                  .toList());
+                  .toList(),
+              localDisks);
         });
   }
 

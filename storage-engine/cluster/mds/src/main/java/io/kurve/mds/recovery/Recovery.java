@@ -34,6 +34,7 @@ import io.kurve.mds.topology.CopysetRecord;
 import io.kurve.mds.topology.FailureDetector;
 import io.kurve.mds.topology.MetastoreBehind;
 import io.kurve.mds.topology.TopologyTable;
+import io.kurve.mds.volume.AttachmentLeases;
 import io.kurve.mds.volume.AttachmentTable;
 import io.kurve.mds.volume.AttachmentsRecord;
 import io.kurve.mds.volume.Grants;
@@ -455,7 +456,17 @@ public final class Recovery {
     grants.foundShared(survey.volumes(held -> held.shared));
     List<VolumeId> admitted = survey.volumes(Survey.Held::admitsAnybody);
     return detach(Set.copyOf(admitted))
-        .thenCompose(_ -> admitted.isEmpty() ? unmapAndCompare(survey) : fence(survey, admitted));
+        .thenCompose(_ ->
+            admitted.isEmpty()
+                ? outlastLocalReads().thenCompose(_ -> unmapAndCompare(survey))
+                : fence(survey, admitted));
+  }
+
+  /** A former holder may still read from a follower, although no leader admits it (rule D29). */
+  private CompletionStage<Void> outlastLocalReads() {
+    return clusterTable.format() < ClusterFormat.WITH_LOCAL_READS
+        ? done()
+        : context.after(AttachmentLeases.LOCAL_READ_LEASE);
   }
 
   private CompletionStage<Void> detach(Set<VolumeId> admitted) {

@@ -18,6 +18,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * What this leader has heard from whom and when. Kept in memory only: a new leader takes each disk
@@ -35,6 +37,7 @@ public final class FailureDetector {
   private final OutdatedChunkservers outdated;
   private long sinceNanos;
   private final Map<ChunkserverId, Heard> heard = new HashMap<>();
+  private final Map<String, Set<ChunkserverId>> disksByHost = new HashMap<>();
   private final Map<ReplicaId, String> suspects = new LinkedHashMap<>();
   private final Map<ReplicaId, Long> strangerNanos = new LinkedHashMap<>();
   private final Map<ReplicaId, Copy> copies = new LinkedHashMap<>();
@@ -65,10 +68,28 @@ public final class FailureDetector {
   void hear(ChunkserverReport report) {
     Map<CopysetId, CopysetReport> copysets = new HashMap<>();
     report.copysets().forEach(copyset -> copysets.putIfAbsent(copyset.copyset().id(), copyset));
-    heard.put(
-        report.replica().chunkserver(),
-        new Heard(context.loop().nanoTime(), context.now(), report, copysets));
+    ChunkserverId disk = report.replica().chunkserver();
+    Optional<String> earlierHost = report(disk).flatMap(ChunkserverReport::host);
+    heard.put(disk, new Heard(context.loop().nanoTime(), context.now(), report, copysets));
     suspects.remove(report.replica());
+    if (!earlierHost.equals(report.host())) {
+      earlierHost.ifPresent(this::findDisksOn);
+      report.host().ifPresent(this::findDisksOn);
+    }
+  }
+
+  private void findDisksOn(String host) {
+    Set<ChunkserverId> disks =
+        heard.keySet().stream()
+            .filter(disk ->
+                report(disk).flatMap(ChunkserverReport::host).filter(host::equals).isPresent())
+            .collect(Collectors.toUnmodifiableSet());
+    disksByHost.compute(host, (_, _) -> disks.isEmpty() ? null : disks);
+  }
+
+  /** The disks whose last heartbeat has named this volume host. */
+  public Set<ChunkserverId> disksOn(String host) {
+    return disksByHost.getOrDefault(host, Set.of());
   }
 
   /** A heartbeat came from a store that the metadata does not know. */

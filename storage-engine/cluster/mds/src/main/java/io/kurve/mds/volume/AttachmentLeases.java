@@ -3,8 +3,10 @@ package io.kurve.mds.volume;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Attachment;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.IoLoad;
 import io.kurve.core.metadata.MetadataService;
+import io.kurve.mds.cluster.ClusterTable;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.state.Versioned;
 import java.time.Duration;
@@ -12,7 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 
 /**
@@ -21,11 +25,14 @@ import java.util.function.BinaryOperator;
  * takes nothing away from the writer: it only lets others see that the holder is silent.
  *
  * <p>Also when each was last told that a segment is not mapped: a fence waits until its holder does
- * not believe it any more.
+ * not believe it any more. A fence also waits for a holder that may read from followers.
  */
 public final class AttachmentLeases {
   /** On this clock, so that it is over on one that runs at half the speed. */
   private static final Duration NOT_MAPPED_HOLDS = MetadataService.NOT_MAPPED_HOLDS.multipliedBy(2);
+
+  /** Doubled for the same reason. */
+  public static final Duration LOCAL_READ_LEASE = MetadataService.LOCAL_READ_LEASE.multipliedBy(2);
 
   private final LeaderContext context;
   private final AttachmentTable attachmentTable;
@@ -33,6 +40,12 @@ public final class AttachmentLeases {
   private long sinceNanos;
   private final Map<AttachmentId, Long> renewedNanos = new TreeMap<>();
   private final Map<AttachmentId, Long> notMappedUntilNanos = new TreeMap<>();
+
+  /**
+   * Those that are known to read from no follower. An earlier leader may have allowed any other.
+   */
+  private final Set<AttachmentId> withoutLocalReads = new TreeSet<>();
+
   private final Map<AttachmentId, IoLoad> loads = new TreeMap<>();
   private final Map<AttachmentId, Boolean> embedded = new TreeMap<>();
 
@@ -47,6 +60,7 @@ public final class AttachmentLeases {
   public void restart() {
     sinceNanos = context.loop().nanoTime();
     renewedNanos.clear();
+    withoutLocalReads.clear();
     loads.clear();
   }
 
@@ -90,6 +104,26 @@ public final class AttachmentLeases {
     loads.remove(id);
     renewedNanos.remove(id);
     notMappedUntilNanos.remove(id);
+    withoutLocalReads.remove(id);
+  }
+
+  /** The attachment is new, and nobody has been told its id. */
+  void created(AttachmentId id) {
+    withoutLocalReads.add(id);
+  }
+
+  /** Its holder is told now that its machine has disks. */
+  void toldLocalDisks(AttachmentId id) {
+    withoutLocalReads.remove(id);
+  }
+
+  boolean allowsLocalReads() {
+    return context.table(ClusterTable.class).format() >= ClusterFormat.WITH_LOCAL_READS;
+  }
+
+  /** Counts from the moment when the last copyset has refused the attachment (rule D29). */
+  Duration untilLocalReadsEnd(AttachmentId id) {
+    return allowsLocalReads() && !withoutLocalReads.contains(id) ? LOCAL_READ_LEASE : Duration.ZERO;
   }
 
   /** Its holder is told now that a segment is not mapped. */
@@ -100,6 +134,7 @@ public final class AttachmentLeases {
   /** Its holder asks for nothing any more, so what it was told does not matter. */
   void atRest(AttachmentId id) {
     notMappedUntilNanos.put(id, context.loop().nanoTime());
+    withoutLocalReads.add(id);
   }
 
   /** What an earlier leader told it is not known here. */

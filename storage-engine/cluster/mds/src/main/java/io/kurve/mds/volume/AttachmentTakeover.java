@@ -179,6 +179,7 @@ public final class AttachmentTakeover {
           record.holdings().stream()
               .filter(holding -> isInTheWay(holding, asked.mode()))
               .forEach(holding -> logTakeOver(volume, holding, attachment, asked.host()));
+          leases.created(attachment);
           return opened(volume, attachment, key);
         });
   }

@@ -4,6 +4,7 @@ import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.ChunkId;
+import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.CopysetPlacement;
@@ -34,6 +35,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -69,8 +71,12 @@ public final class Attachments implements MetadataService {
 
   /**
    * @param placement of a copyset, with addresses and leader
+   * @param disksOn the disks on a host's machine
    */
-  public record Ground(PoolSpaces spaces, Function<CopysetRecord, CopysetPlacement> placement) {}
+  public record Ground(
+      PoolSpaces spaces,
+      Function<CopysetRecord, CopysetPlacement> placement,
+      Function<String, Set<ChunkserverId>> disksOn) {}
 
   public Attachments(
       LeaderContext context,
@@ -125,6 +131,7 @@ public final class Attachments implements MetadataService {
         .read(() -> {
           List<AttachmentId> fenced = new ArrayList<>();
           Map<AttachmentId, RateLimits> limits = new TreeMap<>();
+          Set<ChunkserverId> localDisks = Set.of();
           for (AttachmentId id : renewal.attachments()) {
             behind.check(id);
             Optional<Holding> holding = holding(id);
@@ -136,6 +143,7 @@ public final class Attachments implements MetadataService {
                   "renew with the host name that opened the attachment");
             } else {
               leases.renew(id);
+              localDisks = tellLocalDisks(holding.get());
               leases.report(id, Optional.ofNullable(renewal.loads().get(id)));
               leases.reportEmbedded(id, renewal.embedded());
               attachmentTable
@@ -146,8 +154,17 @@ public final class Attachments implements MetadataService {
                   .ifPresent(found -> limits.put(id, found));
             }
           }
-          return new Renewal.Reply(List.copyOf(fenced), limits);
+          return new Renewal.Reply(List.copyOf(fenced), limits, localDisks);
         });
+  }
+
+  private Set<ChunkserverId> tellLocalDisks(Holding holding) {
+    Set<ChunkserverId> disks =
+        leases.allowsLocalReads() ? ground.disksOn().apply(holding.host()) : Set.of();
+    if (!disks.isEmpty() && holding.mode() == AccessMode.EXCLUSIVE) {
+      leases.toldLocalDisks(holding.id());
+    }
+    return disks;
   }
 
   @Override
@@ -273,6 +290,7 @@ public final class Attachments implements MetadataService {
                 "segment " + index + " of volume " + volume.name(),
                 (int) Math.min(Geometry.CHUNKS_PER_SEGMENT, chunksLeft),
                 volumeId.value() + index,
+                ground.disksOn().apply(holding(attachment).orElseThrow().host()),
                 newCopysets);
     SegmentMap map =
         new SegmentMap(volumeId, index, new ChunkId(chunks.first()), allocation.copysets());
@@ -291,25 +309,28 @@ public final class Attachments implements MetadataService {
     SortedSet<CopysetId> copysets = new TreeSet<>(map.copysets());
     return grants
         .ensureSoon(map.volume(), copysets)
-        .thenCompose(_ -> informedPlacements(attachment, map.volume(), copysets, INFORMED_WAITS))
-        .thenApply(placements -> new SegmentMapping(Optional.of(map), placements));
+        .thenCompose(_ -> informedMapping(attachment, map, copysets, INFORMED_WAITS));
   }
 
   /**
    * A recovered copyset must have the grants of all volumes, not only this one's: the host would
    * pass the new generation on to its other attachments, which may be fenced (rule 19).
    */
-  private CompletionStage<List<CopysetPlacement>> informedPlacements(
-      AttachmentId attachment, VolumeId volume, SortedSet<CopysetId> copysets, int waitsLeft) {
+  private CompletionStage<SegmentMapping> informedMapping(
+      AttachmentId attachment, SegmentMap map, SortedSet<CopysetId> copysets, int waitsLeft) {
+    VolumeId volume = map.volume();
     return context
         .gate()
         .read(() -> {
           checkOpen(volume, attachment);
-          return informed(copysets);
+          return new SegmentMapping(
+              Optional.of(map),
+              informed(copysets),
+              tellLocalDisks(holding(attachment).orElseThrow()));
         })
-        .thenCompose(placements -> {
-          if (placements.size() == copysets.size()) {
-            return CompletableFuture.completedStage(placements);
+        .thenCompose(mapping -> {
+          if (mapping.placements().size() == copysets.size()) {
+            return CompletableFuture.completedStage(mapping);
           }
           if (waitsLeft == 0) {
             throw new KurveException(
@@ -319,7 +340,7 @@ public final class Attachments implements MetadataService {
           }
           return context
               .after(INFORMED_WAIT)
-              .thenCompose(_ -> informedPlacements(attachment, volume, copysets, waitsLeft - 1));
+              .thenCompose(_ -> informedMapping(attachment, map, copysets, waitsLeft - 1));
         });
   }
 

@@ -6,7 +6,9 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.mds.leadership.Decision;
 import io.kurve.mds.leadership.LeaderContext;
 import io.kurve.mds.state.Change;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,8 +24,8 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   OPEN --(1) one transaction--> FENCING --(2) grants without it on every copyset ever
- *    granted, each committed there, and its holder has forgotten what it was told is not
- *    mapped--> (3) removed from the record: FENCED, for good
+ *    granted, each committed there, and its holder has stopped trusting "not mapped" and
+ *    followers--> (3) removed from the record: FENCED, for good
  * </pre>
  *
  * From (1) on its look-ups and allocations are refused; until (3) nobody else gets the volume. All
@@ -111,7 +113,7 @@ public final class Fencing {
     context.background(
         grants
             .ensure(volume.get(), copysets)
-            .thenCompose(_ -> untilNotMappedIsForgotten(attachment))
+            .thenCompose(_ -> untilLeasesEnd(attachment))
             .thenCompose(_ -> context.gate().write(() -> remove(volume.get(), attachment)))
             .whenComplete((_, failure) -> {
               underWay.remove(attachment);
@@ -126,9 +128,11 @@ public final class Fencing {
     return done;
   }
 
-  /** What is not mapped it reads as zeros without asking a copyset, so no grant refuses it. */
-  private CompletionStage<Void> untilNotMappedIsForgotten(AttachmentId attachment) {
-    return context.after(leases.untilNotMappedIsForgotten(attachment));
+  /** No grant refuses a read of an unmapped segment, nor one from a follower that lags. */
+  private CompletionStage<Void> untilLeasesEnd(AttachmentId attachment) {
+    Duration notMapped = leases.untilNotMappedIsForgotten(attachment);
+    return context.after(
+        Collections.max(List.of(notMapped, leases.untilLocalReadsEnd(attachment))));
   }
 
   private Decision<Boolean> remove(VolumeId volume, AttachmentId attachment) {

@@ -1,5 +1,6 @@
 package io.kurve.mds.volume;
 
+import io.kurve.core.id.ChunkserverId;
 import io.kurve.core.id.CopysetId;
 import io.kurve.core.id.ReplicaId;
 import io.kurve.core.id.VolumeId;
@@ -73,13 +74,19 @@ public final class PoolSpaces {
 
   /** As {@link SegmentAllocator#allocate}, and notes whether the volume has to wait for space. */
   SegmentAllocator.Allocation allocate(
-      VolumeRecord volume, String what, int chunksInUse, long salt, Supplier<CopysetId> newIds) {
+      VolumeRecord volume,
+      String what,
+      int chunksInUse,
+      long salt,
+      Set<ChunkserverId> writersDisks,
+      Supplier<CopysetId> newIds) {
     lastWaitNanos.remove(volume.id());
     return allocator(volume.pool())
         .allocate(
             what,
             chunksInUse,
             salt,
+            writersDisks,
             newIds,
             () -> lastWaitNanos.put(volume.id(), nanoTime.getAsLong()));
   }

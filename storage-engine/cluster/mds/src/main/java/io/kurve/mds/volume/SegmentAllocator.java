@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -44,7 +45,8 @@ import java.util.stream.Collectors;
  *
  * <p>Of copysets with the same disks, as small clusters have them, a segment uses one, the
  * emptiest: more would have no other disk write, and writes to one copyset share their messages
- * (ADR 041). Of equally empty ones it is one whose leader leads least.
+ * (ADR 041). Of equally empty ones it is one whose leader is on the writer's machine, or else one
+ * whose leader leads least.
  */
 public final class SegmentAllocator {
   /** A disk takes twice its share of a segment when it is this much emptier than the others. */
@@ -134,12 +136,18 @@ public final class SegmentAllocator {
    * A copyset for each chunk of a segment; those past the volume's end need no space yet.
    *
    * @param salt turns the order in which equally cheap copysets take their turns
+   * @param writersDisks the disks on the machine that will write the segment
    * @param onWait runs if the segment has to wait for space
    * @throws KurveException UNAVAILABLE, or NO_SPACE in a pool that is overcommitted on purpose
    */
   Allocation allocate(
-      String what, int chunksInUse, long salt, Supplier<CopysetId> newIds, Runnable onWait) {
-    emptiestOfAlike().forEach(copyset -> candidates.add(candidate(copyset)));
+      String what,
+      int chunksInUse,
+      long salt,
+      Set<ChunkserverId> writersDisks,
+      Supplier<CopysetId> newIds,
+      Runnable onWait) {
+    emptiestOfAlike(writersDisks).forEach(copyset -> candidates.add(candidate(copyset)));
     if (candidates.isEmpty()) {
       throw new KurveException(
           ErrorCode.UNAVAILABLE,
@@ -172,7 +180,7 @@ public final class SegmentAllocator {
     return new Allocation(chosen, List.copyOf(created));
   }
 
-  private Collection<CopysetRecord> emptiestOfAlike() {
+  private Collection<CopysetRecord> emptiestOfAlike(Set<ChunkserverId> writersDisks) {
     List<CopysetRecord> usable = pool.layout().copysets().stream().filter(this::hasQuorum).toList();
     Map<ChunkserverId, Long> led =
         usable.stream()
@@ -181,6 +189,7 @@ public final class SegmentAllocator {
                     CopysetRecord::preferredLeader, Collectors.summingLong(this::chunks)));
     Comparator<CopysetRecord> emptier =
         Comparator.comparingLong(this::chunks)
+            .thenComparing(copyset -> !writersDisks.contains(copyset.preferredLeader()))
             .thenComparingLong(copyset -> led.getOrDefault(copyset.preferredLeader(), 0L));
     return usable.stream()
         .collect(

@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.service;
 
+import io.kurve.chunkserver.copyset.CommandReply;
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
 import io.kurve.chunkserver.copyset.VolumeBlocks;
 import io.kurve.chunkserver.service.RequestTraces.Work;
@@ -14,6 +15,7 @@ import io.kurve.core.unit.Geometry;
 import io.kurve.protocol.data.DataResponder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -22,16 +24,17 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Reads of one copyset at its leader. The proof that it leads is asked for after the read arrived
- * and before the state is looked at, so what is read is no older than any write answered before the
- * read.
+ * Reads of one replica. A leader proves its leadership after the read has arrived and before the
+ * state is looked at, so what is read is no older than any write answered before the read. A read
+ * that any replica may serve passes the {@link LocalReadGate} instead.
  */
-final class LeaderReads {
+final class ReplicaReads {
   /** Longer reads would keep the thread that brought them from others' messages. */
   private static final int MOST_BLOCKS_AT_ONCE = 8;
 
   private final CopysetStateMachine machine;
   private final LeaderProof proof;
+  private final LocalReadGate gate;
   private final AdmissionContext shared;
   private final BlockRepair repair;
   private final Executor repairs;
@@ -43,38 +46,52 @@ final class LeaderReads {
   /**
    * @param repairs bounded: throws RejectedExecutionException when full
    */
-  LeaderReads(
+  ReplicaReads(
       CopysetStateMachine machine,
       LeaderProof proof,
+      LocalReadGate gate,
       AdmissionContext shared,
       BlockRepair repair,
       Executor repairs) {
     this.machine = machine;
     this.proof = proof;
+    this.gate = gate;
     this.shared = shared;
     this.repair = repair;
     this.repairs = repairs;
   }
 
-  void submit(DataRequest request, Arrival arrival, DataResponder responder) {
-    ReadRequest read = new ReadRequest(request, arrival, responder);
-    proof.ask(permission -> {
-      switch (permission) {
-        case ReadPermission.Refused refused ->
-            finish(read, Replies.notLeader(refused.leader(), refused.why()));
-        case ReadPermission.Granted _ -> {
-          if (read.blockCount() > MOST_BLOCKS_AT_ONCE) {
-            queue(read);
-          } else if (!servedAtOnce(read)) {
-            if (polling.isWorthATry()) {
-              poll(read);
-            } else {
-              queue(read);
+  void submit(
+      DataRequest request, DataRequest.Source source, Arrival arrival, DataResponder responder) {
+    ReadRequest read = new ReadRequest(request, source, arrival, responder);
+    switch (source) {
+      case DataRequest.Leader _ ->
+          proof.ask(permission -> {
+            switch (permission) {
+              case ReadPermission.Refused refused ->
+                  finish(read, Replies.notLeader(refused.leader(), refused.why()));
+              case ReadPermission.Granted _ -> begin(read);
             }
-          }
+          });
+      case DataRequest.AnyReplica _ -> {
+        // The client should not wait in the disk's queue for a refusal.
+        if (read.isShort() || !refused(read, arrival.atNanos())) {
+          begin(read);
         }
       }
-    });
+    }
+  }
+
+  private void begin(ReadRequest read) {
+    if (!read.isShort()) {
+      queue(read);
+    } else if (!servedAtOnce(read)) {
+      if (polling.isWorthATry()) {
+        poll(read);
+      } else {
+        queue(read);
+      }
+    }
   }
 
   /** The kernel reads what was missed; from a fast disk it comes sooner than two threads wake. */
@@ -115,18 +132,39 @@ final class LeaderReads {
     }
     shared.metrics().took(Stage.QUEUE, begin - read.arrivedNanos());
     shared.metrics().took(Stage.DISK, shared.nanoTime().getAsLong() - begin);
-    finish(read, new DataReply.Data(target.clear(), checksums), begin);
+    finish(read, data(read, target, checksums), begin);
     return true;
+  }
+
+  private DataReply data(ReadRequest read, ByteBuffer blocks, int[] checksums) {
+    return switch (read.source()) {
+      case DataRequest.Leader(boolean wantsFloor) ->
+          new DataReply.Data(blocks.clear(), checksums, wantsFloor ? gate.floor() : 0);
+      case DataRequest.AnyReplica wanted ->
+          gate.refusal(wanted).orElseGet(() -> new DataReply.Data(blocks.clear(), checksums));
+    };
   }
 
   /** True when it is answered with that. */
   private boolean refused(ReadRequest read, long nowNanos) {
-    Optional<DataReply> refusal =
-        read.arrival()
-            .tooLate(nowNanos)
-            .or(() -> machine.readVerdict(read.address(), read.id().attachment()).map(Replies::of));
+    Optional<DataReply> refusal = read.arrival().tooLate(nowNanos).or(() -> refusal(read));
     refusal.ifPresent(reply -> finish(read, reply));
     return refusal.isPresent();
+  }
+
+  private Optional<DataReply> refusal(ReadRequest read) {
+    return switch (read.source()) {
+      case DataRequest.Leader _ -> verdict(read).map(Replies::of);
+      case DataRequest.AnyReplica wanted ->
+          gate.refusal(wanted)
+              .or(() ->
+                  verdict(read)
+                      .map(_ -> LocalReadGate.referral("this replica does not admit the read")));
+    };
+  }
+
+  private Optional<CommandReply> verdict(ReadRequest read) {
+    return machine.readVerdict(read.address(), read.id().attachment());
   }
 
   private void queue(ReadRequest read) {
@@ -193,16 +231,45 @@ final class LeaderReads {
     try {
       damaged = machine.volumeBlocks().read(read.address(), read.firstBlock(), target, checksums);
     } catch (IOException e) {
-      finish(read, Replies.failed(ErrorCode.UNAVAILABLE, String.valueOf(e.getMessage())));
+      String why = String.valueOf(e.getMessage());
+      finish(
+          read,
+          read.isLocal()
+              ? LocalReadGate.referral(why)
+              : Replies.failed(ErrorCode.UNAVAILABLE, why));
       return;
     }
     shared.metrics().took(Stage.DISK, shared.nanoTime().getAsLong() - begin);
     if (damaged.isEmpty()) {
-      finish(read, new DataReply.Data(target.clear(), checksums), begin);
+      finish(read, data(read, target, checksums), begin);
+    } else if (read.isLocal()) {
+      finish(read, referAndRepair(damaged));
     } else if (mayRepair) {
       repairLater(read, damaged);
     } else {
       finish(read, Replies.failed(ErrorCode.UNAVAILABLE, "a block is damaged again"));
+    }
+  }
+
+  /** The leader's copy reaches the client sooner than a repair. */
+  private DataReply referAndRepair(Map<Integer, VolumeBlocks.Stored> damaged) {
+    try {
+      repairs.execute(() -> repairAll(damaged.values()));
+      return LocalReadGate.referral("a block is damaged here, and will be repaired");
+    } catch (RejectedExecutionException e) {
+      return LocalReadGate.referral("a block is damaged here, and too many are waiting for repair");
+    }
+  }
+
+  private void repairAll(Collection<VolumeBlocks.Stored> damaged) {
+    try {
+      for (VolumeBlocks.Stored block : damaged) {
+        if (repair.repair(block.slot(), block.block()).waits()) {
+          return;
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 
@@ -256,10 +323,13 @@ final class LeaderReads {
 
   private void finish(ReadRequest read, DataReply reply, long beganNanos) {
     long now = shared.nanoTime().getAsLong();
-    shared
-        .metrics()
-        .traces()
-        .answered(Work.READ, read.id(), read.arrival(), beganNanos, now, reply);
+    // A follower's refusal is routine, and the leader's span will have the same id.
+    if (!read.isLocal() || reply instanceof DataReply.Data) {
+      shared
+          .metrics()
+          .traces()
+          .answered(Work.READ, read.id(), read.arrival(), beganNanos, now, reply);
+    }
     long tookNanos = read.arrival().tookNanos(now);
     if (shared.slowLog().isSlow(tookNanos)) {
       shared
@@ -278,7 +348,16 @@ final class LeaderReads {
     read.responder().reply(reply);
   }
 
-  private record ReadRequest(DataRequest request, Arrival arrival, DataResponder responder) {
+  private record ReadRequest(
+      DataRequest request, DataRequest.Source source, Arrival arrival, DataResponder responder) {
+    boolean isLocal() {
+      return source instanceof DataRequest.AnyReplica;
+    }
+
+    boolean isShort() {
+      return blockCount() <= MOST_BLOCKS_AT_ONCE;
+    }
+
     ByteBuffer target() {
       return responder.buffer(request.operation().length());
     }
