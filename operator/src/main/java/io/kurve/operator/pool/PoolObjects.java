@@ -170,11 +170,14 @@ public final class PoolObjects {
       return Finding.not(Reason.WaitingForDisks, PoolSetup.lacksDisks(pool));
     }
     // A stall in another pool does not affect this one.
-    return ready.reason() == Reason.Stalled
-            && pool.copysets() > 0
-            && pool.health() != Health.STALLED
-        ? Finding.good("the pool's volumes can be used")
-        : ready;
+    Finding finding =
+        ready.reason() == Reason.Stalled && pool.copysets() > 0 && pool.health() != Health.STALLED
+            ? Finding.good("the pool's volumes can be used")
+            : ready;
+    return pool.spreadNotice()
+        .filter(_ -> finding.holds())
+        .map(notice -> Finding.good(notice.text() + " — " + notice.cure()))
+        .orElse(finding);
   }
 
   private KurvePool.Status figures(Pool pool) {

@@ -16,6 +16,10 @@ import java.util.concurrent.CompletionStage;
 public final class FakePools implements Pools {
   private final Map<String, Pool> pools = new TreeMap<>();
 
+  void add(Pool pool) {
+    pools.put(pool.name(), pool);
+  }
+
   @Override
   public CompletionStage<List<Pool>> listPools() {
     return CompletableFuture.completedStage(List.copyOf(pools.values()));

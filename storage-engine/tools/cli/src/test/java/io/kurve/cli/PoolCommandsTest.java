@@ -2,9 +2,30 @@ package io.kurve.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kurve.core.metadata.ClusterInspection.Health;
+import io.kurve.core.metadata.FailureDomain;
+import io.kurve.core.metadata.Pool;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PoolCommandsTest extends CommandLineFixture {
+  @ParameterizedTest
+  @CsvSource({"1, 1, 0", "1, 2, 1", "3, 3, 0"})
+  void theStatusWarnsOfOneReplicaOnSeveralServers(int replicas, int servers, int notices)
+      throws Exception {
+    ((FakePools) fake.pools())
+        .add(
+            new Pool(
+                "fast", replicas, FailureDomain.SERVER, servers, 4, 16, 0, Health.OK, 0, 0, 0));
+
+    assertThat(cluster("cluster", "status", "-o", "json")).isZero();
+
+    assertThat(json().get("notices").findValuesAsText("code"))
+        .filteredOn("SINGLE_REPLICA_SPREAD"::equals)
+        .hasSize(notices);
+  }
+
   @Test
   void theSnapshotReserveIsSetAndBadValuesChangeNothing() throws Exception {
     assertThat(cluster("pool", "create", "ssd")).isZero();

@@ -39,6 +39,20 @@ public record Pool(
   private static final Pattern NAME = Pattern.compile("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?");
   private static final int LONGEST_SHOWN = 80;
 
+  /** For databases that replicate themselves, such a pool looks like local disks, but is not. */
+  public Optional<ClusterInspection.Reason> spreadNotice() {
+    if (replicas > 1 || failureDomains < 2) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new ClusterInspection.Reason(
+            "SINGLE_REPLICA_SPREAD",
+            "pool " + name,
+            "the pool has one replica, and spreads each volume over its disks in %d %ss, so one lost disk damages every volume, also those of a database that replicates itself"
+                .formatted(failureDomains, failureDomain.label()),
+            "raise the pool's replicas to 3, or give each node a pool of its own"));
+  }
+
   /** A pool without a snapshot reserve. */
   public Pool(
       String name,

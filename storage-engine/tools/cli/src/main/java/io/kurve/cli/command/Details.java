@@ -8,6 +8,7 @@ import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.ClusterInspection.Reason;
+import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.ScrubStatus;
 import io.kurve.core.metadata.ServerVersion;
 import io.kurve.core.metadata.Snapshots.CloneOrigin;
@@ -101,7 +102,15 @@ final class Details {
                 () -> servers.scrubbing().scrubStatus().thenApply(ScrubStatus::notices),
                 List.<Reason>of())
             .orElse(List.of());
-    return Stream.concat(ofScrub.stream(), fileSystemNotices(Optional.empty()).stream()).toList();
+    List<Reason> ofPools =
+        ask("the pools", () -> servers.pools().listPools(), List.<Pool>of())
+            .orElse(List.of())
+            .stream()
+            .flatMap(pool -> pool.spreadNotice().stream())
+            .toList();
+    return Stream.of(ofScrub, fileSystemNotices(Optional.empty()), ofPools)
+        .flatMap(List::stream)
+        .toList();
   }
 
   List<Reason> fileSystemNotices(Optional<String> fileSystem) {
