@@ -2,14 +2,14 @@
 {{- if $all.create }}
 {{- $changed := list }}
 {{- $changes := list }}
-{{- /* The empty name stands for the four classes without a suffix. */}}
+{{- /* The empty name stands for the five classes without a suffix. */}}
 {{- $pools := concat (list "") ($all.pools | default list) }}
 {{- range (.Values.cluster.spec).pools }}
 {{- $pools = append $pools .name }}
 {{- end }}
 {{- $names := list "" }}
 {{- range $pool := uniq $pools }}
-{{- range $kind := list "ext4" "xfs" "block" "shared" }}
+{{- range $kind := list "ext4" "xfs" "block" "shared" "vm" }}
 {{- $name := list "kurve" $kind $pool | compact | join "-" }}
 {{- $names = append $names $name }}
 {{- $own := get $all $kind | default dict }}
@@ -18,6 +18,9 @@
 {{- $parameters := dict "csi.storage.k8s.io/fstype" (get (dict "xfs" "xfs" "shared" "kurvefs") $kind | default "ext4") }}
 {{- if and (eq $kind "block") $all.allowSharedBlock }}
 {{- $_ := set $parameters "allowSharedBlock" "true" }}
+{{- end }}
+{{- if eq $kind "vm" }}
+{{- $_ := set $parameters "migratable" "true" }}
 {{- end }}
 {{- range $key, $value := $all.parameters }}
 {{- $_ := set $parameters $key (toString $value) }}
@@ -77,6 +80,23 @@ allowVolumeExpansion: true
 mountOptions: {{ toJson . }}
 {{- end }}
 {{ toYaml $immutable }}
+{{- if and (eq $kind "vm") ($.Capabilities.APIVersions.Has "cdi.kubevirt.io/v1beta1/StorageProfile") }}
+{{- /* CDI creates an empty profile for a class that has none, and Helm refuses to take that one over. */}}
+{{- $profile := lookup "cdi.kubevirt.io/v1beta1" "StorageProfile" "" $name }}
+{{- if or (not $profile) (eq $.Release.Name (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $profile)) }}
+---
+apiVersion: cdi.kubevirt.io/v1beta1
+kind: StorageProfile
+metadata:
+  name: {{ $name }}
+spec:
+  claimPropertySets:
+    - {accessModes: [ReadWriteMany], volumeMode: Block}
+    - {accessModes: [ReadWriteOnce], volumeMode: Block}
+    - {accessModes: [ReadWriteOnce], volumeMode: Filesystem}
+  cloneStrategy: csi-clone
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- if not (has ($all.default | default "") $names) }}

@@ -91,6 +91,20 @@ class ChartApiTest {
   }
 
   @Test
+  void theClassOfVirtualMachinesGetsAStorageProfileIfCdiIsInstalled() throws Exception {
+    List<JsonNode> without = render("storageClasses.vm.iops=500");
+    List<JsonNode> with =
+        render("storageClasses.pools={ssd} --api-versions cdi.kubevirt.io/v1beta1/StorageProfile");
+
+    assertThat(find(without, "StorageClass", "kurve-vm").at("/parameters/migratable").asText())
+        .isEqualTo("true");
+    assertThat(without).noneMatch(object -> object.path("kind").asText().equals("StorageProfile"));
+    assertThat(Stream.of("kurve-vm", "kurve-vm-ssd"))
+        .map(name -> find(with, "StorageProfile", name).at("/spec/claimPropertySets/0").toString())
+        .containsOnly("{\"accessModes\":[\"ReadWriteMany\"],\"volumeMode\":\"Block\"}");
+  }
+
+  @Test
   void onlyClassesOfBlockVolumesGetLimits() throws Exception {
     List<JsonNode> objects =
         render(
@@ -115,7 +129,7 @@ class ChartApiTest {
         .containsExactly("ssd", "hdd", "ssd", "ssd", "hdd");
     assertThat(objects)
         .filteredOn(one -> one.path("kind").asText().equals("StorageClass"))
-        .hasSize(13);
+        .hasSize(16);
     assertThat(helm("template " + RELEASE + " --set storageClasses.default=kurve-xfs-ssd").output())
         .contains("which the chart does not create");
   }

@@ -3,6 +3,7 @@ package io.kurve.csi.call;
 import static io.kurve.core.metadata.StorageClassParameters.ALLOW_SHARED_BLOCK;
 import static io.kurve.core.metadata.StorageClassParameters.CLUSTER;
 import static io.kurve.core.metadata.StorageClassParameters.FS_TYPE;
+import static io.kurve.core.metadata.StorageClassParameters.MIGRATABLE;
 import static io.kurve.core.metadata.StorageClassParameters.MKFS_OPTIONS;
 import static io.kurve.core.metadata.StorageClassParameters.OF_BLOCK_VOLUMES;
 import static io.kurve.core.metadata.StorageClassParameters.POOL;
@@ -26,6 +27,7 @@ import java.util.TreeMap;
  *
  * @param cluster name of a KurveCluster; empty: the only one
  * @param retention empty: the pool's
+ * @param migratable whether volumes for several nodes are virtual machines' disks
  * @param fileSystem empty: as the capability says
  * @param masterKey empty: not encrypted
  */
@@ -34,6 +36,7 @@ public record Parameters(
     String pool,
     Optional<Duration> retention,
     boolean allowSharedBlock,
+    boolean migratable,
     String mkfsOptions,
     String fileSystem,
     Optional<MasterKeyName> masterKey) {
@@ -48,6 +51,7 @@ public record Parameters(
         pool(given),
         Optional.ofNullable(given.get(RETENTION)).map(Parameters::retention),
         flag(given, ALLOW_SHARED_BLOCK),
+        flag(given, MIGRATABLE),
         given.getOrDefault(MKFS_OPTIONS, "").strip(),
         fileSystem(given),
         masterKey(given));
@@ -108,7 +112,8 @@ public record Parameters(
 
   public Map<String, String> volumeContext() {
     Map<String, String> context = new TreeMap<>();
-    if (allowSharedBlock) {
+    // After a downgrade, the driver would refuse the attribute migratable.
+    if (allowSharedBlock || migratable) {
       context.put(ALLOW_SHARED_BLOCK, "true");
     }
     if (!mkfsOptions.isEmpty()) {
@@ -138,12 +143,12 @@ public record Parameters(
    * @throws CsiException INVALID_ARGUMENT when it is to be written by several and may not
    */
   public void allow(Use use) {
-    if (use.manyWriters() && !allowSharedBlock) {
+    if (use.manyWriters() && !allowSharedBlock && !migratable) {
       throw invalid(
           "ReadWriteMany is not allowed: uncoordinated nodes would overwrite each other's data",
           "if the application coordinates its own writes, set "
               + ALLOW_SHARED_BLOCK
-              + ": \"true\"");
+              + ": \"true\"; for a virtual machine, use the StorageClass kurve-vm");
     }
   }
 

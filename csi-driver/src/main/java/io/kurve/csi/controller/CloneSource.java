@@ -14,6 +14,7 @@ import io.kurve.core.metadata.VolumeHandle;
 import io.kurve.core.security.MasterKeyName;
 import io.kurve.csi.call.Cluster;
 import io.kurve.csi.call.CsiException;
+import io.kurve.csi.call.Parameters;
 import io.kurve.csi.call.Use;
 import io.kurve.csi.tool.Mkfs;
 import io.kurve.csi.v1.VolumeContentSource;
@@ -106,18 +107,22 @@ record CloneSource(
   /**
    * Returns the use with the file system that the clone will have.
    *
-   * @param mkfsOptions of the clone's class, which is usually the source's. Only a node can see
-   *     what the source really has.
+   * @param parameters of the clone's class, whose mkfsOptions are usually the source's. Only a node
+   *     can see what the source really has.
    * @throws CsiException INVALID_ARGUMENT if the clone could never be used like that
    */
-  Use complete(Use use, String mkfsOptions) {
-    boolean sectorsGrow = use.manyNodes() && logicalBlockBytes != Creations.SHARED_BLOCK_BYTES;
+  Use complete(Use use, Parameters parameters) {
+    String mkfsOptions = parameters.mkfsOptions();
+    boolean sectorsGrow =
+        use.manyNodes()
+            && !parameters.migratable()
+            && logicalBlockBytes != Creations.SHARED_BLOCK_BYTES;
     if (use.block() && sectorsGrow && use.manyWriters()) {
       throw new CsiException(
           Status.Code.INVALID_ARGUMENT,
           "%s has sectors of %d bytes, but a raw device for several writers needs %d"
               .formatted(description, logicalBlockBytes, Creations.SHARED_BLOCK_BYTES),
-          "use ReadWriteOnce or ReadOnlyMany, or a source that was created for several nodes");
+          "use ReadWriteOnce or ReadOnlyMany, or a source that was created for several nodes; for a virtual machine, use the StorageClass kurve-vm");
     }
     if (use.block() || fileSystem.isEmpty()) {
       return use;

@@ -58,6 +58,7 @@ final class Creations {
   private final List<Use> uses;
   private final String name;
   private final boolean shared;
+  private final boolean migratable;
 
   private Creations(
       Cluster cluster, CreateVolumeRequest request, Parameters parameters, List<Use> uses) {
@@ -67,6 +68,7 @@ final class Creations {
     this.uses = uses;
     this.name = storedName(request.getName());
     this.shared = uses.stream().anyMatch(Use::manyNodes);
+    this.migratable = shared && parameters.migratable();
   }
 
   static io.kurve.csi.v1.Volume create(Clusters clusters, CreateVolumeRequest request)
@@ -121,8 +123,9 @@ final class Creations {
     }
     refuseBadMountOptions(uses);
     refuseBadMkfsOptions(sizeBytes);
+    int blockBytes = shared && !migratable ? SHARED_BLOCK_BYTES : Volume.SECTOR_BYTES;
     NewVolume wanted =
-        new NewVolume(name, sizeBytes, shared ? SHARED_BLOCK_BYTES : 512, shared, parameters.pool())
+        new NewVolume(name, sizeBytes, blockBytes, shared, parameters.pool())
             .withMasterKey(parameters.masterKey());
     return make(
         sizeBytes + "/" + shared,
@@ -157,7 +160,8 @@ final class Creations {
             Optional.of(sizeBytes),
             Optional.of(shared),
             Optional.of(new NewClone.Provisioned(parameters.retention())),
-            Optional.of(parameters.pool()));
+            Optional.of(parameters.pool()),
+            migratable);
     String origin =
         switch (source) {
           case Source.OfSnapshot(var id) -> "snapshot-" + id.value();
@@ -172,8 +176,7 @@ final class Creations {
   /** The size of a new clone, unless the clone could never be used as requested. */
   private long checkedSize(CloneSource source) throws IOException, InterruptedException {
     Encryption.requireSame(source.description(), source.masterKey(), parameters.masterKey());
-    List<Use> complete =
-        uses.stream().map(use -> source.complete(use, parameters.mkfsOptions())).toList();
+    List<Use> complete = uses.stream().map(use -> source.complete(use, parameters)).toList();
     long sizeBytes = Sizes.holding(source, request.getName(), request.getSize(), complete);
     refuseBadMountOptions(complete);
     if (source.fileSystem().isEmpty()) {
@@ -188,6 +191,7 @@ final class Creations {
     boolean sharingFits = volume.shared() ? shared || parameters.allowSharedBlock() : !shared;
     if (!Sizes.fits(volume.sizeBytes(), request.getSize())
         || !sharingFits
+        || volume.isMigratable() != migratable
         || !volume.pool().equals(parameters.pool())
         || !volume.masterKey().equals(parameters.masterKey())
         || !made.retention().equals(parameters.retention())) {

@@ -177,10 +177,21 @@ class CloneCreationTest {
     assertThat(mds.clones).hasSize(1);
   }
 
+  @Test
+  void aGoldenImageIsClonedIntoAMigratableDisk() {
+    restoreRaw("migratable", Mode.MULTI_NODE_MULTI_WRITER).ok();
+
+    assertThat(mds.clones).singleElement().matches(clone -> clone.migratable());
+  }
+
   private Answer<CreateVolumeResponse> restoreRaw(Mode mode) {
+    return restoreRaw("allowSharedBlock", mode);
+  }
+
+  private Answer<CreateVolumeResponse> restoreRaw(String flag, Mode mode) {
     return restore(request ->
         request
-            .putParameters("allowSharedBlock", "true")
+            .putParameters(flag, "true")
             .getCapabilitiesBuilder(0)
             .setBlock(VolumeCapability.BlockVolume.getDefaultInstance())
             .getSharingBuilder()

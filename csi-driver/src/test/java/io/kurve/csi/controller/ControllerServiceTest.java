@@ -335,6 +335,19 @@ class ControllerServiceTest {
         .containsExactly("false 512", "true 4096");
   }
 
+  @Test
+  void aClassForVirtualMachinesKeepsSmallSectors() {
+    assertThat(create(request -> request.putParameters("migratable", "true"))).startsWith("OK");
+    create(request -> {
+      request.setName("pvc-2").putParameters("migratable", "true");
+      request.getCapabilitiesBuilder(0).setBlock(VolumeCapability.BlockVolume.getDefaultInstance());
+      also(request, Mode.MULTI_NODE_MULTI_WRITER);
+    });
+    assertThat(asked)
+        .map(one -> one.shared() + " " + one.logicalBlockBytes())
+        .containsExactly("false 512", "true 512");
+  }
+
   private static void also(CreateVolumeRequest.Builder request, Mode mode) {
     request
         .addCapabilitiesBuilder()

@@ -189,6 +189,7 @@ final class FakeSnapshots {
             .name(clone.name())
             .sizeBytes(clone.sizeBytes().orElseThrow())
             .shared(clone.shared().orElseThrow())
+            .logicalBlockBytes(clone.shared().orElseThrow() && !clone.migratable() ? 4096 : 512)
             .masterKey(
                 switch (clone.source()) {
                   case Source.OfVolume(var id) -> byId(id).masterKey();

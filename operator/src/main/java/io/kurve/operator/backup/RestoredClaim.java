@@ -182,6 +182,9 @@ final class RestoredClaim {
 
   void createVolume(StorageHandle handle, PersistentVolumeClaim claim) {
     Map<String, String> attributes = new TreeMap<>(storageClass.getParameters());
+    if ("true".equals(attributes.get(StorageClassParameters.MIGRATABLE))) {
+      attributes.put(StorageClassParameters.ALLOW_SHARED_BLOCK, "true");
+    }
     attributes.keySet().retainAll(VOLUME_ATTRIBUTES);
     String fileSystem =
         backup.kind().isShared()

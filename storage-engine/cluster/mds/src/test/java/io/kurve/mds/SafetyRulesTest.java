@@ -357,11 +357,13 @@ class SafetyRulesTest {
   }
 
   @Test
-  void rule21ASharedVolumeHasBlocksOf4096() {
+  void rule21BelowFormat4ASharedVolumeHasBlocksOf4096() {
+    TestCluster earlier = TestCluster.startedInFormatOne(3, 3);
+
     assertThat(
-            cluster
+            earlier
                 .refusal(
-                    cluster
+                    earlier
                         .mds
                         .services()
                         .volumes()

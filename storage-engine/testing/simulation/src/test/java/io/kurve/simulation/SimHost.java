@@ -166,7 +166,11 @@ final class SimHost {
         bytes[bytes.length / 2] ^= 4;
       }
       return new DataRequest.Write(
-          write.offset(), ByteBuffer.wrap(bytes), write.checksums(), write.expected());
+          write.offset(),
+          ByteBuffer.wrap(bytes),
+          write.checksums(),
+          write.expected(),
+          write.expectedDigest());
     }
   }
 }

@@ -1,8 +1,8 @@
 package io.kurve.simulation;
 
 import io.kurve.chunkserver.copyset.CopysetStateMachine;
-import io.kurve.chunkserver.copyset.Digest128;
 import io.kurve.chunkserver.service.CopysetReplica;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.id.AttachmentId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;

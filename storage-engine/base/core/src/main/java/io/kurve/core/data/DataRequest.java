@@ -1,5 +1,6 @@
 package io.kurve.core.data;
 
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.id.ClusterId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.RequestId;
@@ -68,9 +69,20 @@ public record DataRequest(Context context, ChunkAddress address, Operation opera
    * @param checksums CRC32C of each block
    * @param expected only if the first block's present CRC32C is this (a block never written has the
    *     CRC32C of zeros); else {@link DataReply.Mismatch}. Sent with single blocks only.
+   * @param expectedDigest with {@code expected}: the block must have this digest too. The CRC32C
+   *     does not change with a sector that ends in its own CRC32C, as ext4's superblock does.
    */
-  public record Write(int offset, ByteBuffer data, int[] checksums, Optional<Integer> expected)
+  public record Write(
+      int offset,
+      ByteBuffer data,
+      int[] checksums,
+      Optional<Integer> expected,
+      Optional<Digest128> expectedDigest)
       implements Operation {
+    public Write(int offset, ByteBuffer data, int[] checksums, Optional<Integer> expected) {
+      this(offset, data, checksums, expected, Optional.empty());
+    }
+
     @Override
     public int length() {
       return data.remaining();

@@ -49,10 +49,29 @@ public record ClusterFormat(int version, int supported) {
   /** Also adds file systems of format 3. */
   public static final int WITH_FILE_SYSTEM_LEASES = 4;
 
-  /** Also lets exclusive attachments read from followers. An earlier MDS would not wait for them. */
+  /**
+   * Also lets exclusive attachments read from followers. An earlier MDS would not wait for them.
+   */
   public static final int WITH_LOCAL_READS = 4;
 
+  /** Also adds migratable volumes, for which every chunkserver must compare digests. */
+  public static final int WITH_MIGRATABLE_VOLUMES = 4;
+
   public static final int NEWEST = WITH_METADATA_COPIES;
+
+  /**
+   * @throws KurveException INVALID_ARGUMENT, as in earlier releases, if a cluster of that format
+   *     can't have migratable volumes
+   */
+  public static void requireMigrationSupport(int version, String volume) {
+    if (version < WITH_MIGRATABLE_VOLUMES) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT,
+          "volume %s can't be migratable: a shared volume with blocks of 512 bytes needs cluster format 4, and this cluster has format %d"
+              .formatted(volume, version),
+          "run `kurve cluster upgrade`; on Kubernetes, set `spec.formatVersion` to 4");
+    }
+  }
 
   /**
    * @throws KurveException UNSUPPORTED if a cluster of that format can't have early replies

@@ -10,6 +10,7 @@ import io.kurve.core.metadata.MetadataService.AccessMode;
  *     can't open an encrypted volume
  * @param restricted whether nodes may not use the attachment. It is not sent: the MDS's endpoint
  *     derives it from the caller's role
+ * @param comparesDigests false for clients before 0.6.0, which can't open a migratable volume
  */
 public record OpenRequest(
     String volumeName,
@@ -18,7 +19,27 @@ public record OpenRequest(
     AccessMode mode,
     TakeOver takeOver,
     boolean supportsEncryption,
-    boolean restricted) {
+    boolean restricted,
+    boolean comparesDigests) {
+  public OpenRequest(
+      String volumeName,
+      String host,
+      String requestId,
+      AccessMode mode,
+      TakeOver takeOver,
+      boolean supportsEncryption,
+      boolean restricted) {
+    this(
+        volumeName,
+        host,
+        requestId,
+        mode,
+        takeOver,
+        supportsEncryption,
+        restricted,
+        /* comparesDigests= */ true);
+  }
+
   public OpenRequest(
       String volumeName,
       String host,

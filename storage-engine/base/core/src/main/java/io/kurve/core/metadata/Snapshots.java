@@ -107,12 +107,14 @@ public interface Snapshots {
 
   /**
    * A clone has the logical block size and the file system record of its source. Only a provisioned
-   * clone that is shared always has blocks of 4096 bytes (ADR 102).
+   * clone that is shared and not migratable always has blocks of 4096 bytes (ADR 102).
    *
    * @param sizeBytes at least the source's; empty: the source's
    * @param shared empty: as the source
    * @param provisioned present for a volume of an orchestrator, see {@link Provisioning#provision}
    * @param pool INVALID_ARGUMENT unless it is the source's pool, where every clone stays
+   * @param migratable whether a shared clone is to keep blocks of 512 bytes; see {@link
+   *     Volume#isMigratable()}
    */
   record NewClone(
       String name,
@@ -120,7 +122,18 @@ public interface Snapshots {
       Optional<Long> sizeBytes,
       Optional<Boolean> shared,
       Optional<Provisioned> provisioned,
-      Optional<String> pool) {
+      Optional<String> pool,
+      boolean migratable) {
+    public NewClone(
+        String name,
+        Source source,
+        Optional<Long> sizeBytes,
+        Optional<Boolean> shared,
+        Optional<Provisioned> provisioned,
+        Optional<String> pool) {
+      this(name, source, sizeBytes, shared, provisioned, pool, /* migratable= */ false);
+    }
+
     public NewClone(
         String name,
         Source source,

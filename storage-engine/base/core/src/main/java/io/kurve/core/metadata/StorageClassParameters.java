@@ -14,6 +14,7 @@ public final class StorageClassParameters {
   public static final String POOL = "pool";
   public static final String RETENTION = "retention";
   public static final String ALLOW_SHARED_BLOCK = "allowSharedBlock";
+  public static final String MIGRATABLE = "migratable";
   public static final String MKFS_OPTIONS = "mkfsOptions";
   public static final String OBJECT_STORE = "objectStore";
   public static final String CACHE_MODE = "cacheMode";
@@ -33,7 +34,8 @@ public final class StorageClassParameters {
           FS_TYPE,
           IOPS,
           BANDWIDTH,
-          MASTER_KEY);
+          MASTER_KEY,
+          MIGRATABLE);
   public static final List<String> OF_SHARED_FILE_SYSTEMS =
       List.of(
           CLUSTER, POOL, RETENTION, OBJECT_STORE, CACHE_MODE, FS_TYPE, MASTER_KEY, EARLY_REPLIES);

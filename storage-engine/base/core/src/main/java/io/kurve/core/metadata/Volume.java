@@ -8,7 +8,8 @@ import java.util.Optional;
 /**
  * A volume's record.
  *
- * @param logicalBlockBytes 512 or 4096, for ever; shared volumes have 4096
+ * @param logicalBlockBytes 512 or 4096, for ever; shared volumes have 4096, unless they are
+ *     migratable
  * @param sequence raised by each snapshot; 1 at first
  * @param mappedBytes in segments that have been allocated
  * @param masterKey wraps the data key of an encrypted volume; empty for a plain one
@@ -109,6 +110,21 @@ public record Volume(
         formatted,
         mappedBytes,
         Pool.DEFAULT);
+  }
+
+  /** The logical block size of a migratable volume. */
+  public static final int SECTOR_BYTES = 512;
+
+  /** The source and the target of a live migration. */
+  public static final int MAX_MIGRATION_HOSTS = 2;
+
+  /** Whether this is a virtual machine's disk, which at most two hosts attach (ADR 210). */
+  public static boolean isMigratable(boolean shared, int logicalBlockBytes) {
+    return shared && logicalBlockBytes == SECTOR_BYTES;
+  }
+
+  public boolean isMigratable() {
+    return isMigratable(shared, logicalBlockBytes);
   }
 
   public enum State {

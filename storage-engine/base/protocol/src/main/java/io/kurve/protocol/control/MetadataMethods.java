@@ -47,7 +47,8 @@ record MetadataMethods(Caller mds) implements MetadataService {
                       // A plain connection may briefly outlive the switch to the mode required.
                       request.getSupportsEncryption()
                           && ServerSession.certificateOfCaller().isPresent(),
-                      !NodeCalls.isOpenedForNode())),
+                      !NodeCalls.isOpenedForNode(),
+                      request.getComparesDigests())),
           VolumeMessages::opened,
           VolumeMessages::opened);
 
@@ -67,6 +68,7 @@ record MetadataMethods(Caller mds) implements MetadataService {
             .setRequestId(request.requestId())
             .setMode(VolumeMessages.mode(request.mode()))
             .setSupportsEncryption(request.supportsEncryption())
+            .setComparesDigests(request.comparesDigests())
             .build());
   }
 

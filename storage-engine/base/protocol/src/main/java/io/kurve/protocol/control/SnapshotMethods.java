@@ -3,6 +3,7 @@ package io.kurve.protocol.control;
 import io.kurve.core.id.SnapshotId;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ByteRange;
+import io.kurve.core.metadata.ClusterFormat;
 import io.kurve.core.metadata.Snapshot;
 import io.kurve.core.metadata.Snapshots;
 import io.kurve.core.metadata.Volume;
@@ -118,7 +119,17 @@ record SnapshotMethods(Caller mds) implements Snapshots {
 
   @Override
   public CompletionStage<Volume> cloneVolume(String requestId, NewClone clone) {
-    return CLONE_VOLUME.call(mds, SnapshotMessages.newClone(requestId, clone));
+    CloneVolumeRequest request = SnapshotMessages.newClone(requestId, clone);
+    if (!clone.migratable()) {
+      return CLONE_VOLUME.call(mds, request);
+    }
+    // An older MDS would skip the unknown field, and make another kind of clone.
+    return new FormatUpgradeMethods(mds)
+        .format()
+        .thenCompose(format -> {
+          ClusterFormat.requireMigrationSupport(format.version(), clone.name());
+          return CLONE_VOLUME.call(mds, request);
+        });
   }
 
   private static final Rpc<Snapshots, FromSnapshotRequest, Volume> ROLLBACK =

@@ -1,6 +1,7 @@
 package io.kurve.protocol.convert;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
@@ -65,6 +66,10 @@ public final class DataMessages {
           header.addBlockCrc32C(checksum);
         }
         write.expected().ifPresent(header::setCompareCrc32C);
+        write
+            .expectedDigest()
+            .ifPresent(digest ->
+                header.getCompareDigestBuilder().setHigh(digest.high()).setLow(digest.low()));
       }
       case DataRequest.WriteZeroes _ -> header.setOperation(Operation.WRITE_ZEROES);
       case DataRequest.Discard _ -> header.setOperation(Operation.DISCARD);
@@ -181,11 +186,17 @@ public final class DataMessages {
     if (header.hasCompareCrc32C() && blocks != 1) {
       throw new BadMessage("compare-and-write of " + blocks + " blocks, it is for one");
     }
+    if (header.hasCompareDigest() && !header.hasCompareCrc32C()) {
+      throw new BadMessage("a compare-and-write has a digest, but no checksum");
+    }
     return new DataRequest.Write(
         offset,
         payload,
         checksums(header.getBlockCrc32CList()),
-        header.hasCompareCrc32C() ? Optional.of(header.getCompareCrc32C()) : Optional.empty());
+        header.hasCompareCrc32C() ? Optional.of(header.getCompareCrc32C()) : Optional.empty(),
+        Optional.of(header.getCompareDigest())
+            .filter(_ -> header.hasCompareDigest())
+            .map(digest -> new Digest128(digest.getHigh(), digest.getLow())));
   }
 
   public static byte[] header(DataReply reply) {
@@ -244,7 +255,8 @@ public final class DataMessages {
           throw new BadMessage(
               payload.remaining() + " bytes came with " + checksums.size() + " checksums");
         }
-        yield new DataReply.Data(payload, checksums(checksums), logIndex(header.getData().getFloor()));
+        yield new DataReply.Data(
+            payload, checksums(checksums), logIndex(header.getData().getFloor()));
       }
       case MISMATCH -> new DataReply.Mismatch(header.getMismatch().getPresentCrc32C());
       case FAILED -> failed(header.getFailed());

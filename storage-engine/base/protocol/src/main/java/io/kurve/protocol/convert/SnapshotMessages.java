@@ -84,7 +84,11 @@ public final class SnapshotMessages {
     clone.shared().ifPresent(request::setShared);
     clone.pool().ifPresent(request::setPool);
     clone.provisioned().map(SnapshotMessages::provisioned).ifPresent(request::setProvisioned);
-    return request.setRequestId(requestId).setName(clone.name()).build();
+    return request
+        .setRequestId(requestId)
+        .setName(clone.name())
+        .setMigratable(clone.migratable())
+        .build();
   }
 
   public static NewClone newClone(CloneVolumeRequest request) {
@@ -100,7 +104,8 @@ public final class SnapshotMessages {
         ifSet(request.hasShared(), request.getShared()),
         ifSet(request.hasProvisioned(), request.getProvisioned())
             .map(SnapshotMessages::provisioned),
-        ifSet(request.hasPool(), request.getPool()));
+        ifSet(request.hasPool(), request.getPool()),
+        request.getMigratable());
   }
 
   private static CloneVolumeRequest.Provisioned provisioned(NewClone.Provisioned provisioned) {

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.kurve.core.checksum.BlockChecksum;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
 import io.kurve.core.data.ReplicaMessages;
@@ -186,13 +187,24 @@ class FrameGoldenTest {
     frames.put("read", request(new DataRequest.Read(4096, 8192)));
     frames.put("read-again", request(DataPlane.again(new DataRequest.Read(4096, 8192))));
     frames.put("read-floor", request(new DataRequest.Read(0, 4096, DataRequest.Leader.WITH_FLOOR)));
-    frames.put("read-any-replica", request(new DataRequest.Read(0, 4096, new DataRequest.AnyReplica(-5, 77))));
+    frames.put(
+        "read-any-replica",
+        request(new DataRequest.Read(0, 4096, new DataRequest.AnyReplica(-5, 77))));
     frames.put("write", request(write));
     frames.put(
         "compare-and-write",
         request(
             new DataRequest.Write(
                 write.offset(), write.data(), write.checksums(), Optional.of(-7))));
+    frames.put(
+        "compare-digest-and-write",
+        request(
+            new DataRequest.Write(
+                write.offset(),
+                write.data(),
+                write.checksums(),
+                Optional.of(-7),
+                Optional.of(new Digest128(-1, 2)))));
     frames.put("write-zeroes", request(new DataRequest.WriteZeroes(0, Geometry.CHUNK_BYTES)));
     frames.put("discard", request(new DataRequest.Discard(4096, 4096)));
     frames.put("done", reply(new DataReply.Done()));

@@ -2,6 +2,7 @@ package io.kurve.chunkserver.copyset;
 
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.chunkserver.store.SlotStore.Slot;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.ReplicaMessages;
 import io.kurve.core.unit.Geometry;
 import java.io.IOException;

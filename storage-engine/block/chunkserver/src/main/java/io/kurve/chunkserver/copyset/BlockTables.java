@@ -3,6 +3,7 @@ package io.kurve.chunkserver.copyset;
 import io.kurve.chunkserver.copyset.ReplicaPeer.BlockTable;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.chunkserver.store.SlotStore.Slot;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.unit.Geometry;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;

@@ -6,6 +6,7 @@ import io.kurve.chunkserver.copyset.ReplicaPeer.Blocks;
 import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.chunkserver.store.SlotStore.Slot;
 import io.kurve.core.checksum.BlockChecksum;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.ReplicaMessages;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;

@@ -4,6 +4,7 @@ import io.kurve.chunkserver.layer.LayerCodec;
 import io.kurve.chunkserver.layer.Layers;
 import io.kurve.chunkserver.store.StoredLayers;
 import io.kurve.core.checksum.BlockChecksum;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;

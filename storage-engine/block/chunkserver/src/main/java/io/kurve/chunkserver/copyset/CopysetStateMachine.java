@@ -1,6 +1,5 @@
 package io.kurve.chunkserver.copyset;
 
-import java.util.concurrent.atomic.AtomicLong;
 import static io.kurve.chunkserver.copyset.Locks.lock;
 
 import io.kurve.chunkserver.copyset.Command.Barrier;
@@ -19,6 +18,7 @@ import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.chunkserver.store.SlotStore.CopysetControl;
 import io.kurve.chunkserver.store.SlotStore.NoFreeSlot;
 import io.kurve.chunkserver.store.SlotStore.Slot;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.FaultHandler;
@@ -43,6 +43,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;

@@ -5,6 +5,7 @@ import io.kurve.chunkserver.store.SlotStore;
 import io.kurve.chunkserver.store.SlotStore.DeviceCheck;
 import io.kurve.chunkserver.store.SlotStore.Slot;
 import io.kurve.core.checksum.BlockChecksum;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.id.ChunkId;
 import io.kurve.core.unit.Geometry;

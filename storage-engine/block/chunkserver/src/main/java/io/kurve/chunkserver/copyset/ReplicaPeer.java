@@ -1,6 +1,7 @@
 package io.kurve.chunkserver.copyset;
 
 import io.kurve.chunkserver.store.StoredLayers;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.ReplicaMessages;
 import io.kurve.core.id.ChunkId;

@@ -5,6 +5,7 @@ import io.kurve.chunkserver.layer.FoldTarget;
 import io.kurve.chunkserver.layer.Layers;
 import io.kurve.chunkserver.layer.Repacks;
 import io.kurve.core.checksum.BlockChecksum;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.unit.Geometry;
 import java.io.IOException;
@@ -83,6 +84,13 @@ public final class VolumeBlocks {
           Stored stored = new Stored(runs.getFirst().slot(), runs.getFirst().firstBlock());
           return slots.checksum(stored.slot(), stored.block()).orElseThrow(() -> damage(stored));
         });
+  }
+
+  /**
+   * @throws DamagedBlockException if the block is damaged
+   */
+  public Digest128 digest(ChunkAddress address, int block) throws IOException {
+    return Digest128.of(guarded(address, () -> intact(locate(address, block, 1), new int[1])));
   }
 
   /**

@@ -107,7 +107,7 @@ public final class DataService implements DataHandler {
     int first = request.operation().offset() / Geometry.BLOCK_BYTES;
     int count = request.operation().length() / Geometry.BLOCK_BYTES;
     BlockChange change;
-    Optional<Integer> expected = Optional.empty();
+    Optional<PendingChange.Expected> expected = Optional.empty();
     switch (request.operation()) {
       case DataRequest.Read read -> {
         replica.reads().submit(request, read.source(), arrival, responder);
@@ -115,7 +115,10 @@ public final class DataService implements DataHandler {
       }
       case DataRequest.Write write -> {
         change = new Write(origin, request.address(), first, write.data(), write.checksums());
-        expected = write.expected();
+        expected =
+            write
+                .expected()
+                .map(checksum -> new PendingChange.Expected(checksum, write.expectedDigest()));
       }
       case DataRequest.WriteZeroes zeroes ->
           change = new WriteZeroes(origin, request.address(), first, count);

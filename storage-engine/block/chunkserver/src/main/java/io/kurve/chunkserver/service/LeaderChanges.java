@@ -8,6 +8,7 @@ import io.kurve.chunkserver.copyset.DamagedBlockException;
 import io.kurve.chunkserver.layer.Demand;
 import io.kurve.chunkserver.service.RequestTraces.Work;
 import io.kurve.chunkserver.service.ServiceMetrics.Stage;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.ReplicaMessages.SlowWrite;
@@ -74,11 +75,14 @@ final class LeaderChanges {
   }
 
   /**
-   * @param expected the checksum that the block must have, if any
+   * @param expected what the block must hold, if anything
    * @param client told exactly once
    */
   void submit(
-      BlockChange change, Optional<Integer> expected, Arrival arrival, Consumer<DataReply> client) {
+      BlockChange change,
+      Optional<PendingChange.Expected> expected,
+      Arrival arrival,
+      Consumer<DataReply> client) {
     Consumer<DataReply> answer = reply -> client.accept(withIndex(reply));
     OptionalLong term = machine.leadingTerm();
     if (term.isEmpty()) {
@@ -212,9 +216,11 @@ final class LeaderChanges {
 
   private void compareWithPresent(PendingChange change, Term term) {
     int present;
+    boolean matches;
     try {
       present =
           machine.volumeBlocks().checksum(change.change().address(), change.change().firstBlock());
+      matches = change.expects(present) && hasExpectedDigest(change);
     } catch (DamagedBlockException e) {
       repairFirst(change, term, e);
       return;
@@ -222,11 +228,22 @@ final class LeaderChanges {
       leave(change, term, Replies.failed(ErrorCode.UNAVAILABLE, String.valueOf(e.getMessage())));
       return;
     }
-    if (change.expects(present)) {
+    if (matches) {
       propose(change, term);
     } else {
       proof.ask(permission -> leave(change, term, mismatch(term, present, permission)));
     }
+  }
+
+  private boolean hasExpectedDigest(PendingChange change) throws IOException {
+    Optional<Digest128> expected = change.expectedDigest();
+    return expected.isEmpty()
+        || expected
+            .get()
+            .equals(
+                machine
+                    .volumeBlocks()
+                    .digest(change.change().address(), change.change().firstBlock()));
   }
 
   /** The client has read it elsewhere, and only sends this again: no read would bring a repair. */
@@ -243,7 +260,7 @@ final class LeaderChanges {
                   term,
                   outcome == BlockRepair.Outcome.LOST
                       ? Replies.lost(address, block)
-                      : Replies.failed(ErrorCode.UNAVAILABLE, "the block's checksum was damaged")));
+                      : Replies.failed(ErrorCode.UNAVAILABLE, "the block was damaged")));
     } catch (RejectedExecutionException e) {
       leave(
           change,

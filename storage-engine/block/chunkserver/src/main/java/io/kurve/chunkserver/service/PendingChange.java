@@ -1,21 +1,24 @@
 package io.kurve.chunkserver.service;
 
 import io.kurve.chunkserver.copyset.Command.BlockChange;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.DataReply;
 import java.util.Optional;
 import java.util.function.Consumer;
 
 /** A change of blocks on its way through the leader. One object for each arrival. */
 final class PendingChange {
+  /** What the block must hold. Released clients send no digest. */
+  record Expected(int checksum, Optional<Digest128> digest) {}
+
   /**
    * As it arrived.
    *
-   * @param expected the checksum that the block must have
    * @param answer told exactly once
    */
   record Asked(
       BlockChange change,
-      Optional<Integer> expected,
+      Optional<Expected> expected,
       Arrival arrival,
       Consumer<DataReply> answer) {}
 
@@ -42,7 +45,11 @@ final class PendingChange {
   }
 
   boolean expects(int checksum) {
-    return asked.expected().isPresent() && asked.expected().get() == checksum;
+    return asked.expected().isPresent() && asked.expected().get().checksum() == checksum;
+  }
+
+  Optional<Digest128> expectedDigest() {
+    return asked.expected().flatMap(Expected::digest);
   }
 
   /** Of one chunk. */

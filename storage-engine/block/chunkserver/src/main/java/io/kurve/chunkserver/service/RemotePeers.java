@@ -1,7 +1,7 @@
 package io.kurve.chunkserver.service;
 
-import io.kurve.chunkserver.copyset.Digest128;
 import io.kurve.chunkserver.copyset.ReplicaPeer;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.ReplicaMessages;
 import io.kurve.core.data.ReplicaMessages.BlockDigestsQuery;
 import io.kurve.core.data.ReplicaMessages.ChunkSums;

@@ -18,6 +18,7 @@ import io.kurve.chunkserver.copyset.CommandReply.StaleTerm;
 import io.kurve.chunkserver.store.SlotStore.CopysetControl;
 import io.kurve.chunkserver.store.SlotStore.Slot;
 import io.kurve.core.checksum.BlockChecksum;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;

@@ -11,6 +11,7 @@ import io.kurve.chunkserver.store.StoreFormatter;
 import io.kurve.chunkserver.store.StoreIdentity;
 import io.kurve.chunkserver.store.StoreLayout;
 import io.kurve.core.checksum.BlockChecksum;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.ChunkAddress;
 import io.kurve.core.disk.Region;
 import io.kurve.core.id.ChunkId;

@@ -1,5 +1,6 @@
 package io.kurve.chunkserver.copyset;
 
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.id.ChunkId;
 import io.kurve.core.id.CopysetKey;
 import io.kurve.core.id.ReplicaId;

@@ -7,6 +7,7 @@ import io.kurve.chunkserver.layer.LayerUsage;
 import io.kurve.chunkserver.layer.Pieces;
 import io.kurve.chunkserver.layer.RepackScan;
 import io.kurve.chunkserver.store.SlotStore;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.id.VolumeId;
 import io.kurve.core.metadata.ByteRange;
 import io.kurve.core.metadata.ClusterFormat;

@@ -5,14 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kurve.chunkserver.copyset.Samples;
 import io.kurve.chunkserver.service.ServiceWorld.Answer;
 import io.kurve.core.checksum.BlockChecksum;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 class CompareAndWriteTest {
@@ -34,6 +37,44 @@ class CompareAndWriteTest {
     settle();
     assertThat(second.get()).isEqualTo(new DataReply.Mismatch(ServiceWorld.crc(5)));
     assertThat(((DataReply.Data) world.read(101, 0).get()).data()).isEqualTo(Samples.filled(1, 5));
+  }
+
+  @Test
+  void rule21AChangeThatKeepsTheChecksumIsNoticed() {
+    ByteBuffer before = withSelfCheckedSector(1);
+    ByteBuffer after = withSelfCheckedSector(2);
+    assertThat(BlockChecksum.of(after)).isEqualTo(BlockChecksum.of(before));
+    assertThat(replace(1, Samples.filled(1, 0), before)).isInstanceOf(DataReply.Done.class);
+    assertThat(replace(2, before, after)).isInstanceOf(DataReply.Done.class);
+
+    assertThat(replace(3, before, Samples.filled(1, 9)))
+        .as("the write over the changed block")
+        .isInstanceOf(DataReply.Mismatch.class);
+
+    assertThat(((DataReply.Data) world.read(101, 0).get()).data()).isEqualTo(after);
+  }
+
+  /** The first sector ends in its own CRC32C, as ext4's superblock does. */
+  private static ByteBuffer withSelfCheckedSector(int content) {
+    ByteBuffer block = ByteBuffer.allocate(4096).order(ByteOrder.LITTLE_ENDIAN).putInt(0, content);
+    CRC32C checksum = new CRC32C();
+    checksum.update(block.slice(0, 508));
+    return block.putInt(508, (int) checksum.getValue());
+  }
+
+  private DataReply replace(long number, ByteBuffer expected, ByteBuffer block) {
+    Answer answer =
+        world.send(
+            ServiceWorld.id(number),
+            101,
+            new DataRequest.Write(
+                0,
+                block.duplicate(),
+                BlockChecksum.ofBlocks(block),
+                Optional.of(BlockChecksum.of(expected)),
+                Optional.of(Digest128.of(expected.duplicate()))));
+    settle();
+    return answer.get();
   }
 
   @Test
@@ -218,7 +259,7 @@ class CompareAndWriteTest {
           pending = Optional.empty();
         }
         case DataReply.Failed failed -> send();
-        case DataReply.Data data -> throw new AssertionError(data);
+        case DataReply.Data _, DataReply.NewIncarnation _ -> throw new AssertionError(answer.get());
       }
     }
   }

@@ -2,6 +2,7 @@ package io.kurve.client.volume;
 
 import io.kurve.client.volume.ClientMetrics.Retry;
 import io.kurve.core.checksum.BlockChecksum;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
 import io.kurve.core.id.RequestId;
@@ -12,9 +13,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Changes a part of one block: reads it, and writes it back only if its checksum is still the one
- * that was read; else it begins anew. Each read and each write that was surely not applied is
- * followed by one under a new id; a write whose outcome is unknown keeps its id.
+ * Changes a part of one block: reads it, and writes it back only if its checksum and digest are
+ * still those that were read; else it begins anew. Each read and each write that was surely not
+ * applied is followed by one under a new id; a write whose outcome is unknown keeps its id.
  */
 final class ReadModifyWrite {
   private final DataCalls calls;
@@ -61,6 +62,7 @@ final class ReadModifyWrite {
       answer.accept(reply);
       return;
     }
+    Digest128 digest = Digest128.of(data.data().duplicate());
     ByteBuffer block = ByteBuffer.allocate(Geometry.BLOCK_BYTES);
     BlockCipher cipher = calls.session().cipher();
     cipher.decrypt(change.place.address(), change.offset, data.data(), 0, block);
@@ -73,7 +75,8 @@ final class ReadModifyWrite {
             change.offset,
             stored,
             new int[] {BlockChecksum.of(stored)},
-            Optional.of(data.checksums()[0])),
+            Optional.of(data.checksums()[0]),
+            Optional.of(digest)),
         this::haveWritten);
   }
 

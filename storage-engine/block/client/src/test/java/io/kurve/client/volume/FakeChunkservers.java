@@ -1,8 +1,8 @@
 package io.kurve.client.volume;
 
-import java.util.NavigableMap;
 import io.kurve.client.DataTransport;
 import io.kurve.core.checksum.BlockChecksum;
+import io.kurve.core.checksum.Digest128;
 import io.kurve.core.data.DataReply;
 import io.kurve.core.data.DataRequest;
 import io.kurve.core.failure.ErrorCode;
@@ -28,6 +28,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -270,9 +271,10 @@ public final class FakeChunkservers implements DataTransport {
     switch (request.operation()) {
       case DataRequest.Write write -> {
         if (write.expected().isPresent()) {
-          int present =
-              BlockChecksum.of(ByteBuffer.wrap(image.read(write.offset(), write.length())));
-          if (present != write.expected().get()) {
+          ByteBuffer block = ByteBuffer.wrap(image.read(write.offset(), write.length()));
+          int present = BlockChecksum.of(block);
+          if (present != write.expected().get()
+              || !write.expectedDigest().orElseThrow().equals(Digest128.of(block))) {
             return new DataReply.Mismatch(present);
           }
         }

@@ -83,6 +83,7 @@ final class Clones {
         made.name().equals(wanted.name())
             && made.sizeBytes() >= wanted.sizeBytes().orElse(0L)
             && made.shared() == wanted.shared().orElse(made.shared())
+            && (made.isMigratable() || !wanted.migratable())
             && made.pool().equals(wanted.pool().orElse(made.pool()))
             && mayComeFrom(made.id(), wanted.source());
     if (!same) {
@@ -148,17 +149,16 @@ final class Clones {
               + pool
               + ", or back the source up and restore the backup into the other pool");
     }
-    boolean shared = clone.shared().orElse(source.shared());
+    boolean shared = clone.migratable() || clone.shared().orElse(source.shared());
     NewVolume volume =
         new NewVolume(
             clone.name(),
             clone.sizeBytes().orElse(source.sizeBytes()),
-            shared && clone.provisioned().isPresent()
-                ? Geometry.BLOCK_BYTES
-                : source.logicalBlockBytes(),
+            logicalBlockBytes(clone, source, shared),
             shared,
             pool);
     VolumeRules.check(requestId, volume);
+    VolumeRules.requireFormat(volume, context.table(ClusterTable.class).format());
     if (volume.sizeBytes() < source.sizeBytes()) {
       throw VolumeRules.invalid(
           "clone %s of %s would be smaller than its source"
@@ -169,6 +169,26 @@ final class Clones {
     volumeTable.requireWithinLimits(clone.name(), 1, volume.sizeBytes());
     volumes.space(pool).refuseTooMuch(clone.name(), volume.sizeBytes(), 0);
     return volume;
+  }
+
+  private static int logicalBlockBytes(
+      NewClone clone, SnapshotRecord.Content source, boolean shared) {
+    boolean hasSectors = source.logicalBlockBytes() == Volume.SECTOR_BYTES;
+    if (clone.migratable()) {
+      if (!hasSectors) {
+        throw VolumeRules.invalid(
+            "clone %s can't be migratable: its source has logical blocks of %d bytes, not 512"
+                .formatted(clone.name(), source.logicalBlockBytes()),
+            "clone a volume with blocks of 512 bytes, such as that of a ReadWriteOnce claim");
+      }
+    } else if (shared && clone.provisioned().isPresent()) {
+      return Geometry.BLOCK_BYTES;
+    } else if (shared && hasSectors && !source.shared()) {
+      throw VolumeRules.invalid(
+          "a shared volume can't have logical blocks of 512 bytes",
+          "clone a volume with blocks of 4096 bytes; for a virtual machine's disk, use --migratable");
+    }
+    return source.logicalBlockBytes();
   }
 
   private final class ClonePlan implements CloneBuilder.Plan {

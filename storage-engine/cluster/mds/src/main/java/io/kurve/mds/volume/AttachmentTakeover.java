@@ -8,6 +8,7 @@ import io.kurve.core.metadata.MetadataService.AccessMode;
 import io.kurve.core.metadata.MetadataService.Opened;
 import io.kurve.core.metadata.OpenRequest;
 import io.kurve.core.metadata.TakeOver;
+import io.kurve.core.metadata.Volume;
 import io.kurve.core.security.DataKey;
 import io.kurve.core.security.WrappedKey;
 import io.kurve.mds.cluster.Ids;
@@ -140,6 +141,13 @@ public final class AttachmentTakeover {
           "volume " + volumeName + " is not shared",
           "open it exclusively, or create a shared volume");
     }
+    if (volume.isMigratable() && !asked.comparesDigests()) {
+      throw new KurveException(
+          ErrorCode.UNSUPPORTED,
+          "volume %s is migratable, and the client on host %s could overwrite the other host's sectors"
+              .formatted(volumeName, asked.host()),
+          "upgrade that client to Kurve 0.6.0 or later");
+    }
     AttachmentsRecord record = attachmentTable.attachments(volume.id()).record();
     Optional<Holding> own =
         record.holdings().stream()
@@ -154,13 +162,10 @@ public final class AttachmentTakeover {
       return Decision.reply(opened(volume, own.get().id(), key));
     }
     refuseUnpublished(volume, asked.host());
+    List<Holding> displaced = displaced(volume, record.holdings(), asked);
     List<Holding> holdings = new ArrayList<>();
     for (Holding holding : record.holdings()) {
-      boolean inTheWay = isInTheWay(holding, asked.mode());
-      if (inTheWay && !mayTake(holding, asked.takeOver())) {
-        throw elsewhere(volume, holding, asked.host());
-      }
-      holdings.add(inTheWay && !holding.fencing() ? holding.nowFencing() : holding);
+      holdings.add(displaced.contains(holding) ? holding.nowFencing() : holding);
     }
     Ids.Taken id = context.ids().takeAttachment(asked.restricted());
     AttachmentId attachment = new AttachmentId(id.first());
@@ -176,12 +181,42 @@ public final class AttachmentTakeover {
     return new Decision<>(
         changes,
         () -> {
-          record.holdings().stream()
-              .filter(holding -> isInTheWay(holding, asked.mode()))
-              .forEach(holding -> logTakeOver(volume, holding, attachment, asked.host()));
+          displaced.forEach(holding -> logTakeOver(volume, holding, attachment, asked.host()));
           leases.created(attachment);
           return opened(volume, attachment, key);
         });
+  }
+
+  /**
+   * The holders that must go.
+   *
+   * @throws KurveException ATTACHED_ELSEWHERE if the request may not take them over
+   */
+  private List<Holding> displaced(VolumeRecord volume, List<Holding> holdings, OpenRequest asked) {
+    boolean isThird =
+        volume.isMigratable() && otherHosts(holdings, asked).size() >= Volume.MAX_MIGRATION_HOSTS;
+    List<Holding> displaced = new ArrayList<>();
+    List<Holding> staying = new ArrayList<>();
+    for (Holding holding : holdings) {
+      boolean inTheWay = isInTheWay(holding, asked.mode());
+      boolean mayTake = mayTake(holding, asked.takeOver());
+      if (inTheWay && !mayTake) {
+        throw elsewhere(volume, holding, asked.host());
+      }
+      (inTheWay || (isThird && mayTake) ? displaced : staying).add(holding);
+    }
+    if (isThird && otherHosts(staying, asked).size() >= Volume.MAX_MIGRATION_HOSTS) {
+      throw VolumeRules.thirdHost(volume, otherHosts(staying, asked));
+    }
+    return displaced;
+  }
+
+  private static List<String> otherHosts(List<Holding> holdings, OpenRequest asked) {
+    return holdings.stream()
+        .filter(holding -> !holding.fencing() && !holding.host().equals(asked.host()))
+        .map(Holding::host)
+        .distinct()
+        .toList();
   }
 
   /** An open that comes after its host's unpublish would give the volume back to it (rule 33). */
@@ -273,7 +308,8 @@ public final class AttachmentTakeover {
         ? List.of()
         : holdings(opened.volume().id()).stream()
             .filter(holding -> holding.fencing() && !holding.id().equals(opened.attachment()))
-            .filter(holding -> isInTheWay(holding, own.get().mode()))
+            .filter(
+                holding -> opened.volume().isMigratable() || isInTheWay(holding, own.get().mode()))
             .map(Holding::id)
             .toList();
   }

@@ -229,6 +229,10 @@ public final class Publications implements Provisioning {
                 + " out-of-service");
       }
     }
+    if (volume.isMigratable() && record.publications().size() >= Volume.MAX_MIGRATION_HOSTS) {
+      throw VolumeRules.thirdHost(
+          volume, record.publications().stream().map(Publication::host).toList());
+    }
     // The open of a shared volume waits for no fence: who had it must be gone before anybody comes.
     for (Holding holding : holdings(volume.id())) {
       if (record.publicationOf(holding.host()).isEmpty()) {

@@ -67,6 +67,10 @@ public record VolumeRecord(
         RateLimits.NONE);
   }
 
+  public boolean isMigratable() {
+    return Volume.isMigratable(shared, logicalBlockBytes);
+  }
+
   /** A clone until it has all segments of its origin. No request id is blank, so none matches. */
   public static VolumeRecord unfinishedClone(
       VolumeId id,

@@ -2,12 +2,15 @@ package io.kurve.mds.volume;
 
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
+import io.kurve.core.metadata.ClusterFormat;
+import io.kurve.core.metadata.Volume;
 import io.kurve.core.metadata.VolumeAdmin.NewVolume;
 import io.kurve.core.metadata.VolumeAdmin.PolicyChange;
 import io.kurve.core.metadata.VolumePolicy;
 import io.kurve.core.unit.ByteSize;
 import io.kurve.core.unit.Geometry;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.regex.Pattern;
 
 /** What a volume may be; each refusal says what would be right. */
@@ -27,12 +30,22 @@ public final class VolumeRules {
           "a logical block size of " + volume.logicalBlockBytes() + " bytes is not supported",
           "use 512 or 4096");
     }
-    if (volume.shared() && volume.logicalBlockBytes() != 4096) {
-      throw invalid(
-          "a shared volume can't have logical blocks of " + volume.logicalBlockBytes() + " bytes",
-          "use 4096: with smaller blocks, hosts would overwrite each other's parts of a 4 KiB"
-              + " block");
+  }
+
+  /** An earlier chunkserver would let two hosts overwrite each other's sectors (rule 21). */
+  public static void requireFormat(NewVolume volume, int clusterFormat) {
+    if (Volume.isMigratable(volume.shared(), volume.logicalBlockBytes())) {
+      ClusterFormat.requireMigrationSupport(clusterFormat, volume.name());
     }
+  }
+
+  /** The error for a host that would be the third. */
+  static KurveException thirdHost(VolumeRecord volume, Collection<String> hosts) {
+    return new KurveException(
+        ErrorCode.ATTACHED_ELSEWHERE,
+        "volume %s is migratable, so only two hosts can attach it, and %s have it"
+            .formatted(volume.name(), String.join(" and ", hosts)),
+        "wait until the migration has ended, or stop the workload on one of these hosts");
   }
 
   static void name(String name) {

@@ -287,6 +287,7 @@ public final class Volumes implements VolumeAdmin {
     if (same.isPresent()) {
       return Decision.reply(volumeTable.describe(sameOrRefuse(same.get(), wanted)));
     }
+    VolumeRules.requireFormat(wanted, clusterTable.format());
     volumeTable.requireFreeName(wanted.name());
     volumeTable.requireWithinLimits(wanted.name(), 1, wanted.sizeBytes());
     space(wanted.pool()).refuseTooMuch(wanted.name(), wanted.sizeBytes(), 0);

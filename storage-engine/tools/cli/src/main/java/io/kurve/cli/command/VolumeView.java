@@ -88,6 +88,12 @@ record VolumeView(
         description = "let several hosts attach the volume at once; sets the block size to 4096")
     private boolean shared;
 
+    @Option(
+        names = "--migratable",
+        description =
+            "for a virtual machine's disk: let two hosts attach the volume at once, and keep the block size 512")
+    private boolean migratable;
+
     @Mixin private PoolOption pool = new PoolOption();
 
     @Option(
@@ -98,6 +104,12 @@ record VolumeView(
 
     /** Empty unless the options ask for a clone. */
     Optional<NewClone> toClone(Supplier<SourceLookup> lookup, Console console) {
+      if (migratable
+          && (shared || (blockSize != null && blockSize.bytes() != Volume.SECTOR_BYTES))) {
+        throw invalid(
+            "a migratable volume has the block size 512, and at most two hosts",
+            "omit --shared and --block-size, or omit --migratable");
+      }
       if (snapshotId != null && (from == null || !from.contains("@"))) {
         throw invalid("--snapshot-id is given without a snapshot", "add --from VOLUME@NAME");
       }
@@ -117,7 +129,8 @@ record VolumeView(
               bytes,
               shared ? Optional.of(true) : Optional.empty(),
               Optional.empty(),
-              pool.given()));
+              pool.given(),
+              migratable));
     }
 
     private Source source(String text, SourceLookup lookup) {
@@ -160,7 +173,7 @@ record VolumeView(
           name,
           bytes,
           shared ? SHARED_BLOCK_BYTES : wanted,
-          shared,
+          shared || migratable,
           pool.existing(cluster),
           masterKey());
     }
@@ -226,7 +239,9 @@ record VolumeView(
         .row("master key", masterKey.orElse("none (not encrypted)"))
         .row("limits", volume.limits().toHuman() + (use.throttled() ? " (throttled now)" : ""))
         .row("block size", volume.logicalBlockBytes())
-        .row("shared", volume.shared() ? "yes" : "no")
+        .row(
+            "shared",
+            volume.isMigratable() ? "by two hosts (migratable)" : volume.shared() ? "yes" : "no")
         .row("state", lower(volume.state()))
         .row("created", Moment.toHuman(volume.created()))
         .row("attached to", hosts(use))

@@ -5,6 +5,7 @@ import static io.kurve.core.metadata.StorageClassParameters.CACHE_MODE;
 import static io.kurve.core.metadata.StorageClassParameters.CLUSTER;
 import static io.kurve.core.metadata.StorageClassParameters.EARLY_REPLIES;
 import static io.kurve.core.metadata.StorageClassParameters.FS_TYPE;
+import static io.kurve.core.metadata.StorageClassParameters.MIGRATABLE;
 import static io.kurve.core.metadata.StorageClassParameters.OBJECT_STORE;
 import static io.kurve.core.metadata.StorageClassParameters.OF_BLOCK_VOLUMES;
 import static io.kurve.core.metadata.StorageClassParameters.OF_SHARED_FILE_SYSTEMS;
@@ -86,7 +87,7 @@ record ParameterCauses(Inventory inventory, Resource storageClass) {
     return switch (StorageClassParameters.isFileSystemType(name) ? FS_TYPE : name) {
       case FS_TYPE -> unless(value.matches("(?i)|ext4|xfs|kurvefs"), "ext4, xfs or kurvefs");
       case RETENTION -> unless(isRetention(value), "a duration such as 24h or 30m, or 0");
-      case ALLOW_SHARED_BLOCK, EARLY_REPLIES ->
+      case ALLOW_SHARED_BLOCK, MIGRATABLE, EARLY_REPLIES ->
           unless(value.matches("true|false"), "true or false");
       case CACHE_MODE -> unless(value.matches("through|back"), "through or back");
       case CLUSTER -> unless(cluster.isPresent(), "a name from `kubectl get kurveclusters`");

@@ -69,7 +69,7 @@ record ProvisioningCauses(Inventory inventory, Resource claim, Resource storageC
       return "there are several KurveClusters: name one in the StorageClass, with the parameter cluster";
     }
     if (hasUnservedWriters()) {
-      return "use ReadWriteOnce, or the StorageClass kurve-shared; a block volume with several writers needs volumeMode Block and allowSharedBlock";
+      return "use ReadWriteOnce, or the StorageClass kurve-shared; a block volume with several writers needs volumeMode Block and allowSharedBlock, or volumeMode Block and the StorageClass kurve-vm";
     }
     return inventory
         .clusterOf(storageClass)
@@ -84,7 +84,8 @@ record ProvisioningCauses(Inventory inventory, Resource claim, Resource storageC
     return claim.list("/spec/accessModes").anyMatch(mode -> mode.text("").equals("ReadWriteMany"))
         && !new ParameterCauses(inventory, storageClass).isShared()
         && !(claim.text("/spec/volumeMode").equals("Block")
-            && storageClass.is("/parameters/allowSharedBlock"));
+            && (storageClass.is("/parameters/allowSharedBlock")
+                || storageClass.is("/parameters/migratable")));
   }
 
   private String objectStore() {

@@ -1,4 +1,4 @@
-package io.kurve.chunkserver.copyset;
+package io.kurve.core.checksum;
 
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -7,13 +7,13 @@ import java.security.NoSuchAlgorithmException;
 /** The first 128 bits of a SHA-256: equal for equal content, for all that matters. */
 public record Digest128(long high, long low) {
 
-  static Digest128 of(ByteBuffer content) {
+  public static Digest128 of(ByteBuffer content) {
     MessageDigest hash = newHash();
     hash.update(content);
     return from(hash);
   }
 
-  static MessageDigest newHash() {
+  public static MessageDigest newHash() {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
@@ -21,7 +21,7 @@ public record Digest128(long high, long low) {
     }
   }
 
-  static Digest128 from(MessageDigest hash) {
+  public static Digest128 from(MessageDigest hash) {
     ByteBuffer result = ByteBuffer.wrap(hash.digest());
     return new Digest128(result.getLong(), result.getLong());
   }
