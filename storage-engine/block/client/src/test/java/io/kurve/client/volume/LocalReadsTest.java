@@ -123,7 +123,8 @@ class LocalReadsTest {
   @Test
   void d29ALeaseCountsFromTheSendingOfTheLeadersRead() {
     test.loop.advance(MetadataService.LOCAL_READ_LEASE);
-    servers.script = (_, _) -> new Fate.Deliver(Duration.ofMillis(900));
+    servers.script =
+        (target, _) -> new Fate.Deliver(Duration.ofMillis(target.equals(LOCAL) ? 1 : 900));
     test.read(0, 4096);
     servers.script = FakeChunkservers.GOOD;
     servers.admitted.clear();
