@@ -464,6 +464,9 @@ final class JraftAdapterTest extends ThreeReplicas {
     wal(joins).space(0, 1 << 20);
     change(leader, new Membership(cluster.replicas(), List.of(joins)));
     change(leader, Membership.ofVoters(List.of(leader, next, joins)));
+    // The change commits without the new member, which must learn of its vote in this term.
+    assertThat(end(propose(leader, "in the first term"))).isInstanceOf(Proposal.Applied.class);
+    awaitCaughtUp(leader, joins);
     cluster.kill(leader);
     Conditions.await("one of the two leads", DEADLINE, () -> leads(next) || leads(joins));
     cluster.start(leader);
