@@ -78,7 +78,7 @@ class LeaderSnapshotsTest {
   }
 
   private void written(long chunk, int block, int value) {
-    assertThat(write(chunk, block, value)).isEqualTo("Done[]");
+    assertThat(write(chunk, block, value)).isEqualTo("Done");
   }
 
   private void assertReads(int block, int value) {

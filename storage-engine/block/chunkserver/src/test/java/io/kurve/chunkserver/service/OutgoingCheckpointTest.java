@@ -20,7 +20,7 @@ class OutgoingCheckpointTest {
     writes++;
     ServiceWorld.Answer answer = source.write(writes, 101, writes, writes);
     source.log.applyAll();
-    assertThat(answer.code()).isEqualTo("Done[]");
+    assertThat(answer.code()).isEqualTo("Done");
     return source.log.checkpoint().toCompletableFuture().join();
   }
 

@@ -244,7 +244,10 @@ final class ServiceWorld {
     }
 
     String code() {
-      return get() instanceof DataReply.Failed failed ? failed.code().name() : get().toString();
+      DataReply reply = get();
+      return reply instanceof DataReply.Failed failed
+          ? failed.code().name()
+          : reply.getClass().getSimpleName();
     }
   }
 
