@@ -119,7 +119,12 @@ final class CommandsPage {
     List<CommandSpec> children = children(command);
     // A mere group has no arguments, or those of its default command.
     if (children.stream().anyMatch(child -> arguments(child).containsAll(own))) {
-      usages.add(new Usage(description, List.of()));
+      // A group at the top has its heading already.
+      String heading =
+          command.parent().parent() == null
+              ? ""
+              : "#### " + command.parent().name() + " " + command.name() + "\n\n";
+      usages.add(new Usage(heading + description, List.of()));
     } else {
       usages.add(new Usage("**" + Markdown.code(synopsis(command)) + "** " + description, own));
     }

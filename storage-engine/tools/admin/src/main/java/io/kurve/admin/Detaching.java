@@ -54,7 +54,8 @@ public final class Detaching {
             "detach the volume on that host; if the host is dead, fence its attachment with `kurve"
                 + " volume detach "
                 + volume
-                + " --force`");
+                + " --force"
+                + (holders.size() > 1 ? " --host HOST`" : "`"));
   }
 
   /** That it can't be told keeps nobody from taking the device away. */

@@ -480,6 +480,20 @@ class CommandLineTest extends CommandLineFixture {
   }
 
   @Test
+  void detachingOneHostByForceLeavesTheOtherAttached() {
+    cluster("volume", "create", "v", "--size", "1GiB");
+    fake.attached("v", "source");
+    fake.attached("v", "target");
+
+    assertThat(cluster("volume", "detach", "v", "--force", "--host", "third")).isEqualTo(3);
+    assertThat(said()).contains("not attached on third").contains("--host HOST");
+    assertThat(cluster("volume", "detach", "v", "--host", "source", "--socket", "s")).isEqualTo(2);
+    assertThat(cluster("volume", "detach", "v", "--force", "--host", "source")).isZero();
+
+    assertThat(fake.attachments).map(held -> held.host()).containsExactly("target");
+  }
+
+  @Test
   void aTakeOverNamesWhoHasTheVolumeWhenItIsAskedFor() throws IOException {
     String socket = Files.createFile(folder.resolve("s")).toString();
     cluster("volume", "create", "v", "--size", "1GiB");

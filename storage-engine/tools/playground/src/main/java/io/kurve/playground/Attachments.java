@@ -5,8 +5,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** Which volume was attached on which host, so that up can do it again. */
 final class Attachments {
@@ -16,7 +20,7 @@ final class Attachments {
     this.file = file;
   }
 
-  /** Host by volume. */
+  /** Host by volume. The hosts of a shared volume are separated by spaces. */
   Map<String, String> read() throws IOException {
     Map<String, String> hosts = new TreeMap<>();
     if (Files.exists(file)) {
@@ -45,6 +49,29 @@ final class Attachments {
         write(hosts);
       }
     }
+  }
+
+  void addHost(String volume, String host) throws IOException {
+    changeHosts(volume, hosts -> hosts.add(host));
+  }
+
+  void removeHost(String volume, String host) throws IOException {
+    changeHosts(volume, hosts -> hosts.remove(host));
+  }
+
+  private void changeHosts(String volume, Consumer<Set<String>> change) throws IOException {
+    try (PlaygroundLock _ = lock()) {
+      Map<String, String> all = read();
+      Set<String> hosts = hostsOf(all.getOrDefault(volume, ""));
+      change.accept(hosts);
+      all.put(volume, String.join(" ", hosts));
+      all.remove(volume, "");
+      write(all);
+    }
+  }
+
+  static Set<String> hostsOf(String value) {
+    return new LinkedHashSet<>(value.isEmpty() ? List.of() : List.of(value.split(" ", -1)));
   }
 
   /** Its own: a detach by force must get through while another command hangs in a stall. */

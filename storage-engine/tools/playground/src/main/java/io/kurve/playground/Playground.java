@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -317,7 +318,9 @@ public final class Playground {
       if (obstacle.isPresent()) {
         progress.accept("not attaching " + wanted.getKey() + ": " + obstacle.get());
       } else {
-        attachAgain(wanted.getKey(), wanted.getValue());
+        for (String host : Attachments.hostsOf(wanted.getValue())) {
+          attachAgain(wanted.getKey(), host);
+        }
       }
     }
   }
@@ -353,7 +356,11 @@ public final class Playground {
                 cluster().volumes(), volume, held -> !held.host().equals(host), progress)
             : Set.of();
     AttachedDevice device = attachOn(volume, host, losers);
-    attachments.put(volume, host);
+    if (call("the MDS", cluster().volumes().info(volume)).volume().shared()) {
+      attachments.addHost(volume, host);
+    } else {
+      attachments.put(volume, host);
+    }
     return device;
   }
 
@@ -376,24 +383,33 @@ public final class Playground {
   }
 
   /**
+   * @param only the host to detach from, if several may have the volume
    * @param force turns a stall into errors; when no living host of this playground has it, takes it
    *     away from whoever the cluster says has it
    */
-  public void detach(String volume, boolean force) throws IOException {
+  public void detach(String volume, Optional<String> only, boolean force) throws IOException {
+    Predicate<String> chosen = name -> only.map(name::equals).orElse(true);
     Optional<String> holder =
         holders(volume, force).entrySet().stream()
+            .filter(held -> chosen.test(held.getKey()))
             .min(Comparator.comparing(held -> held.getValue().state())) // a dead device comes last
             .map(Map.Entry::getKey);
     if (holder.isPresent()) {
       Detaching.detach(host(holder.get()), volume, force, holder.get(), progress);
-      attachments.remove(volume);
+      attachments.removeHost(volume, holder.get());
       return;
     }
-    if (force && Fencing.fence(cluster().volumes(), volume, held -> true, progress)) {
-      attachments.remove(volume);
-      return;
+    if (!force
+        || !Fencing.fence(
+            cluster().volumes(), volume, held -> chosen.test(held.host()), progress)) {
+      throw Detaching.notHere(
+          cluster().volumes(), volume, only.orElse("any running host of this playground"));
     }
-    throw Detaching.notHere(cluster().volumes(), volume, "any running host of this playground");
+    if (only.isPresent()) {
+      attachments.removeHost(volume, only.get());
+    } else {
+      attachments.remove(volume);
+    }
   }
 
   /** Lets every device of a volume take over its new size. */

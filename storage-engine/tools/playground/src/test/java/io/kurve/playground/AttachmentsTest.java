@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -14,6 +15,21 @@ import org.junit.jupiter.api.io.TempDir;
 
 class AttachmentsTest {
   @TempDir Path directory = Path.of("/");
+
+  @Test
+  void aSharedVolumeIsRememberedUntilItsLastHostIsRemoved() throws Exception {
+    Attachments attachments = new Attachments(directory.resolve("attachments"));
+    attachments.addHost("machine", "host-1");
+    attachments.addHost("machine", "host-2");
+    attachments.addHost("machine", "host-1");
+    assertThat(attachments.read()).containsExactly(Map.entry("machine", "host-1 host-2"));
+
+    attachments.removeHost("machine", "host-1");
+    assertThat(attachments.read()).containsExactly(Map.entry("machine", "host-2"));
+
+    attachments.removeHost("machine", "host-2");
+    assertThat(attachments.read()).isEmpty();
+  }
 
   @Test
   void commandsAtTheSameTimeLoseNothing() throws Exception {

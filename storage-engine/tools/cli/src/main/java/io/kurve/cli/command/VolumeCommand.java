@@ -7,6 +7,7 @@ import io.kurve.admin.TakingOver;
 import io.kurve.core.failure.ErrorCode;
 import io.kurve.core.failure.KurveException;
 import io.kurve.core.id.AttachmentId;
+import io.kurve.core.metadata.Attachment;
 import io.kurve.core.metadata.Pool;
 import io.kurve.core.metadata.RateLimits;
 import io.kurve.core.metadata.Snapshots;
@@ -29,6 +30,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -393,6 +395,12 @@ public final class VolumeCommand {
       @Parameters(paramLabel = "NAME") String name,
       @Option(names = "--force", description = "turn a stall into I/O errors") boolean force,
       @Option(
+              names = "--host",
+              paramLabel = "H",
+              description =
+                  "in a playground or with --force: leave a shared volume attached on its other hosts")
+          @Nullable String host,
+      @Option(
               names = "--socket",
               paramLabel = "PATH",
               description = "outside a playground: the volume host's socket on this machine")
@@ -400,6 +408,11 @@ public final class VolumeCommand {
       @Mixin ClusterOptions cluster,
       @Mixin OutputOption output)
       throws IOException {
+    if (socket != null && host != null) {
+      throw new KurveException(
+          ErrorCode.INVALID_ARGUMENT, "--socket and --host both name a host", "give one of them");
+    }
+    Optional<String> only = Optional.ofNullable(host);
     if (socket != null) {
       Detaching.detach(
           volumeHost(cluster, socket),
@@ -408,11 +421,12 @@ public final class VolumeCommand {
           "the volume host at " + socket,
           session.console()::progress);
     } else if (force && !isPlayground(cluster)) {
-      if (!Fencing.fence(volumes(cluster), name, all -> true, session.console()::progress)) {
-        throw Detaching.notHere(volumes(cluster), name, "any host");
+      Predicate<Attachment> chosen = held -> only.map(held.host()::equals).orElse(true);
+      if (!Fencing.fence(volumes(cluster), name, chosen, session.console()::progress)) {
+        throw Detaching.notHere(volumes(cluster), name, only.orElse("any host"));
       }
     } else {
-      cluster.playground(session).detach(name, force);
+      cluster.playground(session).detach(name, only, force);
     }
     session.print(output, Map.of("name", name, "detached", true), () -> name + " is detached");
     return 0;
