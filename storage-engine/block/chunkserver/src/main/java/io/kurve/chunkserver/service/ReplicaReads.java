@@ -83,7 +83,8 @@ final class ReplicaReads {
   }
 
   private void begin(ReadRequest read) {
-    if (!read.isShort()) {
+    // Reading the floor takes the Raft node's lock, for which the network thread must not wait.
+    if (!read.isShort() || read.source().equals(DataRequest.Leader.WITH_FLOOR)) {
       queue(read);
     } else if (!servedAtOnce(read)) {
       if (polling.isWorthATry()) {

@@ -69,6 +69,18 @@ class LocalReadGateTest {
         .isInstanceOf(DataReply.Data.class);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCachedReadLeavesTheNetworkThreadOnlyForAFloor(boolean wantsFloor) {
+    write(1, 1);
+    leader.store.cacheAll();
+    DataRequest.Read read = new DataRequest.Read(0, 4096, new DataRequest.Leader(wantsFloor));
+
+    ServiceWorld.Answer answer = leader.send(ServiceWorld.id(9999), 101, read);
+
+    assertThat(answer.pending()).isEqualTo(wantsFloor);
+  }
+
   @Test
   void aLeaderWithoutALeaseGivesNoFloor() {
     leader.log.loseLease();
