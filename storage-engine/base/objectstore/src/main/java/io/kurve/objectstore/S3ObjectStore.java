@@ -7,7 +7,6 @@ import io.kurve.core.metadata.ClusterInspection.Reason;
 import io.kurve.core.object.Bucket;
 import io.kurve.core.object.InspectableStore;
 import io.kurve.objectstore.S3Failures.Verb;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -26,7 +25,6 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.core.exception.RetryableException;
-import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.LifecycleRule;
@@ -35,8 +33,6 @@ import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
-import software.amazon.awssdk.utils.BinaryUtils;
-import software.amazon.awssdk.utils.Md5Utils;
 
 /**
  * A bucket of an S3 server. Each call runs on a virtual thread, and the SDK tries it up to three
@@ -91,23 +87,15 @@ public final class S3ObjectStore implements InspectableStore, AutoCloseable {
 
   @Override
   public CompletionStage<Void> put(String key, ByteBuffer content) {
-    byte[] bytes = bytesOf(content);
+    UploadBody body = new UploadBody(content);
     return start(
             () -> {
               PutObjectResponse response =
-                  bytes.length < LARGE_UPLOAD_BYTES ? upload(key, bytes) : uploadInTurn(key, bytes);
-              versioning.afterPut(response, () -> readBack(key, bytes.length));
+                  body.length() < LARGE_UPLOAD_BYTES ? upload(key, body) : uploadInTurn(key, body);
+              versioning.afterPut(response, () -> readBack(key, body.length()));
               return response;
             })
         .thenAccept(_ -> {});
-  }
-
-  /** Copies only if the content is not a complete array. */
-  @SuppressWarnings("ByteBufferBackingArray") // Equal lengths leave no space for an offset.
-  private static byte[] bytesOf(ByteBuffer content) {
-    return content.hasArray() && content.array().length == content.remaining()
-        ? content.array()
-        : BinaryUtils.copyBytesFrom(content);
   }
 
   private GetObjectResponse readBack(String key, int length) {
@@ -125,10 +113,10 @@ public final class S3ObjectStore implements InspectableStore, AutoCloseable {
                 .response());
   }
 
-  private PutObjectResponse uploadInTurn(String key, byte[] bytes) {
-    UploadWindow.Permit permit = window.acquire(bytes.length).join();
+  private PutObjectResponse uploadInTurn(String key, UploadBody body) {
+    UploadWindow.Permit permit = window.acquire(body.length()).join();
     try {
-      PutObjectResponse response = upload(key, bytes);
+      PutObjectResponse response = upload(key, body);
       window.succeeded(permit);
       return response;
     } catch (RuntimeException | Error failure) {
@@ -137,8 +125,8 @@ public final class S3ObjectStore implements InspectableStore, AutoCloseable {
     }
   }
 
-  private PutObjectResponse upload(String key, byte[] bytes) {
-    Duration time = S3Clients.ATTEMPT_TIME.plusSeconds(bytes.length / UPLOAD_BYTES_PER_SECOND);
+  private PutObjectResponse upload(String key, UploadBody body) {
+    Duration time = S3Clients.ATTEMPT_TIME.plusSeconds(body.length() / UPLOAD_BYTES_PER_SECOND);
     return call(
         Verb.PUT,
         key,
@@ -148,17 +136,14 @@ public final class S3ObjectStore implements InspectableStore, AutoCloseable {
                   .bucket(bucket.name())
                   .key(key)
                   // With the digest, the server refuses an upload that was damaged in transit.
-                  .contentMD5(Md5Utils.md5AsBase64(bytes))
+                  .contentMD5(body.md5AsBase64())
                   // The caller repeats an upload that has timed out, and by then the window is
                   // smaller.
                   .overrideConfiguration(
                       limits -> limits.apiCallAttemptTimeout(time).apiCallTimeout(time));
           s3.settings.encrypt(request);
-          S3Client client = bytes.length < LARGE_UPLOAD_BYTES ? s3.client : s3.uploader();
-          return client.putObject(
-              request.build(),
-              RequestBody.fromContentProvider(
-                  () -> new ByteArrayInputStream(bytes), bytes.length, "application/octet-stream"));
+          S3Client client = body.length() < LARGE_UPLOAD_BYTES ? s3.client : s3.uploader();
+          return client.putObject(request.build(), body.toRequestBody());
         });
   }
 
